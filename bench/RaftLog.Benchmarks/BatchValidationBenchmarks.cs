@@ -12,7 +12,13 @@ public class BatchValidationBenchmarks
     private readonly BatchValidationRules _rules = BatchValidationRules.Default(NowMs);
     private byte[] _batch = [];
 
-    [Params(CompressionCodec.None, CompressionCodec.Gzip, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd)]
+    [Params(
+        CompressionCodec.None,
+        CompressionCodec.Gzip,
+        CompressionCodec.Snappy,
+        CompressionCodec.Lz4,
+        CompressionCodec.Zstd
+    )]
     public CompressionCodec Codec { get; set; }
 
     [GlobalSetup]
@@ -23,7 +29,8 @@ public class BatchValidationBenchmarks
         var builder = new RecordBatchBuilder(new RecordBatchOptions { Codec = Codec });
         for (var i = 0; i < RecordsCount; i++)
         {
-            for (var j = 0; j < value.Length; j++) value[j] = (byte)('a' + random.Next(8));
+            for (var j = 0; j < value.Length; j++)
+                value[j] = (byte)('a' + random.Next(8));
             builder.Append(NowMs + i, NullableBytes.Null, value);
         }
 

@@ -4,8 +4,8 @@ using RaftLog.Simulation.Consensus;
 namespace RaftLog.Benchmarks;
 
 /// <summary>
-/// The Raft core alone: three replicas in memory on one core. A proposal is an entry of its own of 128 B with a completion of its own; what is
-/// proposed together travels together.
+/// The Raft core alone: three replicas in memory on one core. A proposal is an entry of its own of 128 B with a
+/// completion of its own; what is proposed together travels together.
 /// </summary>
 [MemoryDiagnoser]
 public class CoreBenchmarks
@@ -21,12 +21,14 @@ public class CoreBenchmarks
     public void Warm()
     {
         _group = new CoreGroup();
-        for (var i = 0; i < 20; i++) _group.ProposeAndComplete(4096);
+        for (var i = 0; i < 20; i++)
+            _group.ProposeAndComplete(4096);
     }
 
     [Benchmark(OperationsPerInvoke = Proposals)]
     public void ProposeAndComplete()
     {
-        for (var done = 0; done < Proposals; done += Batch) _group.ProposeAndComplete(Batch);
+        for (var done = 0; done < Proposals; done += Batch)
+            _group.ProposeAndComplete(Batch);
     }
 }

@@ -18,12 +18,15 @@ internal static class CoreRate
             Run(group, batch, Proposals);
             var seconds = (Environment.CpuUsage.TotalTime - before).TotalSeconds;
             allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
-            Console.WriteLine($"{batch,5} proposals a round: {Proposals / seconds / 1e6:F2} M proposals/s, {seconds * 1e9 / Proposals:F0} ns each, {allocated} B allocated");
+            Console.WriteLine(
+                $"{batch, 5} proposals a round: {Proposals / seconds / 1e6:F2} M proposals/s, {seconds * 1e9 / Proposals:F0} ns each, {allocated} B allocated"
+            );
         }
     }
 
     private static void Run(CoreGroup group, int batch, int proposals)
     {
-        for (var done = 0; done < proposals; done += batch) group.ProposeAndComplete(batch);
+        for (var done = 0; done < proposals; done += batch)
+            group.ProposeAndComplete(batch);
     }
 }

@@ -14,12 +14,16 @@ internal static class EmbeddedStarts
 
     internal static async Task PrintAsync()
     {
-        for (var i = 0; i < WarmUps; i++) await StartAndStopAsync();
+        for (var i = 0; i < WarmUps; i++)
+            await StartAndStopAsync();
         var took = new List<double>();
         var cpu = CpuMs();
-        for (var i = 0; i < Starts; i++) took.Add(await StartAndStopAsync());
+        for (var i = 0; i < Starts; i++)
+            took.Add(await StartAndStopAsync());
         took.Sort();
-        Console.WriteLine($"start: median {took[Starts / 2]:F0} ms, 95 of 100 within {took[Starts * 95 / 100]:F0} ms, all within {took[^1]:F0} ms; start and stop take {(CpuMs() - cpu) / Starts:F0} ms of CPU");
+        Console.WriteLine(
+            $"start: median {took[Starts / 2]:F0} ms, 95 of 100 within {took[Starts * 95 / 100]:F0} ms, all within {took[^1]:F0} ms; start and stop take {(CpuMs() - cpu) / Starts:F0} ms of CPU"
+        );
 
         using var process = Process.GetCurrentProcess();
         var (resident, threads) = (Settled(process), process.Threads.Count);
@@ -31,12 +35,16 @@ internal static class EmbeddedStarts
         await Task.WhenAll(brokers.Select(static b => b.DisposeAsync().AsTask()));
 
         var clusters = new List<double>();
-        for (var i = 0; i < Clusters; i++) clusters.Add(await StartClusterAndSendAsync());
+        for (var i = 0; i < Clusters; i++)
+            clusters.Add(await StartClusterAndSendAsync());
         clusters.Sort();
-        Console.WriteLine($"three brokers: the first record is acknowledged {clusters[Clusters / 2]:F0} ms after the call (median), {clusters[^1]:F0} ms at most");
+        Console.WriteLine(
+            $"three brokers: the first record is acknowledged {clusters[Clusters / 2]:F0} ms after the call (median), {clusters[^1]:F0} ms at most"
+        );
     }
 
-    private static Task<EmbeddedBroker> StartAsync() => EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 3 } });
+    private static Task<EmbeddedBroker> StartAsync() =>
+        EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 3 } });
 
     private static async Task<double> StartAndStopAsync()
     {

@@ -8,8 +8,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Benchmarks;
 
 /// <summary>
-/// A partition's log on real files: appending batches of 16 KiB in memory, appending and flushing them in groups, and opening a log of 64 MiB
-/// without a checkpoint, as after a kill.
+/// A partition's log on real files: appending batches of 16 KiB in memory, appending and flushing them in groups, and
+/// opening a log of 64 MiB without a checkpoint, as after a kill.
 /// </summary>
 [MemoryDiagnoser]
 public class LogBenchmarks
@@ -29,7 +29,8 @@ public class LogBenchmarks
     {
         _directory = Directory.CreateTempSubdirectory("raftlog-bench-").FullName;
         var builder = new RecordBatchBuilder(new RecordBatchOptions());
-        for (var i = 0; i < 16; i++) builder.Append(1_700_000_000_000 + i, NullableBytes.Null, new byte[1000]);
+        for (var i = 0; i < 16; i++)
+            builder.Append(1_700_000_000_000 + i, NullableBytes.Null, new byte[1000]);
         _batch = builder.ToArray();
         var log = Open("recovered").Log;
         for (var written = 0; written < RecoveredBytes; written += _batch.Length * BatchesPerRun)
@@ -77,16 +78,18 @@ public class LogBenchmarks
             var payload = _pool.Copy(_batch);
             RecordBatch.StampBaseOffset(payload.Span, log.EndOffset);
             RecordBatch.StampLeaderEpoch(payload.Span, new Term(1));
-            log.Append([new LogEntry
-            {
-                Kind = EntryKind.Data,
-                Index = log.LastIndex + 1,
-                Term = new Term(1),
-                BaseOffset = log.EndOffset,
-                RecordSpan = 16,
-                AppendTimeMs = 1_700_000_000_000,
-                Payload = payload,
-            }]);
+            log.Append([
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = log.LastIndex + 1,
+                    Term = new Term(1),
+                    BaseOffset = log.EndOffset,
+                    RecordSpan = 16,
+                    AppendTimeMs = 1_700_000_000_000,
+                    Payload = payload,
+                },
+            ]);
             payload.Release();
         }
     }
@@ -94,7 +97,13 @@ public class LogBenchmarks
     private RecoveredLog Open(string name)
     {
         var recovered = PartitionLog.Open(
-            new PosixDisk(_directory), name, Group, new LogOptions(), null, new LogServices(new NoScheduler(), _pool, new TailCacheBudget(8 << 20)));
+            new PosixDisk(_directory),
+            name,
+            Group,
+            new LogOptions(),
+            null,
+            new LogServices(new NoScheduler(), _pool, new TailCacheBudget(8 << 20))
+        );
         recovered.Log.Attach(new NoObserver());
         return recovered;
     }

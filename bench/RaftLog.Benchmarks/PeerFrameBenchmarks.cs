@@ -1,16 +1,16 @@
 using System.Buffers;
 using BenchmarkDotNet.Attributes;
 using RaftLog.Net;
-using RaftLog.Primitives;
-using RaftLog.Raft;
 using RaftLog.PeerProtocol;
 using RaftLog.PeerProtocol.Wire;
+using RaftLog.Primitives;
+using RaftLog.Raft;
 
 namespace RaftLog.Benchmarks;
 
 /// <summary>
-/// What replication costs between the log and the socket: an AppendEntries of 64 entries of 1 KiB, written and read, and the
-/// acknowledgements of 1,000 groups gathered into one frame.
+/// What replication costs between the log and the socket: an AppendEntries of 64 entries of 1 KiB, written and read,
+/// and the acknowledgements of 1,000 groups gathered into one frame.
 /// </summary>
 [MemoryDiagnoser]
 public class PeerFrameBenchmarks : IFrameSink
@@ -61,16 +61,18 @@ public class PeerFrameBenchmarks : IFrameSink
         };
         for (var i = 0; i < Entries; i++)
         {
-            _entries.Add(new LogEntry
-            {
-                Kind = EntryKind.Data,
-                Index = _append.PrevIndex + i + 1,
-                Term = _append.Term,
-                BaseOffset = new Offset(5_000_000 + (10 * i)),
-                RecordSpan = 10,
-                AppendTimeMs = 1_700_000_000_000 + i,
-                Payload = _pool.Rent(1024),
-            });
+            _entries.Add(
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = _append.PrevIndex + i + 1,
+                    Term = _append.Term,
+                    BaseOffset = new Offset(5_000_000 + (10 * i)),
+                    RecordSpan = 10,
+                    AppendTimeMs = 1_700_000_000_000 + i,
+                    Payload = _pool.Rent(1024),
+                }
+            );
         }
 
         EncodeAppend();
@@ -118,16 +120,19 @@ public class PeerFrameBenchmarks : IFrameSink
 
     void IFrameSink.OnPong(ulong number) => throw new NotSupportedException();
 
-    void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) => throw new NotSupportedException();
+    void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) =>
+        throw new NotSupportedException();
 
-    void IFrameSink.OnCallResponse(ulong id, bool failed, in ReadOnlySequence<byte> response) => throw new NotSupportedException();
+    void IFrameSink.OnCallResponse(ulong id, bool failed, in ReadOnlySequence<byte> response) =>
+        throw new NotSupportedException();
 
     void IFrameSink.OnGoAway() => throw new NotSupportedException();
 
     private void WriteAppend()
     {
         // The buffer takes a reference over, as from a log that lends its entries.
-        foreach (var entry in _entries) entry.Payload!.AddReference();
+        foreach (var entry in _entries)
+            entry.Payload!.AddReference();
         FrameEncoder.OpenMessages(_buffer!, FrameType.Appends);
         RaftMessageCodec.Write(_buffer!, _group, _append);
         EntryCodec.Write(_buffer!, _append, _entries);
@@ -157,7 +162,8 @@ public class PeerFrameBenchmarks : IFrameSink
     private long Decode(byte[] frame)
     {
         var bytes = new ReadOnlySequence<byte>(frame);
-        if (FrameHeader.TryReadFrame(ref bytes, int.MaxValue, out var header, out var body) == FrameReadStatus.Done) _decoder!.TryDecode(header, body, this);
+        if (FrameHeader.TryReadFrame(ref bytes, int.MaxValue, out var header, out var body) == FrameReadStatus.Done)
+            _decoder!.TryDecode(header, body, this);
         return _delivered;
     }
 }

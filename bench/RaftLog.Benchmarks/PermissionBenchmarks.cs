@@ -11,12 +11,20 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Benchmarks;
 
-/// <summary>What a produce or fetch pays for each topic: usually the first, and the second after a change of the rules.</summary>
+/// <summary>
+/// What a produce or fetch pays for each topic: usually the first, and the second after a change of the rules.
+/// </summary>
 [MemoryDiagnoser]
 public class PermissionBenchmarks
 {
     private const string Topic = "europe.orders.confirmed-7";
-    private static readonly string[] Topics = [Topic, "europe.orders.confirmed-8", "europe.orders.confirmed-9", "europe.orders.confirmed-10"];
+    private static readonly string[] Topics =
+    [
+        Topic,
+        "europe.orders.confirmed-8",
+        "europe.orders.confirmed-9",
+        "europe.orders.confirmed-10",
+    ];
     private AclAuthorizer _authorizer = new(static () => [], []);
     private RequestContext? _context;
     private ImmutableSortedSet<StandardAcl> _rules = [];
@@ -28,18 +36,35 @@ public class PermissionBenchmarks
     [GlobalSetup]
     public void Fill()
     {
-        var rules = Enumerable.Range(0, Rules).Select(static i => new StandardAcl(
-            $"User:client-{(i % 2 == 0 ? 0 : i)}",
-            AclResource.Topic,
-            i % 4 == 0 ? AclPattern.Prefixed : AclPattern.Literal,
-            $"europe.orders.confirmed-{i}",
-            StandardAcl.AnyHost,
-            AclOperation.Read,
-            AclPermission.Allow));
-        _rules = rules.Append(new("User:client-0", AclResource.Topic, AclPattern.Prefixed, "europe.", StandardAcl.AnyHost, AclOperation.Read, AclPermission.Allow))
+        var rules = Enumerable
+            .Range(0, Rules)
+            .Select(static i => new StandardAcl(
+                $"User:client-{(i % 2 == 0 ? 0 : i)}",
+                AclResource.Topic,
+                i % 4 == 0 ? AclPattern.Prefixed : AclPattern.Literal,
+                $"europe.orders.confirmed-{i}",
+                StandardAcl.AnyHost,
+                AclOperation.Read,
+                AclPermission.Allow
+            ));
+        _rules = rules
+            .Append(
+                new(
+                    "User:client-0",
+                    AclResource.Topic,
+                    AclPattern.Prefixed,
+                    "europe.",
+                    StandardAcl.AnyHost,
+                    AclOperation.Read,
+                    AclPermission.Allow
+                )
+            )
             .ToImmutableSortedSet(StandardAcl.Order);
         _authorizer = new AclAuthorizer(() => _rules, ["User:admin"]);
-        var client = new ClientIdentity("external", new IPEndPoint(IPAddress.Loopback, 1)) { Principal = "User:client-0" };
+        var client = new ClientIdentity("external", new IPEndPoint(IPAddress.Loopback, 1))
+        {
+            Principal = "User:client-0",
+        };
         _context = new RequestContext(new LocalRequest(), client, new RequestHeader(), TimeProvider.System);
     }
 
@@ -52,11 +77,16 @@ public class PermissionBenchmarks
     public int Fetch()
     {
         var allowed = 0;
-        for (var i = 0; i < 16; i++) allowed += _authorizer.Allows(_context!, AclOperation.Read, AclResource.Topic, Topics[i / 4]) ? 1 : 0; // set up
+        // set up
+        for (var i = 0; i < 16; i++)
+            allowed += _authorizer.Allows(_context!, AclOperation.Read, AclResource.Topic, Topics[i / 4]) ? 1 : 0;
         return allowed;
     }
 
     /// <summary>One that it has not.</summary>
     [Benchmark]
-    public bool New() => new AclEvaluator(_rules, "User:client-0", IPAddress.Loopback, AclOperation.Read, AclResource.Topic).Allows(Topic);
+    public bool New() =>
+        new AclEvaluator(_rules, "User:client-0", IPAddress.Loopback, AclOperation.Read, AclResource.Topic).Allows(
+            Topic
+        );
 }

@@ -3,7 +3,9 @@ using Confluent.Kafka;
 
 namespace RaftLog.ClientLoads;
 
-/// <summary>Confluent.Kafka, tuned for throughput as far as that keeps the guarantees that RaftLog.Client gives.</summary>
+/// <summary>
+/// Confluent.Kafka, tuned for throughput as far as that keeps the guarantees that RaftLog.Client gives.
+/// </summary>
 internal sealed class ConfluentContender : IContender
 {
     private static readonly TimeSpan FlushMax = TimeSpan.FromSeconds(60);
@@ -17,19 +19,21 @@ internal sealed class ConfluentContender : IContender
     {
         _options = options;
         _reported = report => _failure = report.Error.IsError ? report.Error : _failure;
-        _producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig
-        {
-            BootstrapServers = options.Bootstrap,
-            Acks = Acks.All,
-            EnableIdempotence = true,
-            LingerMs = options.Linger.TotalMilliseconds,
-            BatchSize = LoadOptions.BatchBytes,
-            BatchNumMessages = 1_000_000,
-            QueueBufferingMaxMessages = 1_000_000,
-            QueueBufferingMaxKbytes = 64 << 10,
-            SocketNagleDisable = true,
-            DeliveryReportFields = "status",
-        }).Build();
+        _producer = new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig
+            {
+                BootstrapServers = options.Bootstrap,
+                Acks = Acks.All,
+                EnableIdempotence = true,
+                LingerMs = options.Linger.TotalMilliseconds,
+                BatchSize = LoadOptions.BatchBytes,
+                BatchNumMessages = 1_000_000,
+                QueueBufferingMaxMessages = 1_000_000,
+                QueueBufferingMaxKbytes = 64 << 10,
+                SocketNagleDisable = true,
+                DeliveryReportFields = "status",
+            }
+        ).Build();
     }
 
     public async ValueTask EnqueueAsync(byte[] value)
@@ -48,18 +52,27 @@ internal sealed class ConfluentContender : IContender
         }
     }
 
-    public Task FlushAsync() => Task.Run(() =>
-    {
-        var left = _producer.Flush(FlushMax);
-        if (left > 0) throw new IOException($"{left} records were not acknowledged in time.");
-        if (_failure is { } failure) throw new IOException(failure.ToString());
-    });
+    public Task FlushAsync() =>
+        Task.Run(() =>
+        {
+            var left = _producer.Flush(FlushMax);
+            if (left > 0)
+                throw new IOException($"{left} records were not acknowledged in time.");
+            if (_failure is { } failure)
+                throw new IOException(failure.ToString());
+        });
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public async ValueTask SendAsync(byte[] value) => await _producer.ProduceAsync(_options.Topic, new Message<Null, byte[]> { Value = value });
+    public async ValueTask SendAsync(byte[] value) =>
+        await _producer.ProduceAsync(_options.Topic, new Message<Null, byte[]> { Value = value });
 
     public Task ReadAsync(Func<byte[], bool> take) =>
-        Task.Factory.StartNew(() => Read(take), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(
+            () => Read(take),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     public ValueTask DisposeAsync()
     {
@@ -78,11 +91,16 @@ internal sealed class ConfluentContender : IContender
             SocketNagleDisable = true,
             ConsumeResultFields = "none",
 
-            // By default librdkafka stops fetching for a second whenever its prefetch queue is full, and the queue drains long before that.
+            // By default librdkafka stops fetching for a second whenever its prefetch queue is full, and the queue
+            // drains long before that.
             FetchQueueBackoffMs = 10,
         };
         using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).Build();
-        consumer.Assign(Enumerable.Range(0, _options.Partitions).Select(p => new TopicPartitionOffset(_options.Topic, p, Offset.Beginning)));
+        consumer.Assign(
+            Enumerable
+                .Range(0, _options.Partitions)
+                .Select(p => new TopicPartitionOffset(_options.Topic, p, Offset.Beginning))
+        );
         while (take(consumer.Consume(CancellationToken.None).Message.Value))
         {
             // Until the taker has enough.

@@ -12,6 +12,8 @@ internal interface IContender : IAsyncDisposable
     /// <summary>Sends a record and waits until it is acknowledged.</summary>
     ValueTask SendAsync(byte[] value);
 
-    /// <summary>Gives every record of the topic, from its first on, to <paramref name="take"/>, until that returns false.</summary>
+    /// <summary>
+    /// Gives every record of the topic, from its first on, to <paramref name="take"/>, until that returns false.
+    /// </summary>
     Task ReadAsync(Func<byte[], bool> take);
 }

@@ -26,7 +26,8 @@ internal static class Loads
             var records = 0L;
             while (clock.Elapsed < duration)
             {
-                for (var i = 0; i < 64; i++) await client.EnqueueAsync(value);
+                for (var i = 0; i < 64; i++)
+                    await client.EnqueueAsync(value);
                 records += 64;
             }
 
@@ -60,16 +61,18 @@ internal static class Loads
     }
 
     /// <summary>
-    /// Reads the same records from the start, again and again. Each pass is timed from its first record to its last, so that creating and
-    /// closing a consumer does not count.
+    /// Reads the same records from the start, again and again. Each pass is timed from its first record to its last, so
+    /// that creating and closing a consumer does not count.
     /// </summary>
     internal static async Task<string> ConsumeAsync(IContender client, LoadOptions options)
     {
         var stored = StoredBytes / options.RecordBytes;
         var value = NewValue(options);
-        for (var i = 0; i < stored; i++) await client.EnqueueAsync(value);
+        for (var i = 0; i < stored; i++)
+            await client.EnqueueAsync(value);
         await client.FlushAsync();
-        Cost start = default, total = default;
+        Cost start = default,
+            total = default;
         var records = 0L;
         await WarmUpAsync(options, RunAsync);
         await RunAsync(options.Duration);
@@ -79,20 +82,25 @@ internal static class Loads
         {
             (records, total) = (0, default);
             var clock = Stopwatch.StartNew();
-            while (clock.Elapsed < duration) await client.ReadAsync(Take);
+            while (clock.Elapsed < duration)
+                await client.ReadAsync(Take);
             return records;
         }
 
         bool Take(byte[] record)
         {
-            if (records++ % stored == 0) start = Cost.Now;
-            if (records % stored != 0) return true;
+            if (records++ % stored == 0)
+                start = Cost.Now;
+            if (records % stored != 0)
+                return true;
             total += Cost.Now - start;
             return false;
         }
     }
 
-    /// <summary>Records at fixed times, whatever became of those before; from the time a record was due until a consumer has it.</summary>
+    /// <summary>
+    /// Records at fixed times, whatever became of those before; from the time a record was due until a consumer has it.
+    /// </summary>
     internal static async Task<string> EndToEndAsync(IContender client, LoadOptions options)
     {
         var latencies = new LongHistogram(MicrosecondsMax, 3);
@@ -117,7 +125,8 @@ internal static class Loads
             for (var i = 0L; i < count; i++, sent++)
             {
                 var due = start + (i * Stopwatch.Frequency / RatePerSecond);
-                while (Stopwatch.GetTimestamp() < due) await Task.Delay(1);
+                while (Stopwatch.GetTimestamp() < due)
+                    await Task.Delay(1);
                 MemoryMarshal.Write(value, due);
                 await client.EnqueueAsync(value);
             }
@@ -127,7 +136,8 @@ internal static class Loads
 
         bool Take(byte[] record)
         {
-            if (received++ >= Volatile.Read(ref measuredFrom)) Record(latencies, MemoryMarshal.Read<long>(record));
+            if (received++ >= Volatile.Read(ref measuredFrom))
+                Record(latencies, MemoryMarshal.Read<long>(record));
             return received < Volatile.Read(ref end);
         }
     }
@@ -137,7 +147,11 @@ internal static class Loads
     {
         const int Few = 10;
         const int RoundsMax = 6;
-        for (var (round, compiled) = (0, -1L); round < RoundsMax && JitInfo.GetCompiledMethodCount() - compiled > Few; round++)
+        for (
+            var (round, compiled) = (0, -1L);
+            round < RoundsMax && JitInfo.GetCompiledMethodCount() - compiled > Few;
+            round++
+        )
         {
             compiled = JitInfo.GetCompiledMethodCount();
             await runAsync(options.WarmUp);
@@ -154,5 +168,6 @@ internal static class Loads
     private static void Record(LongHistogram histogram, long start) =>
         histogram.RecordValue(Math.Clamp((long)Stopwatch.GetElapsedTime(start).TotalMicroseconds, 1, MicrosecondsMax));
 
-    private static string Percentiles(LongHistogram histogram) => $" {histogram.GetValueAtPercentile(50)} {histogram.GetValueAtPercentile(99)}";
+    private static string Percentiles(LongHistogram histogram) =>
+        $" {histogram.GetValueAtPercentile(50)} {histogram.GetValueAtPercentile(99)}";
 }

@@ -13,7 +13,9 @@ internal sealed class RaftLogContender : IContender
     {
         _options = options;
         _client = new RaftLogClient(options.Bootstrap);
-        _producer = _client.CreateProducer<byte[]?, byte[]>(new() { Linger = options.Linger, BatchBytes = LoadOptions.BatchBytes });
+        _producer = _client.CreateProducer<byte[]?, byte[]>(
+            new() { Linger = options.Linger, BatchBytes = LoadOptions.BatchBytes }
+        );
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
@@ -29,7 +31,8 @@ internal sealed class RaftLogContender : IContender
         await using var reader = _client.CreateReader<byte[], byte[]>(_options.Topic);
         await foreach (var record in reader.ReadAsync(Position.Earliest))
         {
-            if (!take(record.Value!)) return;
+            if (!take(record.Value!))
+                return;
         }
     }
 

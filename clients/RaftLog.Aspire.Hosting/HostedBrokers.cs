@@ -7,7 +7,8 @@ using RaftLog.Testing;
 namespace RaftLog.Aspire.Hosting;
 
 /// <summary>
-/// Runs a resource's brokers: starts them when Aspire initializes the resource, publishes their state and logs, and stops them with the app host.
+/// Runs a resource's brokers: starts them when Aspire initializes the resource, publishes their state and logs, and
+/// stops them with the app host.
 /// </summary>
 internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
 {
@@ -19,32 +20,62 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
         try
         {
             // Waits for the resource's WaitFor dependencies.
-            await started.Eventing.PublishAsync(new BeforeResourceStartedEvent(resource, started.Services), ct).ConfigureAwait(false);
-            await started.Notifications.PublishUpdateAsync(resource, static s => s with { State = KnownResourceStates.Starting }).ConfigureAwait(false);
-            var servers = await RunAsync(new EmbeddedBrokerOptions { DataDirectory = resource.DataFolder, LoggerFactory = new ResourceLog(started.Logger) }, ct).ConfigureAwait(false);
+            await started
+                .Eventing.PublishAsync(new BeforeResourceStartedEvent(resource, started.Services), ct)
+                .ConfigureAwait(false);
+            await started
+                .Notifications.PublishUpdateAsync(resource, static s => s with { State = KnownResourceStates.Starting })
+                .ConfigureAwait(false);
+            var servers = await RunAsync(
+                    new EmbeddedBrokerOptions
+                    {
+                        DataDirectory = resource.DataFolder,
+                        LoggerFactory = new ResourceLog(started.Logger),
+                    },
+                    ct
+                )
+                .ConfigureAwait(false);
             _servers = servers;
             resource.Servers.Known.SetResult(servers);
-            await started.Eventing.PublishAsync(new ConnectionStringAvailableEvent(resource, started.Services), ct).ConfigureAwait(false);
-            await started.Notifications.PublishUpdateAsync(resource, s => s with
-            {
-                State = KnownResourceStates.Running,
-                StartTimeStamp = TimeProvider.System.GetUtcNow().UtcDateTime,
-                Properties = [new("Bootstrap servers", servers), new("Data", resource.DataFolder ?? "in memory")],
-            }).ConfigureAwait(false);
+            await started
+                .Eventing.PublishAsync(new ConnectionStringAvailableEvent(resource, started.Services), ct)
+                .ConfigureAwait(false);
+            await started
+                .Notifications.PublishUpdateAsync(resource, s =>
+                    s with
+                    {
+                        State = KnownResourceStates.Running,
+                        StartTimeStamp = TimeProvider.System.GetUtcNow().UtcDateTime,
+                        Properties =
+                        [
+                            new("Bootstrap servers", servers),
+                            new("Data", resource.DataFolder ?? "in memory"),
+                        ],
+                    }
+                )
+                .ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // Error boundary: no caller handles this exception, so report it through the resource's state and log.
             resource.Servers.Known.TrySetException(e);
             BrokersLog.CannotStart(started.Logger, e, resource.Name);
-            await started.Notifications.PublishUpdateAsync(resource, static s => s with { State = KnownResourceStates.FailedToStart }).ConfigureAwait(false);
+            await started
+                .Notifications.PublishUpdateAsync(resource, static s =>
+                    s with
+                    {
+                        State = KnownResourceStates.FailedToStart,
+                    }
+                )
+                .ConfigureAwait(false);
         }
     }
 
     /// <summary>Checks that a client can connect.</summary>
     internal async Task<HealthCheckResult> CheckAsync(CancellationToken ct)
     {
-        if (_servers is not { } servers) return HealthCheckResult.Unhealthy("The broker has not started yet.");
+        if (_servers is not { } servers)
+            return HealthCheckResult.Unhealthy("The broker has not started yet.");
         var client = new RaftLogClient(servers);
         await using (client.ConfigureAwait(false))
         {
@@ -62,7 +93,8 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
 
     Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    Task IHostedService.StopAsync(CancellationToken cancellationToken) => _running?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    Task IHostedService.StopAsync(CancellationToken cancellationToken) =>
+        _running?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
     private async Task<string> RunAsync(EmbeddedBrokerOptions options, CancellationToken ct)
     {

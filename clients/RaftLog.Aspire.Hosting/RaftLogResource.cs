@@ -2,7 +2,10 @@ namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>A RaftLog broker or cluster that runs inside the app host. Created by <c>AddRaftLog</c>.</summary>
 /// <param name="name">The name of the resource and of its connection string.</param>
-public sealed class RaftLogResource([ResourceName] string name) : Resource(name), IResourceWithConnectionString, IResourceWithWaitSupport
+public sealed class RaftLogResource([ResourceName] string name)
+    : Resource(name),
+        IResourceWithConnectionString,
+        IResourceWithWaitSupport
 {
     /// <summary>The bootstrap servers. Resolving the value waits until the brokers have started.</summary>
     public ReferenceExpression ConnectionStringExpression => ReferenceExpression.Create($"{Servers}");
@@ -21,6 +24,7 @@ public sealed class RaftLogResource([ResourceName] string name) : Resource(name)
 
         public string ValueExpression => $"{{{resource}.connectionString}}";
 
-        public async ValueTask<string?> GetValueAsync(CancellationToken cancellationToken = default) => await Known.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        public async ValueTask<string?> GetValueAsync(CancellationToken cancellationToken = default) =>
+            await Known.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

@@ -7,7 +7,8 @@ internal sealed class ResourceLog(ILogger log) : ILoggerFactory
 {
     public ILogger CreateLogger(string categoryName) => log;
 
-    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("Aspire owns this log; providers cannot be added.");
+    public void AddProvider(ILoggerProvider provider) =>
+        throw new NotSupportedException("Aspire owns this log; providers cannot be added.");
 
     public void Dispose()
     {

@@ -15,10 +15,21 @@ internal static class BrokerSection
         List<string> errors = [.. configuration.Errors.Select(static e => e.ToString())];
 
         // Otherwise a misspelled section name would start an empty broker in a different folder.
-        if (!section.Exists()) errors.Add($"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one.");
-        if (section.Value is not null) errors.Add($"{section.Path}: expected a section, found a plain value. Put the keys of broker.yaml below it.");
-        if (section.GetSection("Logging").Exists()) errors.Add($"{section.Path}:Logging: the broker writes to the application's log. Leave this out, and set the application's Logging.");
-        return errors.Count == 0 ? configuration.Options : throw new OptionsValidationException(section.Path, typeof(BrokerOptions), errors);
+        if (!section.Exists())
+            errors.Add(
+                $"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one."
+            );
+        if (section.Value is not null)
+            errors.Add(
+                $"{section.Path}: expected a section, found a plain value. Put the keys of broker.yaml below it."
+            );
+        if (section.GetSection("Logging").Exists())
+            errors.Add(
+                $"{section.Path}:Logging: the broker writes to the application's log. Leave this out, and set the application's Logging."
+            );
+        return errors.Count == 0
+            ? configuration.Options
+            : throw new OptionsValidationException(section.Path, typeof(BrokerOptions), errors);
     }
 
     private static IEnumerable<KeyValuePair<string, string>> Leaves(IConfigurationSection section, string prefix)
@@ -32,7 +43,8 @@ internal static class BrokerSection
                 yield return leaf;
             }
 
-            if (isLeaf || child.Value is not null) yield return KeyValuePair.Create(prefix + child.Key, child.Value ?? "");
+            if (isLeaf || child.Value is not null)
+                yield return KeyValuePair.Create(prefix + child.Key, child.Value ?? "");
         }
     }
 }

@@ -6,10 +6,12 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Broker.Hosting;
 
 /// <summary>
-/// Starts the broker before all other services and stops it after them. This <see cref="BackgroundService"/> faults if the broker fails, which by
-/// default makes the host stop the application.
+/// Starts the broker before all other services and stops it after them. This <see cref="BackgroundService"/> faults if
+/// the broker fails, which by default makes the host stop the application.
 /// </summary>
-internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker broker, ILoggerFactory loggers) : BackgroundService, IHostedLifecycleService
+internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker broker, ILoggerFactory loggers)
+    : BackgroundService,
+        IHostedLifecycleService
 {
     /// <summary>The time allowed for in-flight requests to finish at shutdown.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
@@ -18,8 +20,11 @@ internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker brok
     {
         var options = read();
         var log = loggers.CreateLogger("RaftLog.Broker.Hosting");
-        foreach (var warning in BrokerOptionsChecks.WarningsOf(options)) BrokerLog.ConfigurationWarning(log, warning);
-        broker.Server = await BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = loggers }, cancellationToken).ConfigureAwait(false);
+        foreach (var warning in BrokerOptionsChecks.WarningsOf(options))
+            BrokerLog.ConfigurationWarning(log, warning);
+        broker.Server = await BrokerServer
+            .StartAsync(options, new BrokerDependencies { LoggerFactory = loggers }, cancellationToken)
+            .ConfigureAwait(false);
         BrokerLog.Ready(log, broker.BootstrapServers, broker.AdminAddress);
     }
 
@@ -27,7 +32,10 @@ internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker brok
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => broker.Server?.StopAsync(DrainTimeout) ?? Task.CompletedTask;
+    public Task StoppedAsync(CancellationToken cancellationToken) =>
+        broker.Server?.StopAsync(DrainTimeout) ?? Task.CompletedTask;
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => broker.Server!.Completion.WaitAsync(stoppingToken); // set at startup
+    // set at startup
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        broker.Server!.Completion.WaitAsync(stoppingToken);
 }

@@ -9,9 +9,7 @@ public sealed class RaftLogBroker : IAsyncDisposable
     private volatile BrokerServer? _server;
 
     /// <summary>Created by dependency injection.</summary>
-    internal RaftLogBroker()
-    {
-    }
+    internal RaftLogBroker() { }
 
     /// <summary>The broker's address for clients on this machine, such as <c>localhost:9092</c>.</summary>
     /// <exception cref="InvalidOperationException">The broker has not started yet.</exception>
@@ -28,7 +26,11 @@ public sealed class RaftLogBroker : IAsyncDisposable
         set => _server = value;
     }
 
-    private BrokerServer Started => _server ?? throw new InvalidOperationException("The broker has not started yet. It starts before the application's other services.");
+    private BrokerServer Started =>
+        _server
+        ?? throw new InvalidOperationException(
+            "The broker has not started yet. It starts before the application's other services."
+        );
 
     /// <summary>Stops the broker if the application is disposed without being stopped.</summary>
     ValueTask IAsyncDisposable.DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;

@@ -11,7 +11,8 @@ public sealed class RaftLogBrokerBuilder
     public IServiceCollection Services { get; }
 
     /// <summary>
-    /// Adds the health check <c>raftlog-broker</c>, which reports whether the broker can serve clients and any problems that need attention.
+    /// Adds the health check <c>raftlog-broker</c>, which reports whether the broker can serve clients and any problems
+    /// that need attention.
     /// </summary>
     /// <param name="tags">Tags for filtering health checks.</param>
     public RaftLogBrokerBuilder AddHealthCheck(params string[] tags)

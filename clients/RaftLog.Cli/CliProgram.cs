@@ -4,21 +4,35 @@ using RaftLog.Cli.Completion;
 
 namespace RaftLog.Cli;
 
-/// <summary>Parses the arguments, runs the command, and turns any failure into an exit code and a three-line error message.</summary>
+/// <summary>
+/// Parses the arguments, runs the command, and turns any failure into an exit code and a three-line error message.
+/// </summary>
 internal static class CliProgram
 {
     /// <param name="arguments">The arguments after the program name.</param>
     /// <param name="cliEnvironment">The process environment.</param>
     /// <param name="interrupt">Cancelled by Ctrl-C.</param>
     /// <returns>One of <see cref="ExitCode"/>.</returns>
-    internal static async Task<int> RunAsync(string[] arguments, CliEnvironment cliEnvironment, CancellationToken interrupt)
+    internal static async Task<int> RunAsync(
+        string[] arguments,
+        CliEnvironment cliEnvironment,
+        CancellationToken interrupt
+    )
     {
         var tree = new CommandTree();
         try
         {
             if (arguments is [Suggest.CommandName, .. var completionArguments])
             {
-                cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(string.Concat((await Suggest.ForAsync(tree, completionArguments, cliEnvironment, interrupt)).Select(static word => word + "\n"))));
+                cliEnvironment.Out.Write(
+                    Encoding.UTF8.GetBytes(
+                        string.Concat(
+                            (await Suggest.ForAsync(tree, completionArguments, cliEnvironment, interrupt)).Select(
+                                static word => word + "\n"
+                            )
+                        )
+                    )
+                );
                 return (int)ExitCode.Success;
             }
 
@@ -32,7 +46,8 @@ internal static class CliProgram
             await using var run = new Invocation(tree, parseResult, cliEnvironment, interrupt);
             var failure = UsageErrors.Find(parseResult) ?? await RunAsync((Verb)parseResult.CommandResult.Command, run);
             run.Output.End(failure);
-            if (failure is { ExitCode: not ExitCode.Interrupted }) run.Terminal.WriteError(failure);
+            if (failure is { ExitCode: not ExitCode.Interrupted })
+                run.Terminal.WriteError(failure);
             return (int)(failure?.ExitCode ?? run.ExitCode);
         }
         catch (IOException e) when (Printer.IsBrokenPipe(e))
@@ -42,7 +57,14 @@ internal static class CliProgram
         }
         catch (IOException e)
         {
-            new Terminal(cliEnvironment).WriteError(new CliException(ExitCode.Failed, "Cannot write to stdout.", e.Message, "Check the file or pipe that stdout is redirected to."));
+            new Terminal(cliEnvironment).WriteError(
+                new CliException(
+                    ExitCode.Failed,
+                    "Cannot write to stdout.",
+                    e.Message,
+                    "Check the file or pipe that stdout is redirected to."
+                )
+            );
             return (int)ExitCode.Failed;
         }
     }
@@ -58,14 +80,30 @@ internal static class CliProgram
         {
             const string Advice = "The cluster may still have applied the request, so check before you retry.";
             return run.IsInterrupted
-                ? new CliException(ExitCode.Interrupted, $"{CliRootCommand.PathOf(verb)} did not finish.", "It was interrupted.", Advice)
-                : new CliException(ExitCode.TimedOut, $"{CliRootCommand.PathOf(verb)} did not finish.", "The --timeout expired.", $"Increase --timeout. {Advice}");
+                ? new CliException(
+                    ExitCode.Interrupted,
+                    $"{CliRootCommand.PathOf(verb)} did not finish.",
+                    "It was interrupted.",
+                    Advice
+                )
+                : new CliException(
+                    ExitCode.TimedOut,
+                    $"{CliRootCommand.PathOf(verb)} did not finish.",
+                    "The --timeout expired.",
+                    $"Increase --timeout. {Advice}"
+                );
         }
         catch (Exception e) when (!Printer.IsBrokenPipe(e))
         {
             run.Terminal.WriteVerbose(e.ToString().Split('\n'));
-            return Failures.Translate(e) is { } failure ? run.WithConnectionFlags(failure) : new CliException(
-                ExitCode.Failed, $"{CliRootCommand.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and include the output in a bug report.");
+            return Failures.Translate(e) is { } failure
+                ? run.WithConnectionFlags(failure)
+                : new CliException(
+                    ExitCode.Failed,
+                    $"{CliRootCommand.PathOf(verb)} failed unexpectedly.",
+                    $"{e.GetType().Name}: {e.Message}",
+                    "Run it again with --verbose, and include the output in a bug report."
+                );
         }
     }
 }

@@ -8,7 +8,12 @@ internal sealed class VersionVerb() : Verb("version", "Show the version of this 
 {
     internal override Task RunAsync(Invocation run)
     {
-        var row = new Row { { "version", BuildIdentity.Version }, { "commit", BuildIdentity.Commit }, { "platform", RuntimeInformation.RuntimeIdentifier } };
+        var row = new Row
+        {
+            { "version", BuildIdentity.Version },
+            { "commit", BuildIdentity.Commit },
+            { "platform", RuntimeInformation.RuntimeIdentifier },
+        };
         run.Output.ItemWithMessage("Version", row, $"raftlog {BuildIdentity.Version} ({BuildIdentity.Commit})");
         return Task.CompletedTask;
     }

@@ -9,7 +9,8 @@ internal sealed class ClientOptionsValidator(string name, string place) : IValid
 {
     public ValidateOptionsResult Validate(string? validated, RaftLogClientOptions options)
     {
-        if (validated != name) return ValidateOptionsResult.Skip;
+        if (validated != name)
+            return ValidateOptionsResult.Skip;
         try
         {
             // An unused client holds no resources and need not be disposed.

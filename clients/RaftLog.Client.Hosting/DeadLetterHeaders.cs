@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Headers that describe a dead-lettered record's origin and failure. Their values are text. They follow the record's original headers; if the record
-/// was dead-lettered more than once, the last header of each name applies.
+/// Headers that describe a dead-lettered record's origin and failure. Their values are text. They follow the record's
+/// original headers; if the record was dead-lettered more than once, the last header of each name applies.
 /// </summary>
 public static class DeadLetterHeaders
 {
@@ -15,7 +15,9 @@ public static class DeadLetterHeaders
     /// <summary>The offset in the source partition.</summary>
     public const string Offset = "raftlog-dlq-offset";
 
-    /// <summary>The original timestamp in ISO 8601 format. The dead letter's own timestamp is the time of the failure.</summary>
+    /// <summary>
+    /// The original timestamp in ISO 8601 format. The dead letter's own timestamp is the time of the failure.
+    /// </summary>
     public const string Timestamp = "raftlog-dlq-timestamp";
 
     /// <summary>The group whose handler failed.</summary>

@@ -3,7 +3,9 @@ namespace RaftLog.Client.Hosting;
 /// <summary>Formats exception messages for users.</summary>
 internal static class ExceptionMessages
 {
-    /// <summary>Returns the message without the parameter name that .NET appends, which is meaningless in a configuration error.</summary>
+    /// <summary>
+    /// Returns the message without the parameter name that .NET appends, which is meaningless in a configuration error.
+    /// </summary>
     internal static string Of(ArgumentException exception)
     {
         var at = exception.Message.IndexOf(" (Parameter '", StringComparison.Ordinal);

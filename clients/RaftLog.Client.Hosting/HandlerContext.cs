@@ -14,6 +14,8 @@ public sealed class HandlerContext<TKey, TValue>
     /// <summary>The handler's consumer group.</summary>
     public required string GroupId { get; init; }
 
-    /// <summary>The attempt number, starting at 1. Resets after a restart or rebalance. Always 1 for a batch of several records.</summary>
+    /// <summary>
+    /// The attempt number, starting at 1. Resets after a restart or rebalance. Always 1 for a batch of several records.
+    /// </summary>
     public int Attempt { get; init; } = 1;
 }

@@ -11,7 +11,9 @@ public sealed record HandlerOptions<TKey, TValue>
     /// <summary>The topics to consume. A topic that does not exist yet is consumed once it is created.</summary>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
 
-    /// <summary>The start position for partitions without a committed offset. Defaults to <see cref="Position.Earliest"/>.</summary>
+    /// <summary>
+    /// The start position for partitions without a committed offset. Defaults to <see cref="Position.Earliest"/>.
+    /// </summary>
     public Position StartAt { get; set; } = Position.Earliest;
 
     /// <summary>The isolation level for transactional records. Defaults to <c>read_committed</c>.</summary>
@@ -24,13 +26,14 @@ public sealed record HandlerOptions<TKey, TValue>
     public IDeserializer<TValue>? ValueDeserializer { get; set; }
 
     /// <summary>
-    /// Concurrency and ordering. A record that is being retried blocks the records ordered after it. Does not apply to batch handlers.
+    /// Concurrency and ordering. A record that is being retried blocks the records ordered after it. Does not apply to
+    /// batch handlers.
     /// </summary>
     public ProcessingOptions Processing { get; set; } = new();
 
     /// <summary>
-    /// The maximum number of attempts before a record goes to <see cref="DeadLetterTopic"/>. Without that topic, the record is retried until it
-    /// succeeds. Defaults to 5.
+    /// The maximum number of attempts before a record goes to <see cref="DeadLetterTopic"/>. Without that topic, the
+    /// record is retried until it succeeds. Defaults to 5.
     /// </summary>
     public int AttemptsMax { get; set; } = 5;
 
@@ -41,34 +44,36 @@ public sealed record HandlerOptions<TKey, TValue>
     public TimeSpan RetryBackoffMax { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Overrides the retries for specific exceptions. The first rule that matches the thrown exception applies; inner exceptions are not examined. If
-    /// no rule matches, <see cref="AttemptsMax"/> applies. Empty by default.
+    /// Overrides the retries for specific exceptions. The first rule that matches the thrown exception applies; inner
+    /// exceptions are not examined. If no rule matches, <see cref="AttemptsMax"/> applies. Empty by default.
     /// </summary>
     public IReadOnlyList<RetryRule> RetryRules { get; set; } = [];
 
     /// <summary>
-    /// The topic for records that fail in the handler or cannot be deserialized. Their key, value and headers are preserved, and
-    /// <see cref="DeadLetterHeaders"/> are added. If null, a failing record blocks the records ordered after it.
+    /// The topic for records that fail in the handler or cannot be deserialized. Their key, value and headers are
+    /// preserved, and <see cref="DeadLetterHeaders"/> are added. If null, a failing record blocks the records ordered
+    /// after it.
     /// </summary>
     public string? DeadLetterTopic { get; set; }
 
     /// <summary>
-    /// The maximum number of records to dead-letter or skip for deserialization errors while no record has been deserialized since startup. Beyond
-    /// this limit the handler's types are probably wrong, so the health check fails and further such records wait until a record deserializes.
-    /// Unlimited by default, because a topic may begin with many malformed records.
+    /// The maximum number of records to dead-letter or skip for deserialization errors while no record has been
+    /// deserialized since startup. Beyond this limit the handler's types are probably wrong, so the health check fails
+    /// and further such records wait until a record deserializes. Unlimited by default, because a topic may begin with
+    /// many malformed records.
     /// </summary>
     public int UnreadableMax { get; set; } = int.MaxValue;
 
     /// <summary>
-    /// The processing time for one record after which the health check reports Degraded and names the record. The handler is not interrupted.
-    /// Defaults to five minutes.
+    /// The processing time for one record after which the health check reports Degraded and names the record. The
+    /// handler is not interrupted. Defaults to five minutes.
     /// </summary>
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// How long the application keeps its partitions without a successful heartbeat. After that it stops reading them and rejoins. The classic
-    /// protocol sends this value to the coordinator. With KIP-848, set it to the brokers' <c>group.consumer.session.timeout.ms</c>. Defaults to 45
-    /// seconds, like that config.
+    /// How long the application keeps its partitions without a successful heartbeat. After that it stops reading them
+    /// and rejoins. The classic protocol sends this value to the coordinator. With KIP-848, set it to the brokers'
+    /// <c>group.consumer.session.timeout.ms</c>. Defaults to 45 seconds, like that config.
     /// </summary>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
 
@@ -78,8 +83,10 @@ public sealed record HandlerOptions<TKey, TValue>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
     {
-        if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("GroupId is empty: set it to the consumer group's id.", nameof(GroupId));
-        if (Topics.Count == 0) throw new ArgumentException("Topics is empty: list the topics to consume.", nameof(Topics));
+        if (string.IsNullOrEmpty(GroupId))
+            throw new ArgumentException("GroupId is empty: set it to the consumer group's id.", nameof(GroupId));
+        if (Topics.Count == 0)
+            throw new ArgumentException("Topics is empty: list the topics to consume.", nameof(Topics));
         ArgumentNullException.ThrowIfNull(Processing);
         Processing.Check();
         ArgumentOutOfRangeException.ThrowIfLessThan(AttemptsMax, 1);
@@ -87,10 +94,18 @@ public sealed record HandlerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(RetryBackoff, nameof(RetryBackoff));
         RaftLogClientOptions.CheckPositive(RetryBackoffMax, nameof(RetryBackoffMax));
         RaftLogClientOptions.CheckPositive(StuckAfter, nameof(StuckAfter));
-        if (DeadLetterTopic is { Length: 0 }) throw new ArgumentException("DeadLetterTopic is empty: name a topic, or leave it null.", nameof(DeadLetterTopic));
+        if (DeadLetterTopic is { Length: 0 })
+            throw new ArgumentException(
+                "DeadLetterTopic is empty: name a topic, or leave it null.",
+                nameof(DeadLetterTopic)
+            );
         if (DeadLetterTopic is not null && Topics.Contains(DeadLetterTopic))
-            throw new ArgumentException($"DeadLetterTopic is {DeadLetterTopic}, which is one of Topics: a failing record would be redelivered forever.", nameof(DeadLetterTopic));
-        if (RetryRules is null) throw new ArgumentException("RetryRules is null. Use an empty list for no rules.", nameof(RetryRules));
+            throw new ArgumentException(
+                $"DeadLetterTopic is {DeadLetterTopic}, which is one of Topics: a failing record would be redelivered forever.",
+                nameof(DeadLetterTopic)
+            );
+        if (RetryRules is null)
+            throw new ArgumentException("RetryRules is null. Use an empty list for no rules.", nameof(RetryRules));
         RetryRule.Check(RetryRules, hasDeadLetterTopic: DeadLetterTopic is not null);
     }
 }

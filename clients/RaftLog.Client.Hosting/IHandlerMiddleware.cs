@@ -7,13 +7,17 @@ namespace RaftLog.Client.Hosting;
 public interface IHandlerMiddleware
 {
     /// <summary>
-    /// Runs one attempt. If this method returns, the records count as processed, even if <paramref name="next"/> threw or was not called. If it
-    /// throws, the attempt fails and the retry rules apply to the exception.
+    /// Runs one attempt. If this method returns, the records count as processed, even if <paramref name="next"/> threw
+    /// or was not called. If it throws, the attempt fails and the retry rules apply to the exception.
     /// </summary>
     /// <param name="context">The records and their handler.</param>
     /// <param name="next">Calls the next middleware, or the handler, with the given token.</param>
     /// <param name="ct">Cancelled when the application's shutdown timeout expires.</param>
     /// <typeparam name="TKey">The type of the handler's keys.</typeparam>
     /// <typeparam name="TValue">The type of the handler's values.</typeparam>
-    ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct);
+    ValueTask InvokeAsync<TKey, TValue>(
+        HandlerContext<TKey, TValue> context,
+        Func<CancellationToken, ValueTask> next,
+        CancellationToken ct
+    );
 }

@@ -8,18 +8,23 @@ using Microsoft.Extensions.Options;
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Reads client options from a configuration section and reports all invalid keys together, by full path. Uses no reflection, so it also works in
-/// trimmed and Native AOT applications.
+/// Reads client options from a configuration section and reports all invalid keys together, by full path. Uses no
+/// reflection, so it also works in trimmed and Native AOT applications.
 /// </summary>
 /// <param name="section">The section.</param>
-/// <param name="application">The application's root configuration, used to inspect individual providers; null if unavailable.</param>
+/// <param name="application">
+/// The application's root configuration, used to inspect individual providers; null if unavailable.
+/// </param>
 internal sealed class OptionsReader(IConfigurationSection section, IConfiguration? application)
 {
-    private static readonly Dictionary<string, Action<RaftLogClientOptions, string>> ClientKeys = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly Dictionary<string, Action<RaftLogClientOptions, string>> ClientKeys = new(
+        StringComparer.OrdinalIgnoreCase
+    )
     {
         [nameof(RaftLogClientOptions.ClientId)] = static (o, text) => o.ClientId = text,
         [nameof(RaftLogClientOptions.ConnectTimeout)] = static (o, text) => o.ConnectTimeout = Duration(text),
-        [nameof(RaftLogClientOptions.ConnectionIdleMax)] = static (o, text) => o.ConnectionIdleMax = DurationOrInfinite(text),
+        [nameof(RaftLogClientOptions.ConnectionIdleMax)] = static (o, text) =>
+            o.ConnectionIdleMax = DurationOrInfinite(text),
         [nameof(RaftLogClientOptions.TcpKeepAlive)] = static (o, text) => o.TcpKeepAlive = DurationOrInfinite(text),
         [nameof(RaftLogClientOptions.RequestTimeout)] = static (o, text) => o.RequestTimeout = Duration(text),
         [nameof(RaftLogClientOptions.CallTimeout)] = static (o, text) => o.CallTimeout = Duration(text),
@@ -29,7 +34,9 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         [nameof(RaftLogClientOptions.MemoryBytesMax)] = static (o, text) => o.MemoryBytesMax = ParseInteger(text),
     };
 
-    private static readonly Dictionary<string, Action<TlsOptions, string>> TlsKeys = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly Dictionary<string, Action<TlsOptions, string>> TlsKeys = new(
+        StringComparer.OrdinalIgnoreCase
+    )
     {
         [nameof(TlsOptions.Enabled)] = static (o, text) => o.Enabled = ParseBoolean(text),
         [nameof(TlsOptions.CaFile)] = static (o, text) => o.CaFile = text,
@@ -42,23 +49,31 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         [nameof(TlsOptions.ServerName)] = static (o, text) => o.ServerName = text,
     };
 
-    private static readonly Dictionary<string, Action<CertificateStoreOptions, string>> StoreKeys = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly Dictionary<string, Action<CertificateStoreOptions, string>> StoreKeys = new(
+        StringComparer.OrdinalIgnoreCase
+    )
     {
-        [nameof(CertificateStoreOptions.Location)] = static (o, text) => o.Location = ParseEnum<StoreLocation>(text, "store location"),
+        [nameof(CertificateStoreOptions.Location)] = static (o, text) =>
+            o.Location = ParseEnum<StoreLocation>(text, "store location"),
         [nameof(CertificateStoreOptions.Name)] = static (o, text) => o.Name = text,
         [nameof(CertificateStoreOptions.Thumbprint)] = static (o, text) => o.Thumbprint = text,
         [nameof(CertificateStoreOptions.Subject)] = static (o, text) => o.Subject = text,
     };
 
-    private static readonly Dictionary<string, Action<SaslOptions, string>> SaslKeys = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly Dictionary<string, Action<SaslOptions, string>> SaslKeys = new(
+        StringComparer.OrdinalIgnoreCase
+    )
     {
         [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = ParseEnum<SaslMechanism>(text, "mechanism"),
         [nameof(SaslOptions.Username)] = static (o, text) => o.Username = text,
         [nameof(SaslOptions.Password)] = static (o, text) => o.Password = text,
-        [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) => o.AllowUnencryptedSecrets = ParseBoolean(text),
+        [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) =>
+            o.AllowUnencryptedSecrets = ParseBoolean(text),
     };
 
-    private static readonly Dictionary<string, Action<OidcOptions, string>> OidcKeys = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly Dictionary<string, Action<OidcOptions, string>> OidcKeys = new(
+        StringComparer.OrdinalIgnoreCase
+    )
     {
         [nameof(OidcOptions.TokenEndpoint)] = static (o, text) => o.TokenEndpoint = Url(text),
         [nameof(OidcOptions.ClientId)] = static (o, text) => o.ClientId = text,
@@ -80,61 +95,86 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         {
             options.BootstrapServers = servers;
             if (section.GetChildren().Any(static c => Is(c, nameof(RaftLogClientOptions.BootstrapServers))))
-                _errors.Add($"{section.Path}: its plain value and its {nameof(RaftLogClientOptions.BootstrapServers)} both name brokers. Leave one of them out.");
+                _errors.Add(
+                    $"{section.Path}: its plain value and its {nameof(RaftLogClientOptions.BootstrapServers)} both name brokers. Leave one of them out."
+                );
         }
         else if (!section.Exists())
         {
             // Otherwise a misspelled section name would silently select the default broker on localhost.
-            _errors.Add($"{section.Path}: the configuration has no such section. Add it with a {nameof(RaftLogClientOptions.BootstrapServers)}.");
+            _errors.Add(
+                $"{section.Path}: the configuration has no such section. Add it with a {nameof(RaftLogClientOptions.BootstrapServers)}."
+            );
         }
 
         foreach (var child in section.GetChildren())
         {
             if (Is(child, nameof(RaftLogClientOptions.BootstrapServers)))
             {
-                if (ReadServers(child) is { } named) options.BootstrapServers = named;
+                if (ReadServers(child) is { } named)
+                    options.BootstrapServers = named;
             }
             else if (Is(child, nameof(RaftLogClientOptions.Tls)))
             {
-                if (HasKeysOnly(child, $"{nameof(TlsOptions.Enabled)}, which is true or false")) ReadTls(child, options.Tls ??= new TlsOptions());
+                if (HasKeysOnly(child, $"{nameof(TlsOptions.Enabled)}, which is true or false"))
+                    ReadTls(child, options.Tls ??= new TlsOptions());
             }
             else if (Is(child, nameof(RaftLogClientOptions.Sasl)))
             {
-                if (HasKeysOnly(child, $"{nameof(SaslOptions.Mechanism)} and the keys that it needs")) ReadSasl(child, options.Sasl ??= new SaslOptions());
+                if (HasKeysOnly(child, $"{nameof(SaslOptions.Mechanism)} and the keys that it needs"))
+                    ReadSasl(child, options.Sasl ??= new SaslOptions());
             }
             else
             {
-                ReadOne(child, options, ClientKeys, [nameof(RaftLogClientOptions.BootstrapServers), nameof(RaftLogClientOptions.Tls), nameof(RaftLogClientOptions.Sasl)]);
+                ReadOne(
+                    child,
+                    options,
+                    ClientKeys,
+                    [
+                        nameof(RaftLogClientOptions.BootstrapServers),
+                        nameof(RaftLogClientOptions.Tls),
+                        nameof(RaftLogClientOptions.Sasl),
+                    ]
+                );
             }
         }
 
-        if (_errors.Count > 0) throw new OptionsValidationException(section.Path, typeof(RaftLogClientOptions), _errors);
+        if (_errors.Count > 0)
+            throw new OptionsValidationException(section.Path, typeof(RaftLogClientOptions), _errors);
     }
 
-    /// <summary>Checks that a key has children and no value. The error gives the fix but omits the value, which may be a secret.</summary>
+    /// <summary>
+    /// Checks that a key has children and no value. The error gives the fix but omits the value, which may be a secret.
+    /// </summary>
     private bool HasKeysOnly(IConfigurationSection part, string remedy)
     {
         if (part.Value is null && part.GetChildren().Any())
         {
             // Only a warning, because existing applications run with such configuration.
-            if (IsOverriddenWithNull(part.Path)) OptionsLog.NullChangesNothing(_log, part.Path, remedy);
+            if (IsOverriddenWithNull(part.Path))
+                OptionsLog.NullChangesNothing(_log, part.Path, remedy);
             return true;
         }
 
         // JSON null and {} are indistinguishable here, although null may mean "no TLS" and {} "default TLS".
-        _errors.Add($"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} is not valid here. Write {part.Path}:{remedy}.");
+        _errors.Add(
+            $"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} is not valid here. Write {part.Path}:{remedy}."
+        );
         return false;
     }
 
     /// <summary>
-    /// Returns true if a later provider sets a section to null after an earlier provider gave it keys. The merged result keeps the keys.
+    /// Returns true if a later provider sets a section to null after an earlier provider gave it keys. The merged
+    /// result keeps the keys.
     /// </summary>
     private bool IsOverriddenWithNull(string path)
     {
         foreach (var source in (application as IConfigurationRoot)?.Providers.Reverse() ?? [])
         {
-            if (source.GetChildKeys([], path).Any()) return false;
-            if (source.TryGet(path, out _)) return true;
+            if (source.GetChildKeys([], path).Any())
+                return false;
+            if (source.TryGet(path, out _))
+                return true;
         }
 
         return false;
@@ -144,8 +184,12 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     private string? ReadServers(IConfigurationSection key)
     {
         IConfigurationSection[] list = [.. key.GetChildren()];
-        if (list.Length == 0) return ValueOf(key);
-        if (key.Value is null && list.All(static c => int.TryParse(c.Key, NumberStyles.None, CultureInfo.InvariantCulture, out _)))
+        if (list.Length == 0)
+            return ValueOf(key);
+        if (
+            key.Value is null
+            && list.All(static c => int.TryParse(c.Key, NumberStyles.None, CultureInfo.InvariantCulture, out _))
+        )
         {
             var servers = list.Select(ValueOf).ToList();
             return servers.Contains(null) ? null : string.Join(',', servers);
@@ -157,16 +201,19 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
 
     private void ReadTls(IConfigurationSection part, TlsOptions options)
     {
-        const string Selection = $"{nameof(CertificateStoreOptions.Thumbprint)} or {nameof(CertificateStoreOptions.Subject)}";
+        const string Selection =
+            $"{nameof(CertificateStoreOptions.Thumbprint)} or {nameof(CertificateStoreOptions.Subject)}";
         foreach (var child in part.GetChildren())
         {
             if (Is(child, nameof(TlsOptions.CaStore)))
             {
-                if (HasKeysOnly(child, Selection)) ReadAll(child, options.CaStore ??= new CertificateStoreOptions(), StoreKeys);
+                if (HasKeysOnly(child, Selection))
+                    ReadAll(child, options.CaStore ??= new CertificateStoreOptions(), StoreKeys);
             }
             else if (Is(child, nameof(TlsOptions.CertificateStore)))
             {
-                if (HasKeysOnly(child, Selection)) ReadAll(child, options.CertificateStore ??= new CertificateStoreOptions(), StoreKeys);
+                if (HasKeysOnly(child, Selection))
+                    ReadAll(child, options.CertificateStore ??= new CertificateStoreOptions(), StoreKeys);
             }
             else
             {
@@ -199,30 +246,40 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         foreach (var child in part.GetChildren())
         {
-            if (Is(child, nameof(OidcOptions.Parameters))) ReadPairs(child, options.Parameters, "name, with the value for the token request");
-            else ReadOne(child, options, OidcKeys, [nameof(OidcOptions.Parameters)]);
+            if (Is(child, nameof(OidcOptions.Parameters)))
+                ReadPairs(child, options.Parameters, "name, with the value for the token request");
+            else
+                ReadOne(child, options, OidcKeys, [nameof(OidcOptions.Parameters)]);
         }
     }
 
     private void ReadPairs(IConfigurationSection part, IDictionary<string, string> pairs, string remedy)
     {
-        if (!HasKeysOnly(part, remedy)) return;
+        if (!HasKeysOnly(part, remedy))
+            return;
         foreach (var pair in part.GetChildren())
         {
-            if (ValueOf(pair) is { } value) pairs[pair.Key] = value;
+            if (ValueOf(pair) is { } value)
+                pairs[pair.Key] = value;
         }
     }
 
     private void ReadAll<T>(IConfigurationSection part, T options, Dictionary<string, Action<T, string>> keys)
     {
-        foreach (var child in part.GetChildren()) ReadOne(child, options, keys, []);
+        foreach (var child in part.GetChildren())
+            ReadOne(child, options, keys, []);
     }
 
     /// <param name="key">A key with its value.</param>
     /// <param name="options">The options that receive the value.</param>
     /// <param name="keys">The setters by key name.</param>
     /// <param name="others">Keys that are read elsewhere.</param>
-    private void ReadOne<T>(IConfigurationSection key, T options, Dictionary<string, Action<T, string>> keys, string[] others)
+    private void ReadOne<T>(
+        IConfigurationSection key,
+        T options,
+        Dictionary<string, Action<T, string>> keys,
+        string[] others
+    )
     {
         if (!keys.TryGetValue(key.Key, out var set))
         {
@@ -230,7 +287,8 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             return;
         }
 
-        if (ValueOf(key) is not { } value) return;
+        if (ValueOf(key) is not { } value)
+            return;
         try
         {
             set(options, value);
@@ -244,40 +302,55 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     /// <summary>Returns a key's required value. If there is none, records an error and returns null.</summary>
     private string? ValueOf(IConfigurationSection key)
     {
-        if (key.GetChildren().Any()) _errors.Add($"{key.Path}: expected a single value, found a list or a section.");
-        else if (string.IsNullOrEmpty(key.Value)) _errors.Add($"{key.Path}: has no value. Write one, or leave the key out.");
-        else return key.Value;
+        if (key.GetChildren().Any())
+            _errors.Add($"{key.Path}: expected a single value, found a list or a section.");
+        else if (string.IsNullOrEmpty(key.Value))
+            _errors.Add($"{key.Path}: has no value. Write one, or leave the key out.");
+        else
+            return key.Value;
         return null;
     }
 
     /// <summary>Suggests the closest valid key, or lists all valid keys.</summary>
     private static string SuggestKey(string written, string[] keys) =>
-        Spelling.Closest(written, keys) is { } meant ? $"Did you mean {meant}?" : $"Valid keys: {string.Join(", ", keys)}.";
+        Spelling.Closest(written, keys) is { } meant
+            ? $"Did you mean {meant}?"
+            : $"Valid keys: {string.Join(", ", keys)}.";
 
-    private static bool Is(IConfigurationSection child, string key) => child.Key.Equals(key, StringComparison.OrdinalIgnoreCase);
+    private static bool Is(IConfigurationSection child, string key) =>
+        child.Key.Equals(key, StringComparison.OrdinalIgnoreCase);
 
     private static TimeSpan Duration(string text) =>
         // A bare number would parse as days, and the culture-sensitive format also reads the 24 in 24:00:00 as days.
         TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var value) && text.Contains(':')
             ? value
-            : throw new FormatException($"'{text}' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30.");
+            : throw new FormatException(
+                $"'{text}' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30."
+            );
 
     private static TimeSpan DurationOrInfinite(string text) =>
         text.Equals("Infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan : Duration(text);
 
     private static Uri Url(string text) =>
         // The text is not quoted: a URL may hold a secret.
-        Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : throw new FormatException("is not an absolute URL. Write https://host/path.");
+        Uri.TryCreate(text, UriKind.Absolute, out var url)
+            ? url
+            : throw new FormatException("is not an absolute URL. Write https://host/path.");
 
     private static long ParseInteger(string text) =>
-        long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value) ? value : throw new FormatException($"'{text}' is not an integer.");
+        long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value)
+            ? value
+            : throw new FormatException($"'{text}' is not an integer.");
 
-    private static bool ParseBoolean(string text) => bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
+    private static bool ParseBoolean(string text) =>
+        bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
 
     private static T ParseEnum<T>(string text, string what)
         where T : struct, Enum =>
         // Enum.Parse alone would also accept numbers and lists.
         Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase)
             ? Enum.Parse<T>(text, ignoreCase: true)
-            : throw new FormatException($"'{text}' is not a valid {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}.");
+            : throw new FormatException(
+                $"'{text}' is not a valid {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}."
+            );
 }

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Creates a producer before any service starts, so that an invalid option fails startup instead of the first request. Flushes the producer after all
-/// services have stopped, within the shutdown timeout.
+/// Creates a producer before any service starts, so that an invalid option fails startup instead of the first request.
+/// Flushes the producer after all services have stopped, within the shutdown timeout.
 /// </summary>
 internal sealed class ProducerService<TKey, TValue>(Func<Producer<TKey, TValue>> get) : IHostedLifecycleService
 {

@@ -20,75 +20,109 @@ public sealed class RaftLogBuilder
     public IServiceCollection Services { get; }
 
     /// <summary>
-    /// The application's name for the cluster, used as the service key. Empty for the unnamed cluster, whose services are not keyed.
+    /// The application's name for the cluster, used as the service key. Empty for the unnamed cluster, whose services
+    /// are not keyed.
     /// </summary>
     public string Name { get; }
 
     /// <summary>
-    /// Registers a <see cref="Producer{TKey,TValue}"/> for injection, also as <see cref="IRaftLogProducer{TKey,TValue}"/>. The producer is flushed at
-    /// shutdown. There is one producer per pair of types; repeated calls configure it cumulatively.
+    /// Registers a <see cref="Producer{TKey,TValue}"/> for injection, also as
+    /// <see cref="IRaftLogProducer{TKey,TValue}"/>. The producer is flushed at shutdown. There is one producer per pair
+    /// of types; repeated calls configure it cumulatively.
     /// </summary>
-    /// <param name="configure">Configures the producer; null for the defaults. Startup fails if an option is invalid.</param>
+    /// <param name="configure">
+    /// Configures the producer; null for the defaults. Startup fails if an option is invalid.
+    /// </param>
     /// <typeparam name="TKey">The type of the keys.</typeparam>
     /// <typeparam name="TValue">The type of the values.</typeparam>
     public RaftLogBuilder AddProducer<TKey, TValue>(Action<ProducerOptions<TKey, TValue>>? configure = null)
     {
         Services.AddOptions<ProducerOptions<TKey, TValue>>(Name).Configure(options => configure?.Invoke(options));
-        if (Name.Length == 0) Services.TryAddSingleton(CreateProducer<TKey, TValue>);
-        else Services.TryAddKeyedSingleton(Name, (provider, _) => CreateProducer<TKey, TValue>(provider));
-        if (Name.Length == 0) Services.TryAddSingleton<IRaftLogProducer<TKey, TValue>>(Get<Producer<TKey, TValue>>);
-        else Services.TryAddKeyedSingleton<IRaftLogProducer<TKey, TValue>>(Name, (provider, _) => Get<Producer<TKey, TValue>>(provider));
-        Services.AddSingleton<IHostedService>(provider => new ProducerService<TKey, TValue>(() => Get<Producer<TKey, TValue>>(provider)));
+        if (Name.Length == 0)
+            Services.TryAddSingleton(CreateProducer<TKey, TValue>);
+        else
+            Services.TryAddKeyedSingleton(Name, (provider, _) => CreateProducer<TKey, TValue>(provider));
+        if (Name.Length == 0)
+            Services.TryAddSingleton<IRaftLogProducer<TKey, TValue>>(Get<Producer<TKey, TValue>>);
+        else
+            Services.TryAddKeyedSingleton<IRaftLogProducer<TKey, TValue>>(Name, (provider, _) =>
+                Get<Producer<TKey, TValue>>(provider)
+            );
+        Services.AddSingleton<IHostedService>(provider => new ProducerService<TKey, TValue>(() =>
+            Get<Producer<TKey, TValue>>(provider)
+        ));
         return this;
     }
 
     /// <summary>
-    /// Adds a handler that consumes topics for the lifetime of the application. Delivery is at least once: a record counts as processed only after
-    /// the handler succeeds, the record is dead-lettered, or a retry rule skips it.
+    /// Adds a handler that consumes topics for the lifetime of the application. Delivery is at least once: a record
+    /// counts as processed only after the handler succeeds, the record is dead-lettered, or a retry rule skips it.
     /// </summary>
-    /// <param name="configure">Configures the handler. Startup fails if an option is invalid or a required service is missing.</param>
-    /// <typeparam name="THandler">The handler. It is registered as a scoped service unless already registered.</typeparam>
+    /// <param name="configure">
+    /// Configures the handler. Startup fails if an option is invalid or a required service is missing.
+    /// </param>
+    /// <typeparam name="THandler">
+    /// The handler. It is registered as a scoped service unless already registered.
+    /// </typeparam>
     /// <typeparam name="TKey">The type of the keys.</typeparam>
     /// <typeparam name="TValue">The type of the values.</typeparam>
-    public RaftLogBuilder AddHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
-        Action<HandlerOptions<TKey, TValue>> configure)
+    public RaftLogBuilder AddHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<HandlerOptions<TKey, TValue>> configure)
         where THandler : class, IRecordHandler<TKey, TValue>
     {
-        return Add<THandler, TKey, TValue>(configure, transactions: null, static _ => static async (scope, record, ct) =>
-        {
-            await scope.GetRequiredService<THandler>().HandleAsync(record, ct).ConfigureAwait(false);
-            return [];
-        });
+        return Add<THandler, TKey, TValue>(configure, transactions: null, static _ =>
+            static async (scope, record, ct) =>
+            {
+                await scope.GetRequiredService<THandler>().HandleAsync(record, ct).ConfigureAwait(false);
+                return [];
+            }
+        );
     }
 
     /// <summary>
-    /// Like <see cref="AddHandler"/>, for a consume-transform-produce handler. Each record yields either one attempt's output or one dead letter,
-    /// even across crashes, because the result is committed in one transaction with the record's offset.
+    /// Like <see cref="AddHandler"/>, for a consume-transform-produce handler. Each record yields either one attempt's
+    /// output or one dead letter, even across crashes, because the result is committed in one transaction with the
+    /// record's offset.
     /// </summary>
-    /// <param name="configure">Configures the handler. Startup fails if an option is invalid or a required service is missing.</param>
+    /// <param name="configure">
+    /// Configures the handler. Startup fails if an option is invalid or a required service is missing.
+    /// </param>
     /// <param name="transactions">The transaction options; null for the defaults.</param>
     /// <inheritdoc cref="AddHandler"/>
-    public RaftLogBuilder AddExactlyOnceHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
-        Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions = null)
+    public RaftLogBuilder AddExactlyOnceHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions = null)
         where THandler : class, IExactlyOnceHandler<TKey, TValue>
     {
-        return Add<THandler, TKey, TValue>(configure, transactions ?? new ExactlyOnceOptions(), provider => async (scope, record, ct) =>
-        {
-            var output = new RecordOutput(provider, Name);
-            await scope.GetRequiredService<THandler>().HandleAsync(record, output, ct).ConfigureAwait(false);
-            return output.Close();
-        });
+        return Add<THandler, TKey, TValue>(configure, transactions ?? new ExactlyOnceOptions(), provider =>
+            async (scope, record, ct) =>
+            {
+                var output = new RecordOutput(provider, Name);
+                await scope.GetRequiredService<THandler>().HandleAsync(record, output, ct).ConfigureAwait(false);
+                return output.Close();
+            }
+        );
     }
 
     /// <summary>
-    /// Like <see cref="AddHandler"/>, for a handler that processes one batch at a time. A failed batch is split until the failing record is isolated;
-    /// retries, retry rules and the dead-letter topic then apply to that record only.
+    /// Like <see cref="AddHandler"/>, for a handler that processes one batch at a time. A failed batch is split until
+    /// the failing record is isolated; retries, retry rules and the dead-letter topic then apply to that record only.
     /// </summary>
-    /// <param name="configure">Configures the handler. Startup fails if an option is invalid or a required service is missing.</param>
+    /// <param name="configure">
+    /// Configures the handler. Startup fails if an option is invalid or a required service is missing.
+    /// </param>
     /// <param name="batches">The limits of a batch; null for 500 records and one second.</param>
     /// <inheritdoc cref="AddHandler"/>
-    public RaftLogBuilder AddBatchHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
-        Action<HandlerOptions<TKey, TValue>> configure, BatchOptions? batches = null)
+    public RaftLogBuilder AddBatchHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<HandlerOptions<TKey, TValue>> configure, BatchOptions? batches = null)
         where THandler : class, IBatchHandler<TKey, TValue>
     {
         var batching = new Batching<TKey, TValue>(batches ?? new BatchOptions(), static async (scope, records, ct) =>
@@ -96,53 +130,84 @@ public sealed class RaftLogBuilder
             await scope.GetRequiredService<THandler>().HandleAsync(records, ct).ConfigureAwait(false);
             return [];
         });
-        return Add<THandler, TKey, TValue>(configure, transactions: null, _ => (scope, record, ct) => batching.Call(scope, [record], ct), batching);
+        return Add<THandler, TKey, TValue>(
+            configure,
+            transactions: null,
+            _ => (scope, record, ct) => batching.Call(scope, [record], ct),
+            batching
+        );
     }
 
     /// <summary>
-    /// Adds middleware that runs around each attempt of every handler of this cluster, whether the handler is added before or after. The middleware that is
-    /// added first is the outermost.
+    /// Adds middleware that runs around each attempt of every handler of this cluster, whether the handler is added
+    /// before or after. The middleware that is added first is the outermost.
     /// </summary>
-    /// <typeparam name="TMiddleware">The middleware. It is registered as a scoped service, unless it is registered already.</typeparam>
-    public RaftLogBuilder AddMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware>()
+    /// <typeparam name="TMiddleware">
+    /// The middleware. It is registered as a scoped service, unless it is registered already.
+    /// </typeparam>
+    public RaftLogBuilder AddMiddleware<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware
+    >()
         where TMiddleware : class, IHandlerMiddleware => Register<TMiddleware>(handler: null);
 
     /// <summary>Like <see cref="AddMiddleware{TMiddleware}()"/>, for one handler only.</summary>
-    /// <typeparam name="TMiddleware">The middleware. It is registered as a scoped service, unless it is registered already.</typeparam>
-    /// <typeparam name="THandler">The handler. The application does not start if this cluster has other handlers, but not this one.</typeparam>
-    public RaftLogBuilder AddMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware, THandler>()
+    /// <typeparam name="TMiddleware">
+    /// The middleware. It is registered as a scoped service, unless it is registered already.
+    /// </typeparam>
+    /// <typeparam name="THandler">
+    /// The handler. The application does not start if this cluster has other handlers, but not this one.
+    /// </typeparam>
+    public RaftLogBuilder AddMiddleware<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware,
+        THandler
+    >()
         where TMiddleware : class, IHandlerMiddleware
         where THandler : class => Register<TMiddleware>(typeof(THandler));
 
     /// <summary>
-    /// Adds a health check that reports whether a broker responds and all handlers are making progress. It is named <c>raftlog</c>, or
-    /// <c>raftlog-{name}</c> for a named cluster.
+    /// Adds a health check that reports whether a broker responds and all handlers are making progress. It is named
+    /// <c>raftlog</c>, or <c>raftlog-{name}</c> for a named cluster.
     /// </summary>
     /// <param name="tags">Tags for filtering health checks.</param>
     public RaftLogBuilder AddHealthCheck(params string[] tags)
     {
-        Services.AddHealthChecks().Add(new HealthCheckRegistration(
-            Name.Length == 0 ? "raftlog" : $"raftlog-{Name}",
-            provider => new ClusterHealthCheck(Get<RaftLogClient>(provider), provider.GetKeyedServices<HandlerStatus>(HandlersKey)),
-            failureStatus: null,
-            tags));
+        Services
+            .AddHealthChecks()
+            .Add(
+                new HealthCheckRegistration(
+                    Name.Length == 0 ? "raftlog" : $"raftlog-{Name}",
+                    provider => new ClusterHealthCheck(
+                        Get<RaftLogClient>(provider),
+                        provider.GetKeyedServices<HandlerStatus>(HandlersKey)
+                    ),
+                    failureStatus: null,
+                    tags
+                )
+            );
         return this;
     }
 
     private string HandlersKey => $"RaftLog handlers of {Name}";
 
-    private RaftLogBuilder Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
+    private RaftLogBuilder Add<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(
         Action<HandlerOptions<TKey, TValue>> configure,
         ExactlyOnceOptions? transactions,
         Func<IServiceProvider, HandlerCall<ConsumedRecord<TKey, TValue>>> callOf,
-        Batching<TKey, TValue>? batching = null)
+        Batching<TKey, TValue>? batching = null
+    )
         where THandler : class
     {
         ArgumentNullException.ThrowIfNull(configure);
         Services.TryAddScoped<THandler>();
         Services.AddKeyedSingleton(HandlersKey, new HandlerRegistration(typeof(THandler)));
         var id = new object();
-        Services.AddKeyedSingleton(id, (provider, _) => new HandlerStatus(typeof(THandler).Name, Get<RaftLogClient>(provider)));
+        Services.AddKeyedSingleton(id, (provider, _) =>
+            new HandlerStatus(typeof(THandler).Name, Get<RaftLogClient>(provider))
+        );
         Services.AddKeyedSingleton(HandlersKey, (provider, _) => provider.GetRequiredKeyedService<HandlerStatus>(id));
         Services.AddSingleton<IHostedService>(provider =>
         {
@@ -153,7 +218,8 @@ public sealed class RaftLogBuilder
                 options,
                 provider.GetRequiredKeyedService<HandlerStatus>(id),
                 provider.GetRequiredService<IServiceScopeFactory>(),
-                provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting"))
+                provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting")
+            )
             {
                 Call = callOf(provider),
                 Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId),
@@ -164,7 +230,9 @@ public sealed class RaftLogBuilder
         return this;
     }
 
-    private RaftLogBuilder Register<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware>(Type? handler)
+    private RaftLogBuilder Register<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware
+    >(Type? handler)
         where TMiddleware : class
     {
         Services.TryAddScoped<TMiddleware>();
@@ -176,17 +244,26 @@ public sealed class RaftLogBuilder
     {
         var handlers = provider.GetKeyedServices<HandlerRegistration>(HandlersKey).Select(static h => h.Handler);
         var middleware = provider.GetKeyedServices<MiddlewareRegistration>(HandlersKey).ToList();
-        if (middleware.Find(m => m.Handler is not null && !handlers.Contains(m.Handler)) is { Handler: { } unknown } unused)
+        if (
+            middleware.Find(m => m.Handler is not null && !handlers.Contains(m.Handler)) is
+            { Handler: { } unknown } unused
+        )
         {
             throw new InvalidOperationException(
-                $"AddMiddleware<{unused.Middleware.Name}, {unknown.Name}>: {unknown.Name} is not a handler of this cluster. Add it, or name another.");
+                $"AddMiddleware<{unused.Middleware.Name}, {unknown.Name}>: {unknown.Name} is not a handler of this cluster. Add it, or name another."
+            );
         }
 
-        return new HandlerPipeline(handler, group, [.. middleware.Where(m => m.Handler is null || m.Handler == handler).Select(static m => m.Middleware)]);
+        return new HandlerPipeline(
+            handler,
+            group,
+            [.. middleware.Where(m => m.Handler is null || m.Handler == handler).Select(static m => m.Middleware)]
+        );
     }
 
     private T Get<T>(IServiceProvider provider)
-        where T : notnull => Name.Length == 0 ? provider.GetRequiredService<T>() : provider.GetRequiredKeyedService<T>(Name);
+        where T : notnull =>
+        Name.Length == 0 ? provider.GetRequiredService<T>() : provider.GetRequiredKeyedService<T>(Name);
 
     private Producer<TKey, TValue> CreateProducer<TKey, TValue>(IServiceProvider provider)
     {
@@ -197,7 +274,10 @@ public sealed class RaftLogBuilder
         }
         catch (ArgumentException e)
         {
-            throw new InvalidOperationException($"AddProducer<{typeof(TKey).Name}, {typeof(TValue).Name}>: {ExceptionMessages.Of(e)}", e);
+            throw new InvalidOperationException(
+                $"AddProducer<{typeof(TKey).Name}, {typeof(TValue).Name}>: {ExceptionMessages.Of(e)}",
+                e
+            );
         }
     }
 

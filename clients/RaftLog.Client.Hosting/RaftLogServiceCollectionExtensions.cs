@@ -12,13 +12,13 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RaftLogServiceCollectionExtensions
 {
     /// <summary>
-    /// Registers a <see cref="RaftLogClient"/> and its <see cref="IRaftLogAdminClient"/>. The client connects on first use and is disposed after the
-    /// services that depend on it.
+    /// Registers a <see cref="RaftLogClient"/> and its <see cref="IRaftLogAdminClient"/>. The client connects on first
+    /// use and is disposed after the services that depend on it.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="section">
-    /// A section whose keys are the properties of <see cref="RaftLogClientOptions"/>. A plain string value, such as a connection string, sets the
-    /// bootstrap servers. Startup fails if the section is invalid.
+    /// A section whose keys are the properties of <see cref="RaftLogClientOptions"/>. A plain string value, such as a
+    /// connection string, sets the bootstrap servers. Startup fails if the section is invalid.
     /// </param>
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, IConfigurationSection section) =>
         services.AddRaftLog(Options.Options.DefaultName, section);
@@ -30,52 +30,85 @@ public static class RaftLogServiceCollectionExtensions
         services.AddRaftLog(Options.Options.DefaultName, configure);
 
     /// <summary>
-    /// Registers a <see cref="RaftLogClient"/> for one of several clusters. The client and its producers are keyed services; inject them with
-    /// <c>[FromKeyedServices("name")]</c>.
+    /// Registers a <see cref="RaftLogClient"/> for one of several clusters. The client and its producers are keyed
+    /// services; inject them with <c>[FromKeyedServices("name")]</c>.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The application's own name for the cluster.</param>
     /// <param name="section">The client's configuration section, in the same format as for a single cluster.</param>
-    public static RaftLogBuilder AddRaftLog(this IServiceCollection services, string name, IConfigurationSection section)
+    public static RaftLogBuilder AddRaftLog(
+        this IServiceCollection services,
+        string name,
+        IConfigurationSection section
+    )
     {
         ArgumentNullException.ThrowIfNull(section);
-        return Add(services, name, (options, provider) => new OptionsReader(section, provider.GetService<IConfiguration>()).Read(options), section.Path);
+        return Add(
+            services,
+            name,
+            (options, provider) => new OptionsReader(section, provider.GetService<IConfiguration>()).Read(options),
+            section.Path
+        );
     }
 
     /// <inheritdoc cref="AddRaftLog(IServiceCollection, string, IConfigurationSection)"/>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The application's own name for the cluster.</param>
     /// <param name="configure">Configures the client. Startup fails if an option is invalid.</param>
-    public static RaftLogBuilder AddRaftLog(this IServiceCollection services, string name, Action<RaftLogClientOptions> configure)
+    public static RaftLogBuilder AddRaftLog(
+        this IServiceCollection services,
+        string name,
+        Action<RaftLogClientOptions> configure
+    )
     {
         ArgumentNullException.ThrowIfNull(configure);
-        return Add(services, name, (options, _) => configure(options), name.Length == 0 ? "AddRaftLog" : $"AddRaftLog(\"{name}\")");
+        return Add(
+            services,
+            name,
+            (options, _) => configure(options),
+            name.Length == 0 ? "AddRaftLog" : $"AddRaftLog(\"{name}\")"
+        );
     }
 
-    private static RaftLogBuilder Add(IServiceCollection services, string name, Action<RaftLogClientOptions, IServiceProvider> configure, string place)
+    private static RaftLogBuilder Add(
+        IServiceCollection services,
+        string name,
+        Action<RaftLogClientOptions, IServiceProvider> configure,
+        string place
+    )
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(name);
-        services.AddOptions<RaftLogClientOptions>(name)
-            .Configure<IServiceProvider>(static (options, provider) =>
-            {
-                // Keep values that the application configured earlier.
-                var defaults = new RaftLogClientOptions();
-                if (options.LoggerFactory == defaults.LoggerFactory) options.LoggerFactory = provider.GetService<ILoggerFactory>() ?? defaults.LoggerFactory;
-                if (options.ClientId == defaults.ClientId) options.ClientId = provider.GetService<IHostEnvironment>()?.ApplicationName ?? defaults.ClientId;
-            })
+        services
+            .AddOptions<RaftLogClientOptions>(name)
+            .Configure<IServiceProvider>(
+                static (options, provider) =>
+                {
+                    // Keep values that the application configured earlier.
+                    var defaults = new RaftLogClientOptions();
+                    if (options.LoggerFactory == defaults.LoggerFactory)
+                        options.LoggerFactory = provider.GetService<ILoggerFactory>() ?? defaults.LoggerFactory;
+                    if (options.ClientId == defaults.ClientId)
+                        options.ClientId = provider.GetService<IHostEnvironment>()?.ApplicationName
+                            ?? defaults.ClientId;
+                }
+            )
             .Configure<IServiceProvider>(configure)
             .ValidateOnStart();
         services.AddSingleton<IValidateOptions<RaftLogClientOptions>>(new ClientOptionsValidator(name, place));
         if (name.Length == 0)
         {
             services.TryAddSingleton(provider => CreateClient(provider, name));
-            services.TryAddSingleton<IRaftLogAdminClient>(static provider => provider.GetRequiredService<RaftLogClient>().Admin);
+            services.TryAddSingleton<IRaftLogAdminClient>(static provider =>
+                provider.GetRequiredService<RaftLogClient>().Admin
+            );
         }
         else
         {
             services.TryAddKeyedSingleton(name, (provider, _) => CreateClient(provider, name));
-            services.TryAddKeyedSingleton<IRaftLogAdminClient>(name, static (provider, key) => provider.GetRequiredKeyedService<RaftLogClient>(key).Admin);
+            services.TryAddKeyedSingleton<IRaftLogAdminClient>(name, static (provider, key) =>
+                provider.GetRequiredKeyedService<RaftLogClient>(key).Admin
+            );
         }
 
         return new RaftLogBuilder(services, name);

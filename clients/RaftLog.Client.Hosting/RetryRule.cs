@@ -4,33 +4,39 @@ namespace RaftLog.Client.Hosting;
 
 /// <summary>
 /// The treatment of a record whose handler, middleware or deserializer throws a given exception. Set in
-/// <see cref="HandlerOptions{TKey,TValue}.RetryRules"/>. Change a rule's attempts or backoff with a <c>with</c> expression.
+/// <see cref="HandlerOptions{TKey,TValue}.RetryRules"/>. Change a rule's attempts or backoff with a <c>with</c>
+/// expression.
 /// </summary>
 public sealed record RetryRule
 {
     private readonly Type _exceptionType;
     private readonly Func<Exception, bool>? _predicate;
 
-    private RetryRule(Type exceptionType, Func<Exception, bool>? predicate) => (_exceptionType, _predicate) = (exceptionType, predicate);
+    private RetryRule(Type exceptionType, Func<Exception, bool>? predicate) =>
+        (_exceptionType, _predicate) = (exceptionType, predicate);
 
     /// <summary>
-    /// The number of failed attempts under this rule before the record is dead-lettered or skipped, or, with <see cref="RetryForever"/>, before the
-    /// health check fails. Failures that match other rules do not count. Null for the handler's
-    /// <see cref="HandlerOptions{TKey,TValue}.AttemptsMax"/>.
+    /// The number of failed attempts under this rule before the record is dead-lettered or skipped, or, with
+    /// <see cref="RetryForever"/>, before the health check fails. Failures that match other rules do not count. Null
+    /// for the handler's <see cref="HandlerOptions{TKey,TValue}.AttemptsMax"/>.
     /// </summary>
     public int? AttemptsMax { get; init; }
 
-    /// <summary>The first backoff, which doubles with each failure. Null for the handler's <see cref="HandlerOptions{TKey,TValue}.RetryBackoff"/>.</summary>
+    /// <summary>
+    /// The first backoff, which doubles with each failure. Null for the handler's
+    /// <see cref="HandlerOptions{TKey,TValue}.RetryBackoff"/>.
+    /// </summary>
     public TimeSpan? RetryBackoff { get; init; }
 
     /// <summary>
-    /// The longest backoff. Null for the handler's <see cref="HandlerOptions{TKey,TValue}.RetryBackoffMax"/>, or for this rule's
-    /// <see cref="RetryBackoff"/> if that is longer.
+    /// The longest backoff. Null for the handler's <see cref="HandlerOptions{TKey,TValue}.RetryBackoffMax"/>, or for
+    /// this rule's <see cref="RetryBackoff"/> if that is longer.
     /// </summary>
     public TimeSpan? RetryBackoffMax { get; init; }
 
     /// <summary>The rule for failures that no other rule matches.</summary>
-    internal static RetryRule Default { get; } = Of<Exception>(predicate: null, FinalAction.DeadLetter, attemptsMax: null);
+    internal static RetryRule Default { get; } =
+        Of<Exception>(predicate: null, FinalAction.DeadLetter, attemptsMax: null);
 
     /// <summary>The default rule for deserialization failures, which a retry cannot fix.</summary>
     internal static RetryRule Unreadable { get; } = Default with { AttemptsMax = 1 };
@@ -39,7 +45,10 @@ public sealed record RetryRule
 
     private bool NeedsDeadLetterTopic { get; init; }
 
-    /// <summary>Retries the record, and then sends it to the dead-letter topic. Without that topic the record is retried until it succeeds.</summary>
+    /// <summary>
+    /// Retries the record, and then sends it to the dead-letter topic. Without that topic the record is retried until
+    /// it succeeds.
+    /// </summary>
     /// <param name="attemptsMax">The number of attempts, including the first.</param>
     /// <param name="predicate">Narrows the rule; null to match every exception of the type.</param>
     /// <typeparam name="TException">The type that the rule matches, with its derived types.</typeparam>
@@ -47,17 +56,25 @@ public sealed record RetryRule
         where TException : Exception => Of(predicate, FinalAction.DeadLetter, attemptsMax);
 
     /// <summary>
-    /// Retries the record until it succeeds, and never dead-letters it. Intended for dependency outages. Blocks the records ordered after it.
+    /// Retries the record until it succeeds, and never dead-letters it. Intended for dependency outages. Blocks the
+    /// records ordered after it.
     /// </summary>
     /// <param name="predicate">Narrows the rule; null to match every exception of the type.</param>
     /// <typeparam name="TException">The type that the rule matches, with its derived types.</typeparam>
     public static RetryRule RetryForever<TException>(Func<TException, bool>? predicate = null)
         where TException : Exception => Of(predicate, FinalAction.KeepRetrying, attemptsMax: null);
 
-    /// <summary>Sends the record to <see cref="HandlerOptions{TKey,TValue}.DeadLetterTopic"/>, which must be set, without a retry.</summary>
+    /// <summary>
+    /// Sends the record to <see cref="HandlerOptions{TKey,TValue}.DeadLetterTopic"/>, which must be set, without a
+    /// retry.
+    /// </summary>
     /// <inheritdoc cref="RetryForever"/>
     public static RetryRule DeadLetter<TException>(Func<TException, bool>? predicate = null)
-        where TException : Exception => Of(predicate, FinalAction.DeadLetter, attemptsMax: 1) with { NeedsDeadLetterTopic = true };
+        where TException : Exception =>
+        Of(predicate, FinalAction.DeadLetter, attemptsMax: 1) with
+        {
+            NeedsDeadLetterTopic = true,
+        };
 
     /// <summary>Logs a warning and commits the record's offset, without a retry or a dead letter.</summary>
     /// <inheritdoc cref="RetryForever"/>
@@ -70,27 +87,49 @@ public sealed record RetryRule
         for (var i = 0; i < rules.Count; i++)
         {
             var (rule, name) = (rules[i], $"RetryRules[{i}]");
-            if (rule is null) throw new ArgumentException($"{name} is null. Remove it.");
-            if (rule.AttemptsMax < 1) throw new ArgumentException($"{name}.AttemptsMax is {rule.AttemptsMax}. It must be at least 1.");
-            if (rule.RetryBackoff is { } first) RaftLogClientOptions.CheckPositive(first, $"{name}.RetryBackoff");
-            if (rule.RetryBackoffMax is { } max) RaftLogClientOptions.CheckPositive(max, $"{name}.RetryBackoffMax");
+            if (rule is null)
+                throw new ArgumentException($"{name} is null. Remove it.");
+            if (rule.AttemptsMax < 1)
+                throw new ArgumentException($"{name}.AttemptsMax is {rule.AttemptsMax}. It must be at least 1.");
+            if (rule.RetryBackoff is { } first)
+                RaftLogClientOptions.CheckPositive(first, $"{name}.RetryBackoff");
+            if (rule.RetryBackoffMax is { } max)
+                RaftLogClientOptions.CheckPositive(max, $"{name}.RetryBackoffMax");
             if (rule.NeedsDeadLetterTopic && !hasDeadLetterTopic)
-                throw new ArgumentException($"{name} dead-letters {rule._exceptionType.Name}, but DeadLetterTopic is null. Set DeadLetterTopic, or use Skip.");
-            if (rules.Take(i).FirstOrDefault(r => r._predicate is null && r._exceptionType.IsAssignableFrom(rule._exceptionType)) is { } wider)
+                throw new ArgumentException(
+                    $"{name} dead-letters {rule._exceptionType.Name}, but DeadLetterTopic is null. Set DeadLetterTopic, or use Skip."
+                );
+            if (
+                rules
+                    .Take(i)
+                    .FirstOrDefault(r =>
+                        r._predicate is null && r._exceptionType.IsAssignableFrom(rule._exceptionType)
+                    ) is
+                { } wider
+            )
             {
                 throw new ArgumentException(
-                    $"{name} for {rule._exceptionType.Name} can never match, because the rule for {wider._exceptionType.Name} comes first. Move it up.");
+                    $"{name} for {rule._exceptionType.Name} can never match, because the rule for {wider._exceptionType.Name} comes first. Move it up."
+                );
             }
         }
     }
 
     /// <summary>Runs the application's predicate, which may throw.</summary>
-    internal bool Matches(Exception failure) => _exceptionType.IsInstanceOfType(failure) && _predicate?.Invoke(failure) != false;
+    internal bool Matches(Exception failure) =>
+        _exceptionType.IsInstanceOfType(failure) && _predicate?.Invoke(failure) != false;
 
     internal (TimeSpan First, TimeSpan Max) BackoffWith(TimeSpan handlerFirst, TimeSpan handlerMax) =>
-        (RetryBackoff ?? handlerFirst, RetryBackoffMax ?? (RetryBackoff > handlerMax ? RetryBackoff.Value : handlerMax));
+        (
+            RetryBackoff ?? handlerFirst,
+            RetryBackoffMax ?? (RetryBackoff > handlerMax ? RetryBackoff.Value : handlerMax)
+        );
 
     private static RetryRule Of<TException>(Func<TException, bool>? predicate, FinalAction action, int? attemptsMax)
         where TException : Exception =>
-        new(typeof(TException), predicate is null ? null : e => predicate((TException)e)) { FinalAction = action, AttemptsMax = attemptsMax };
+        new(typeof(TException), predicate is null ? null : e => predicate((TException)e))
+        {
+            FinalAction = action,
+            AttemptsMax = attemptsMax,
+        };
 }

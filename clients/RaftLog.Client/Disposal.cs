@@ -8,9 +8,13 @@ internal static class Disposal
     /// <exception cref="ObjectDisposedException">The object is disposed.</exception>
     internal static void ThrowIf([DoesNotReturnIf(true)] bool isDisposed, Type type)
     {
-        if (isDisposed) throw Of(type);
+        if (isDisposed)
+            throw Of(type);
     }
 
-    /// <summary>The message mentions the client, because disposing a client also disposes its producers and consumers.</summary>
-    internal static ObjectDisposedException Of(Type type) => new(type.FullName, "This object, or the RaftLogClient that created it, was disposed.");
+    /// <summary>
+    /// The message mentions the client, because disposing a client also disposes its producers and consumers.
+    /// </summary>
+    internal static ObjectDisposedException Of(Type type) =>
+        new(type.FullName, "This object, or the RaftLogClient that created it, was disposed.");
 }

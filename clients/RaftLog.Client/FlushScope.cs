@@ -1,6 +1,9 @@
 namespace RaftLog.Client;
 
-/// <summary>Identifies a caller of a shared producer by its async flow, so that the caller's flush reports the caller's failed records.</summary>
+/// <summary>
+/// Identifies a caller of a shared producer by its async flow, so that the caller's flush reports the caller's failed
+/// records.
+/// </summary>
 internal sealed class FlushScope
 {
     private static readonly AsyncLocal<FlushScope?> Ambient = new();
@@ -14,6 +17,9 @@ internal sealed class FlushScope
         set => Ambient.Value = value;
     }
 
-    /// <summary>The producer whose flush ends the scope. Null if no flush does: the scope spans several producers, or belongs to a handler.</summary>
+    /// <summary>
+    /// The producer whose flush ends the scope. Null if no flush does: the scope spans several producers, or belongs to
+    /// a handler.
+    /// </summary>
     internal object? EndedBy { get; set; }
 }

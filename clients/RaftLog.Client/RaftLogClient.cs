@@ -7,8 +7,8 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client;
 
 /// <summary>
-/// A client for one RaftLog or Apache Kafka cluster. Create one per cluster and reuse it, because it owns the connections, buffer memory and metadata
-/// cache. Thread-safe.
+/// A client for one RaftLog or Apache Kafka cluster. Create one per cluster and reuse it, because it owns the
+/// connections, buffer memory and metadata cache. Thread-safe.
 /// </summary>
 public sealed class RaftLogClient : IAsyncDisposable
 {
@@ -22,9 +22,7 @@ public sealed class RaftLogClient : IAsyncDisposable
     /// <param name="bootstrapServers">See <see cref="RaftLogClientOptions.BootstrapServers"/>.</param>
     /// <exception cref="ArgumentException">The list is empty or malformed.</exception>
     public RaftLogClient(string bootstrapServers)
-        : this(new RaftLogClientOptions { BootstrapServers = bootstrapServers })
-    {
-    }
+        : this(new RaftLogClientOptions { BootstrapServers = bootstrapServers }) { }
 
     /// <summary>Creates a client from options. Connects on first use.</summary>
     /// <param name="options">The options, which are copied; null to connect to <c>localhost:9092</c>.</param>
@@ -63,7 +61,10 @@ public sealed class RaftLogClient : IAsyncDisposable
 
     internal ClusterMetadata Metadata { get; }
 
-    /// <summary>Connections shared by all non-transactional producers. They carry no requests that a broker holds for longer than a write.</summary>
+    /// <summary>
+    /// Connections shared by all non-transactional producers. They carry no requests that a broker holds for longer
+    /// than a write.
+    /// </summary>
     internal ConnectionSet ProduceConnections { get; }
 
     internal MemoryBudget Memory { get; }
@@ -100,14 +101,22 @@ public sealed class RaftLogClient : IAsyncDisposable
         options.Check();
         var keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
-        var limits = new FetchLimits(options.FetchWaitMax, options.FetchBytesMax, options.PartitionBytesMax, options.Isolation);
+        var limits = new FetchLimits(
+            options.FetchWaitMax,
+            options.FetchBytesMax,
+            options.PartitionBytesMax,
+            options.Isolation
+        );
         var reader = new Reader<TKey, TValue>(this, topic, limits, keys, values);
         Register(reader);
         return reader;
     }
 
     /// <summary>Creates a consumer that shares partitions with the other members of its group.</summary>
-    /// <param name="options">At least <see cref="ConsumerOptions{TKey,TValue}.GroupId"/> and <see cref="ConsumerOptions{TKey,TValue}.Topics"/>.</param>
+    /// <param name="options">
+    /// At least <see cref="ConsumerOptions{TKey,TValue}.GroupId"/> and
+    /// <see cref="ConsumerOptions{TKey,TValue}.Topics"/>.
+    /// </param>
     /// <exception cref="ArgumentException">An option is invalid, or a type has no deserializer.</exception>
     public Consumer<TKey, TValue> CreateConsumer<TKey, TValue>(ConsumerOptions<TKey, TValue> options)
     {
@@ -121,17 +130,23 @@ public sealed class RaftLogClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Checks early that the cluster is reachable. Tries each broker once, without retries. An unresponsive broker is skipped after two seconds,
-    /// except the last, which gets <see cref="RaftLogClientOptions.ConnectTimeout"/>.
+    /// Checks early that the cluster is reachable. Tries each broker once, without retries. An unresponsive broker is
+    /// skipped after two seconds, except the last, which gets <see cref="RaftLogClientOptions.ConnectTimeout"/>.
     /// </summary>
     /// <exception cref="RaftLogException">No broker responds.</exception>
     public async Task ConnectAsync(CancellationToken ct = default)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        var retryDeadline = new RetryDeadline($"Connecting to {Options.BootstrapServers}", Options.ConnectTimeout, Options);
+        var retryDeadline = new RetryDeadline(
+            $"Connecting to {Options.BootstrapServers}",
+            Options.ConnectTimeout,
+            Options
+        );
         try
         {
-            await Metadata.RequestAsync([], mayCreate: false, ct, lastTimeout: Options.ConnectTimeout).ConfigureAwait(false);
+            await Metadata
+                .RequestAsync([], mayCreate: false, ct, lastTimeout: Options.ConnectTimeout)
+                .ConfigureAwait(false);
         }
         catch (CallFailedException e)
         {
@@ -141,14 +156,16 @@ public sealed class RaftLogClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Disposes the producers, which flush, and the consumers, which leave their groups. Then closes all connections. Later calls do nothing.
+    /// Disposes the producers, which flush, and the consumers, which leave their groups. Then closes all connections.
+    /// Later calls do nothing.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
         IAsyncDisposable[] children;
         lock (_gate)
         {
-            if (_isDisposed) return;
+            if (_isDisposed)
+                return;
             _isDisposed = true;
             children = [.. _children];
         }
@@ -167,18 +184,21 @@ public sealed class RaftLogClient : IAsyncDisposable
     /// <summary>Stops tracking a disposed producer, consumer or reader.</summary>
     internal void Unregister(IAsyncDisposable child)
     {
-        lock (_gate) _children.Remove(child);
+        lock (_gate)
+            _children.Remove(child);
         CloseIfUnused();
     }
 
     /// <summary>
-    /// Closes the connections after the last child has closed. A consumer disposed from its own callback closes later and must still commit.
+    /// Closes the connections after the last child has closed. A consumer disposed from its own callback closes later
+    /// and must still commit.
     /// </summary>
     private void CloseIfUnused()
     {
         lock (_gate)
         {
-            if (!_isDisposed || _children.Count > 0) return;
+            if (!_isDisposed || _children.Count > 0)
+                return;
         }
 
         ProduceConnections.Dispose();

@@ -3,12 +3,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace RaftLog.Client;
 
-/// <summary>Connection, security, timeout and memory options for a <see cref="RaftLogClient"/>. The client copies them when it is created.</summary>
+/// <summary>
+/// Connection, security, timeout and memory options for a <see cref="RaftLogClient"/>. The client copies them when it
+/// is created.
+/// </summary>
 public sealed record RaftLogClientOptions
 {
     /// <summary>
-    /// A comma-separated list of brokers as <c>host:port</c>. One reachable broker is enough. An omitted port means 9092. Defaults to
-    /// <c>localhost:9092</c>.
+    /// A comma-separated list of brokers as <c>host:port</c>. One reachable broker is enough. An omitted port means
+    /// 9092. Defaults to <c>localhost:9092</c>.
     /// </summary>
     public string BootstrapServers { get; set; } = "localhost:9092";
 
@@ -21,39 +24,54 @@ public sealed record RaftLogClientOptions
     /// <summary>The SASL authentication options; null for no SASL.</summary>
     public SaslOptions? Sasl { get; set; }
 
-    /// <summary>The timeout for establishing a connection, applied again to the first request on it. Defaults to 10 seconds.</summary>
+    /// <summary>
+    /// The timeout for establishing a connection, applied again to the first request on it. Defaults to 10 seconds.
+    /// </summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The client closes a connection that has had no request for this time, and reconnects when it needs to. Keep it below the idle timeout of any
-    /// load balancer or NAT on the way. Defaults to three minutes; <see cref="Timeout.InfiniteTimeSpan"/> keeps idle connections open.
+    /// The client closes a connection that has had no request for this time, and reconnects when it needs to. Keep it
+    /// below the idle timeout of any load balancer or NAT on the way. Defaults to three minutes;
+    /// <see cref="Timeout.InfiniteTimeSpan"/> keeps idle connections open.
     /// </summary>
     public TimeSpan ConnectionIdleMax { get; set; } = TimeSpan.FromMinutes(3);
 
     /// <summary>
-    /// The idle time before TCP keep-alive probes start, in whole seconds. Three failed probes, at most 10 seconds apart, close the connection.
-    /// Defaults to one minute; <see cref="Timeout.InfiniteTimeSpan"/> disables keep-alive.
+    /// The idle time before TCP keep-alive probes start, in whole seconds. Three failed probes, at most 10 seconds
+    /// apart, close the connection. Defaults to one minute; <see cref="Timeout.InfiniteTimeSpan"/> disables keep-alive.
     /// </summary>
     public TimeSpan TcpKeepAlive { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The timeout for one request. On expiry the client closes the connection and retries the request. Defaults to 30 seconds.</summary>
+    /// <summary>
+    /// The timeout for one request. On expiry the client closes the connection and retries the request. Defaults to 30
+    /// seconds.
+    /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The time limit for a call, including retries. Produced records use <c>DeliveryTimeout</c> instead. Defaults to one minute.</summary>
+    /// <summary>
+    /// The time limit for a call, including retries. Produced records use <c>DeliveryTimeout</c> instead. Defaults to
+    /// one minute.
+    /// </summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The delay before the first retry. Doubles with each further retry. Defaults to 50 milliseconds.</summary>
+    /// <summary>
+    /// The delay before the first retry. Doubles with each further retry. Defaults to 50 milliseconds.
+    /// </summary>
     public TimeSpan RetryBackoff { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The maximum delay between attempts. Defaults to one second.</summary>
     public TimeSpan RetryBackoffMax { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The age at which metadata is refreshed even without errors, to discover new partitions and brokers. Defaults to five minutes.
+    /// The age at which metadata is refreshed even without errors, to discover new partitions and brokers. Defaults to
+    /// five minutes.
     /// </summary>
     public TimeSpan MetadataAgeMax { get; set; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>The maximum bytes of unacknowledged records across all producers. Further sends wait for free memory. Defaults to 64 MiB.</summary>
+    /// <summary>
+    /// The maximum bytes of unacknowledged records across all producers. Further sends wait for free memory. Defaults
+    /// to 64 MiB.
+    /// </summary>
     public long MemoryBytesMax { get; set; } = 64L << 20;
 
     /// <summary>The logger factory. By default nothing is logged.</summary>
@@ -62,7 +80,10 @@ public sealed record RaftLogClientOptions
     /// <summary>The clock for timeouts, backoff and timestamps.</summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
-    /// <summary>Returns a broker-side timeout below the client's, because an error response is more informative than a client timeout.</summary>
+    /// <summary>
+    /// Returns a broker-side timeout below the client's, because an error response is more informative than a client
+    /// timeout.
+    /// </summary>
     internal static int BrokerTimeoutMs(TimeSpan wait) => Math.Max(1, (int)(wait.TotalMilliseconds * 0.8));
 
     /// <summary>Caps an internal time limit at <c>CallTimeout</c>.</summary>
@@ -80,7 +101,8 @@ public sealed record RaftLogClientOptions
         {
             throw new ArgumentException(
                 $"Sasl.Mechanism is {Sasl.Mechanism}, which sends credentials in plaintext: set Tls, or set Sasl.AllowUnencryptedSecrets on a trusted network.",
-                nameof(Tls));
+                nameof(Tls)
+            );
         }
 
         ArgumentNullException.ThrowIfNull(TimeProvider);
@@ -94,7 +116,8 @@ public sealed record RaftLogClientOptions
         CheckPositive(RetryBackoffMax, nameof(RetryBackoffMax));
         CheckPositive(MetadataAgeMax, nameof(MetadataAgeMax));
         CheckSecondsOrInfinite(ConnectionIdleMax, nameof(ConnectionIdleMax), TimeSpan.FromDays(24), "24 days");
-        CheckSecondsOrInfinite(TcpKeepAlive, nameof(TcpKeepAlive), TimeSpan.FromHours(9), "9 hours"); // Linux accepts no more
+        // Linux accepts no more
+        CheckSecondsOrInfinite(TcpKeepAlive, nameof(TcpKeepAlive), TimeSpan.FromHours(9), "9 hours");
     }
 
     internal static void CheckPositive(TimeSpan value, string name)
@@ -107,6 +130,10 @@ public sealed record RaftLogClientOptions
     private static void CheckSecondsOrInfinite(TimeSpan value, string name, TimeSpan max, string maxText)
     {
         if (value != Timeout.InfiniteTimeSpan && (value < TimeSpan.FromSeconds(1) || value > max))
-            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between 1 second and {maxText}, or infinite to disable it.");
+            throw new ArgumentOutOfRangeException(
+                name,
+                value,
+                $"{name} must be between 1 second and {maxText}, or infinite to disable it."
+            );
     }
 }

@@ -1,15 +1,17 @@
 namespace RaftLog.Client;
 
 /// <summary>
-/// An operation failed, either after its retries timed out, or immediately with a non-retriable error such as a wrong password. The message gives the
-/// operation, broker, duration, cause and suggested fix. The client and its producers and consumers remain usable unless <see cref="IsFatal"/> is
-/// true.
+/// An operation failed, either after its retries timed out, or immediately with a non-retriable error such as a wrong
+/// password. The message gives the operation, broker, duration, cause and suggested fix. The client and its producers
+/// and consumers remain usable unless <see cref="IsFatal"/> is true.
 /// </summary>
 public sealed class RaftLogException : Exception
 {
     /// <summary>Creates an exception for a mock or a decorator to throw.</summary>
     /// <param name="errorCode">The error. It also sets the default of <see cref="IsRetriable"/>.</param>
-    /// <param name="message">The whole message; null for the standard description of <paramref name="errorCode"/>.</param>
+    /// <param name="message">
+    /// The whole message; null for the standard description of <paramref name="errorCode"/>.
+    /// </param>
     /// <param name="innerException">The cause, or null.</param>
     public RaftLogException(ErrorCode errorCode, string? message = null, Exception? innerException = null)
         : base(message ?? errorCode.DefaultMessage(), innerException)
@@ -28,18 +30,26 @@ public sealed class RaftLogException : Exception
     private RaftLogException(RaftLogException original, string message)
         : base(message, original)
     {
-        (ErrorCode, IsRetriable, Where, Elapsed) = (original.ErrorCode, original.IsRetriable, original.Where, original.Elapsed);
+        (ErrorCode, IsRetriable, Where, Elapsed) = (
+            original.ErrorCode,
+            original.IsRetriable,
+            original.Where,
+            original.Elapsed
+        );
         (IsFatal, Operation, Problem) = (original.IsFatal, original.Operation, original.Problem);
     }
 
-    /// <summary>The broker's error code, or <see cref="ErrorCode.NetworkException"/> if no broker was reachable.</summary>
+    /// <summary>
+    /// The broker's error code, or <see cref="ErrorCode.NetworkException"/> if no broker was reachable.
+    /// </summary>
     public ErrorCode ErrorCode { get; }
 
     /// <summary>True when the same call may succeed later.</summary>
     public bool IsRetriable { get; init; }
 
     /// <summary>
-    /// True if a transactional producer is fenced. It cannot begin more transactions and must be disposed. No other error is fatal.
+    /// True if a transactional producer is fenced. It cannot begin more transactions and must be disposed. No other
+    /// error is fatal.
     /// </summary>
     public bool IsFatal { get; init; }
 
@@ -64,7 +74,10 @@ public sealed class RaftLogException : Exception
     private static string Describe(string operation, Problem problem, TimeSpan elapsed)
     {
         var where = problem.Where is null ? "" : $" at {problem.Where}";
-        var duration = elapsed < TimeSpan.FromMilliseconds(10) ? "" : FormattableString.Invariant($" after {elapsed.TotalSeconds:0.0#} s");
+        var duration =
+            elapsed < TimeSpan.FromMilliseconds(10)
+                ? ""
+                : FormattableString.Invariant($" after {elapsed.TotalSeconds:0.0#} s");
         return $"{operation} failed{where}{duration}: {problem.Description} ({problem.Code.ProtocolName()}) {problem.Remedy ?? ErrorRemedies.For(problem.Code)}";
     }
 }

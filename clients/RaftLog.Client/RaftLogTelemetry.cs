@@ -1,8 +1,9 @@
 namespace RaftLog.Client;
 
 /// <summary>
-/// The client's instrumentation names, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>. Spans, metrics and attributes follow the
-/// OpenTelemetry messaging conventions, which are not yet stable. The overhead without listeners is negligible.
+/// The client's instrumentation names, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>. Spans, metrics and
+/// attributes follow the OpenTelemetry messaging conventions, which are not yet stable. The overhead without listeners
+/// is negligible.
 /// </summary>
 public static class RaftLogTelemetry
 {

@@ -1,6 +1,8 @@
 namespace RaftLog.Client;
 
-/// <summary>The retry deadline and exponential backoff of one call. Create it when the call starts. Not thread-safe.</summary>
+/// <summary>
+/// The retry deadline and exponential backoff of one call. Create it when the call starts. Not thread-safe.
+/// </summary>
 /// <param name="operation">The operation, worded to precede "failed", such as <c>Creating topic orders</c>.</param>
 /// <param name="limit">The time until the deadline.</param>
 /// <param name="options">The clock and the backoff settings.</param>
@@ -21,7 +23,8 @@ internal sealed class RetryDeadline(string operation, TimeSpan limit, RaftLogCli
     internal TimeSpan Limit(TimeSpan timeout)
     {
         var left = limit - Elapsed;
-        if (left > timeout) return timeout;
+        if (left > timeout)
+            return timeout;
         return left > TimeoutMin ? left : TimeoutMin;
     }
 
@@ -29,11 +32,14 @@ internal sealed class RetryDeadline(string operation, TimeSpan limit, RaftLogCli
     internal RaftLogException Failure(Problem problem) => new(operation, problem, Elapsed);
 
     /// <summary>Waits before the next attempt.</summary>
-    /// <exception cref="RaftLogException">The deadline allows no further attempt, or the error is permanent.</exception>
+    /// <exception cref="RaftLogException">
+    /// The deadline allows no further attempt, or the error is permanent.
+    /// </exception>
     internal async Task BackOffAsync(Problem problem, CancellationToken ct)
     {
         var backoff = _backoff.Next();
-        if (problem.Remedy is not null || Elapsed + backoff > limit) throw Failure(problem);
+        if (problem.Remedy is not null || Elapsed + backoff > limit)
+            throw Failure(problem);
         await Task.Delay(backoff, options.TimeProvider, ct).ConfigureAwait(false);
     }
 }

@@ -13,7 +13,8 @@ public enum TransactionOutcome
     Aborted,
 
     /// <summary>
-    /// The commit was requested, but its result is not known. The producer retries until it gets a result, is rejected, or is disposed.
+    /// The commit was requested, but its result is not known. The producer retries until it gets a result, is rejected,
+    /// or is disposed.
     /// </summary>
     Unknown,
 }

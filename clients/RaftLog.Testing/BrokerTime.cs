@@ -1,10 +1,14 @@
 namespace RaftLog.Testing;
 
 /// <summary>
-/// The broker's clock for retention, group session timeouts and offset expiry. It runs at real speed, and <see cref="AdvanceAsync"/> moves it
-/// forward. Requests, connections and elections use the system clock and are not affected. Thread-safe.
+/// The broker's clock for retention, group session timeouts and offset expiry. It runs at real speed, and
+/// <see cref="AdvanceAsync"/> moves it forward. Requests, connections and elections use the system clock and are not
+/// affected. Thread-safe.
 /// </summary>
-/// <remarks>Pass this clock to code under test that reads the time or produces records, because records keep their producer's timestamp.</remarks>
+/// <remarks>
+/// Pass this clock to code under test that reads the time or produces records, because records keep their producer's
+/// timestamp.
+/// </remarks>
 public sealed class BrokerTime : TimeProvider
 {
     private readonly Lock _gate = new();
@@ -33,7 +37,8 @@ public sealed class BrokerTime : TimeProvider
     }
 
     /// <summary>
-    /// Moves the clock forward. Completes once the broker has deleted the expired records and removed the group members whose sessions timed out.
+    /// Moves the clock forward. Completes once the broker has deleted the expired records and removed the group members
+    /// whose sessions timed out.
     /// </summary>
     /// <param name="by">The amount of time. Must not be negative.</param>
     public async Task AdvanceAsync(TimeSpan by)
@@ -46,13 +51,17 @@ public sealed class BrokerTime : TimeProvider
             timers = [.. _timers];
         }
 
-        foreach (var timer in timers) timer.Advanced();
+        foreach (var timer in timers)
+            timer.Advanced();
         await _catchUp().ConfigureAwait(false);
     }
 
     private TimeSpan Ahead => new(Interlocked.Read(ref _aheadTicks));
 
-    /// <summary>A system timer that is rescheduled whenever the clock jumps. A periodic timer fires at most once for a jump of any size.</summary>
+    /// <summary>
+    /// A system timer that is rescheduled whenever the clock jumps. A periodic timer fires at most once for a jump of
+    /// any size.
+    /// </summary>
     private sealed class Timer : ITimer
     {
         private readonly Lock _gate = new();
@@ -72,8 +81,10 @@ public sealed class BrokerTime : TimeProvider
                 },
                 null,
                 Timeout.InfiniteTimeSpan,
-                Timeout.InfiniteTimeSpan);
-            lock (time._gate) time._timers.Add(this);
+                Timeout.InfiniteTimeSpan
+            );
+            lock (time._gate)
+                time._timers.Add(this);
         }
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
@@ -88,13 +99,15 @@ public sealed class BrokerTime : TimeProvider
 
         public void Dispose()
         {
-            lock (_time._gate) _time._timers.Remove(this);
+            lock (_time._gate)
+                _time._timers.Remove(this);
             _real.Dispose();
         }
 
         public ValueTask DisposeAsync()
         {
-            lock (_time._gate) _time._timers.Remove(this);
+            lock (_time._gate)
+                _time._timers.Remove(this);
             return _real.DisposeAsync();
         }
 
@@ -102,7 +115,8 @@ public sealed class BrokerTime : TimeProvider
         {
             lock (_gate)
             {
-                if (_dueAt is not { } dueAt) return;
+                if (_dueAt is not { } dueAt)
+                    return;
                 var left = TimeSpan.FromTicks(Math.Max(0, dueAt - _time.GetTimestamp()));
                 _real.Change(left, _period);
             }
@@ -110,7 +124,11 @@ public sealed class BrokerTime : TimeProvider
 
         private void Fired()
         {
-            lock (_gate) _dueAt = _period == Timeout.InfiniteTimeSpan || _period == TimeSpan.Zero ? null : _time.GetTimestamp() + _period.Ticks;
+            lock (_gate)
+                _dueAt =
+                    _period == Timeout.InfiniteTimeSpan || _period == TimeSpan.Zero
+                        ? null
+                        : _time.GetTimestamp() + _period.Ticks;
         }
     }
 }

@@ -4,7 +4,8 @@ using RaftLog.Server;
 namespace RaftLog.Testing;
 
 /// <summary>
-/// A real in-process broker on a free port of 127.0.0.1, usable by any Kafka client. Instances share no state, so any number can run in parallel.
+/// A real in-process broker on a free port of 127.0.0.1, usable by any Kafka client. Instances share no state, so any
+/// number can run in parallel.
 /// </summary>
 /// <remarks>Thread-safe, except that calls to stop, crash, start or dispose the broker must not overlap.</remarks>
 public sealed class EmbeddedBroker : IAsyncDisposable
@@ -34,7 +35,10 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the startup.</param>
     /// <exception cref="BrokerStartException">The broker failed to start.</exception>
     /// <exception cref="ArgumentException">A topic, user or ACL cannot be created.</exception>
-    public static async Task<EmbeddedBroker> StartAsync(EmbeddedBrokerOptions? options = null, CancellationToken cancellationToken = default)
+    public static async Task<EmbeddedBroker> StartAsync(
+        EmbeddedBrokerOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
     {
         options ??= new EmbeddedBrokerOptions();
         List<NewTopic> topics = [.. options.Topics.Select(static t => TopicOf(t.Key, t.Value, configs: null))];
@@ -43,7 +47,8 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         try
         {
             await broker.StartAsync(cancellationToken).ConfigureAwait(false);
-            await security.WriteAsync(broker.Server!.Member.Metadata, cancellationToken).ConfigureAwait(false); // set at startup
+            // set at startup
+            await security.WriteAsync(broker.Server!.Member.Metadata, cancellationToken).ConfigureAwait(false);
             await broker.CreateTopicsAsync(topics, cancellationToken).ConfigureAwait(false);
             return new EmbeddedBroker(broker);
         }
@@ -61,26 +66,34 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ArgumentException">The broker rejected the topic.</exception>
     public Task CreateTopicAsync(
-        string name, int partitions = 1, IReadOnlyDictionary<string, string>? configs = null, CancellationToken cancellationToken = default) =>
-        _createTopics([TopicOf(name, partitions, configs)], cancellationToken);
+        string name,
+        int partitions = 1,
+        IReadOnlyDictionary<string, string>? configs = null,
+        CancellationToken cancellationToken = default
+    ) => _createTopics([TopicOf(name, partitions, configs)], cancellationToken);
 
     /// <summary>
-    /// Simulates a power loss: disconnects clients and discards data that was not fsynced. Records acknowledged with acks=all survive. With a data
-    /// directory this simulates only a process kill, because the files are left unchanged.
+    /// Simulates a power loss: disconnects clients and discards data that was not fsynced. Records acknowledged with
+    /// acks=all survive. With a data directory this simulates only a process kill, because the files are left
+    /// unchanged.
     /// </summary>
     public Task CrashAsync() => _broker.CrashAsync();
 
     /// <summary>Shuts the broker down gracefully and keeps its data.</summary>
     public Task StopAsync() => _broker.StopAsync();
 
-    /// <summary>Restarts the broker after <see cref="CrashAsync"/> or <see cref="StopAsync"/>, with the same address and data.</summary>
+    /// <summary>
+    /// Restarts the broker after <see cref="CrashAsync"/> or <see cref="StopAsync"/>, with the same address and data.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the startup.</param>
     /// <exception cref="BrokerStartException">The broker failed to start.</exception>
     /// <exception cref="InvalidOperationException">The broker is already running.</exception>
     /// <exception cref="ObjectDisposedException">The broker was disposed.</exception>
     public Task StartAgainAsync(CancellationToken cancellationToken = default) => _broker.StartAsync(cancellationToken);
 
-    /// <summary>Stops the broker and disconnects its clients. In-memory data is discarded; a data directory is kept.</summary>
+    /// <summary>
+    /// Stops the broker and disconnects its clients. In-memory data is discarded; a data directory is kept.
+    /// </summary>
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 
     internal Task CreateHereAsync(List<NewTopic> topics, CancellationToken cancellationToken) =>
@@ -95,7 +108,12 @@ public sealed class EmbeddedBroker : IAsyncDisposable
             Name = name,
             Id = Guid.Empty, // chosen by the broker that creates it
             Partitions = partitions,
-            Configs = [.. (configs ?? new Dictionary<string, string>()).Select(static c => KeyValuePair.Create(c.Key, (string?)c.Value))],
+            Configs =
+            [
+                .. (configs ?? new Dictionary<string, string>()).Select(static c =>
+                    KeyValuePair.Create(c.Key, (string?)c.Value)
+                ),
+            ],
         };
     }
 }

@@ -35,7 +35,10 @@ internal sealed class HostedBroker : IAsyncDisposable
         DuplicateRegistrationTimeout = TimeSpan.FromSeconds(6),
     };
 
-    /// <summary>In-flight requests complete immediately, so this timeout matters only for clients that do not read their responses.</summary>
+    /// <summary>
+    /// In-flight requests complete immediately, so this timeout matters only for clients that do not read their
+    /// responses.
+    /// </summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>A generous limit: leaders are normally elected within milliseconds.</summary>
@@ -56,7 +59,13 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal HostedBroker(EmbeddedBrokerOptions options, ClusterNodeSettings? node = null)
     {
         _node = node;
-        _sessions = options.SessionTimeout is { } timeout ? Sessions with { Timeout = timeout, DuplicateRegistrationTimeout = timeout * 2 } : Sessions;
+        _sessions = options.SessionTimeout is { } timeout
+            ? Sessions with
+            {
+                Timeout = timeout,
+                DuplicateRegistrationTimeout = timeout * 2,
+            }
+            : Sessions;
         _loggers = options.LoggerFactory;
         _memory = options.DataDirectory is null ? new MemoryDisk(canLosePower: true) : null;
         _options = new BrokerOptions
@@ -69,7 +78,8 @@ internal sealed class HostedBroker : IAsyncDisposable
             Groups = new(options.Groups, StringComparer.Ordinal),
             Transactions = new(options.Transactions, StringComparer.Ordinal),
         };
-        if (node is not null) Join(node, options.DataDirectory);
+        if (node is not null)
+            Join(node, options.DataDirectory);
         SecuritySetup.Configure(options, _options);
         options.Alter?.Invoke(_options);
         Faults = new BrokerFaults(this);
@@ -77,7 +87,8 @@ internal sealed class HostedBroker : IAsyncDisposable
     }
 
     /// <summary>Valid after the first start.</summary>
-    internal string BootstrapServers => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_options.Listeners[0].Port}");
+    internal string BootstrapServers =>
+        string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_options.Listeners[0].Port}");
 
     internal BrokerFaults Faults { get; }
 
@@ -99,7 +110,8 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal async Task StartAsync(CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(EmbeddedBroker));
-        if (_server is not null) throw new InvalidOperationException("The broker is already running.");
+        if (_server is not null)
+            throw new InvalidOperationException("The broker is already running.");
         _port?.OnBrokerStarting();
         (Faults.Requests.IsSilent, Faults.Disk.IsOff) = (false, false);
         _server = await BrokerServer.StartAsync(_options, Dependencies(), cancellationToken).ConfigureAwait(false);
@@ -112,20 +124,27 @@ internal sealed class HostedBroker : IAsyncDisposable
     /// <summary>Shuts the broker down gracefully.</summary>
     internal async Task StopAsync()
     {
-        if (_server is not { } server) return;
+        if (_server is not { } server)
+            return;
         await server.StopAsync(DrainTimeout).ConfigureAwait(false);
         MarkStopped();
     }
 
-    /// <summary>Simulates a power loss, which discards data that was not fsynced. With real files, simulates only a process kill.</summary>
+    /// <summary>
+    /// Simulates a power loss, which discards data that was not fsynced. With real files, simulates only a process
+    /// kill.
+    /// </summary>
     internal async Task CrashAsync()
     {
-        if (_server is not { } server) return;
+        if (_server is not { } server)
+            return;
 
-        // Cut off clients first, so that none gets an acknowledgment for lost data or any response after the power loss.
+        // Cut off clients first, so that none gets an acknowledgment for lost data or any response after the power
+        // loss.
         Faults.Requests.IsSilent = true;
         server.CutConnections();
-        if (_memory is { } memory) (_memory, _boots) = (memory.CutPower(), _boots + 1);
+        if (_memory is { } memory)
+            (_memory, _boots) = (memory.CutPower(), _boots + 1);
         Faults.Disk.IsOff = true;
         await server.CrashAsync().ConfigureAwait(false);
         MarkStopped();
@@ -137,12 +156,23 @@ internal sealed class HostedBroker : IAsyncDisposable
     {
         var metadata = (_server ?? throw new InvalidOperationException("The broker is down.")).Member.Metadata;
         var before = metadata.Image;
-        ImmutableArray<NewTopic> missing = [.. topics.Where(t => !before.TryGetTopic(t.Name, out _)).Select(t => t with { Id = metadata.NewTopicId() })];
-        if (missing.IsEmpty) return;
-        var results = await metadata.DecideAsync(machine => machine.DecideCreateTopics(missing, validateOnly: false), cancellationToken).ConfigureAwait(false);
+        ImmutableArray<NewTopic> missing =
+        [
+            .. topics.Where(t => !before.TryGetTopic(t.Name, out _)).Select(t => t with { Id = metadata.NewTopicId() }),
+        ];
+        if (missing.IsEmpty)
+            return;
+        var results = await metadata
+            .DecideAsync(machine => machine.DecideCreateTopics(missing, validateOnly: false), cancellationToken)
+            .ConfigureAwait(false);
         if (results.FirstOrDefault(static r => r.Error != ErrorCode.None) is { } rejected)
-            throw new ArgumentException($"Topic '{rejected.Name}' cannot be created: {rejected.Message ?? rejected.Error.DefaultMessage()}", nameof(topics));
-        await metadata.WaitForLeadersAsync(before, missing.Select(static t => t.Name), LeadersTimeout).ConfigureAwait(false);
+            throw new ArgumentException(
+                $"Topic '{rejected.Name}' cannot be created: {rejected.Message ?? rejected.Error.DefaultMessage()}",
+                nameof(topics)
+            );
+        await metadata
+            .WaitForLeadersAsync(before, missing.Select(static t => t.Name), LeadersTimeout)
+            .ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -157,22 +187,30 @@ internal sealed class HostedBroker : IAsyncDisposable
     }
 
     /// <summary>
-    /// Configures cluster membership. The seed addresses are placeholders, because brokers communicate through <see cref="MemoryPeers"/>.
+    /// Configures cluster membership. The seed addresses are placeholders, because brokers communicate through
+    /// <see cref="MemoryPeers"/>.
     /// </summary>
     private void Join(ClusterNodeSettings node, string? dataDirectory)
     {
         var replicas = Math.Min(node.Nodes, ReplicasMax).ToString(CultureInfo.InvariantCulture);
         _options.Node.Id = node.NodeId;
-        if (dataDirectory is not null) _options.Node.DataDir = Path.Combine(dataDirectory, $"node-{node.NodeId}");
+        if (dataDirectory is not null)
+            _options.Node.DataDir = Path.Combine(dataDirectory, $"node-{node.NodeId}");
         _options.TopicDefaults.TryAdd(BrokerConfigs.DefaultReplicationFactor, replicas);
         _options.Groups.TryAdd(BrokerConfigs.OffsetsTopicReplicationFactor, replicas);
         _options.Groups.TryAdd(BrokerConfigs.GroupInitialRebalanceDelayMs, "0");
         _options.Transactions.TryAdd(BrokerConfigs.TransactionStateLogReplicationFactor, replicas);
-        if (node.Nodes == 1) return;
+        if (node.Nodes == 1)
+            return;
         (_options.Cluster.Heartbeat, _options.Cluster.ElectionTimeout) = (Heartbeat, ElectionTimeout);
         _options.Cluster.PreferredLeaderDelay = TimeSpan.Zero;
         _options.Cluster.Listener.Port = node.NodeId;
-        _options.Cluster.Seeds = [.. Enumerable.Range(1, node.Nodes).Select(static id => new SeedOptions { Id = id, Address = $"127.0.0.1:{id}" })];
+        _options.Cluster.Seeds =
+        [
+            .. Enumerable
+                .Range(1, node.Nodes)
+                .Select(static id => new SeedOptions { Id = id, Address = $"127.0.0.1:{id}" }),
+        ];
     }
 
     private void MarkStopped()
@@ -184,19 +222,21 @@ internal sealed class HostedBroker : IAsyncDisposable
     private static ListenerOptions ListenerOf(ListenerTlsOptions? tls)
     {
         var listener = new ListenerOptions { Address = "127.0.0.1", Port = 0 };
-        if (tls is not null) (listener.Security, listener.Tls) = (ListenerSecurity.Tls, tls);
+        if (tls is not null)
+            (listener.Security, listener.Tls) = (ListenerSecurity.Tls, tls);
         return listener;
     }
 
-    private BrokerDependencies Dependencies() => new()
-    {
-        LoggerFactory = _loggers,
-        Calendar = Time,
-        OpenDisk = location => new FaultyDisk((IDisk?)_memory ?? new PosixDisk(location), Faults.Disk),
-        RequestFaults = Faults.Requests,
-        BootId = _memory is null ? null : string.Create(CultureInfo.InvariantCulture, $"boot-{_boots}"),
-        DiskThreads = _memory is null ? null : DiskThreads,
-        OpenPeerNetwork = _node is { } node ? self => node.Network.Open(self) : null,
-        Sessions = _node is null ? null : _sessions,
-    };
+    private BrokerDependencies Dependencies() =>
+        new()
+        {
+            LoggerFactory = _loggers,
+            Calendar = Time,
+            OpenDisk = location => new FaultyDisk((IDisk?)_memory ?? new PosixDisk(location), Faults.Disk),
+            RequestFaults = Faults.Requests,
+            BootId = _memory is null ? null : string.Create(CultureInfo.InvariantCulture, $"boot-{_boots}"),
+            DiskThreads = _memory is null ? null : DiskThreads,
+            OpenPeerNetwork = _node is { } node ? self => node.Network.Open(self) : null,
+            Sessions = _node is null ? null : _sessions,
+        };
 }

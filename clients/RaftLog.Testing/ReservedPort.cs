@@ -24,7 +24,8 @@ internal sealed class ReservedPort : IDisposable
     internal void OnBrokerStarting()
     {
         // Only on Linux may a second socket be bound to a port on which the first does not listen.
-        if (!OperatingSystem.IsLinux()) Dispose();
+        if (!OperatingSystem.IsLinux())
+            Dispose();
     }
 
     public void Dispose() => _socket.Dispose();

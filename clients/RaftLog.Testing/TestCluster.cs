@@ -8,10 +8,13 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Testing;
 
 /// <summary>
-/// An in-process cluster of real brokers. Tests can stop, crash and restart each broker, and cut the links between brokers. Topics have up to three
-/// replicas.
+/// An in-process cluster of real brokers. Tests can stop, crash and restart each broker, and cut the links between
+/// brokers. Topics have up to three replicas.
 /// </summary>
-/// <remarks>Cut links do not affect clients. Thread-safe, except that calls to stop, crash or start the same broker must not overlap.</remarks>
+/// <remarks>
+/// Cut links do not affect clients. Thread-safe, except that calls to stop, crash or start the same broker must not
+/// overlap.
+/// </remarks>
 public sealed class TestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan CreationMax = TimeSpan.FromSeconds(5);
@@ -24,7 +27,11 @@ public sealed class TestCluster : IAsyncDisposable
     {
         Time = new BrokerTime(CatchUpAsync);
         _brokers = new EmbeddedBroker[nodes];
-        for (var i = 0; i < nodes; i++) _brokers[i] = new EmbeddedBroker(new HostedBroker(options, new ClusterNodeSettings(i + 1, nodes, _network, Time)), CreateTopicsAsync);
+        for (var i = 0; i < nodes; i++)
+            _brokers[i] = new EmbeddedBroker(
+                new HostedBroker(options, new ClusterNodeSettings(i + 1, nodes, _network, Time)),
+                CreateTopicsAsync
+            );
     }
 
     /// <summary>The brokers' addresses for a client's <c>bootstrap.servers</c>.</summary>
@@ -39,28 +46,42 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Gets a broker by id.</summary>
     /// <param name="node">The broker id, starting at 1.</param>
     /// <exception cref="ArgumentOutOfRangeException">The broker does not exist.</exception>
-    public EmbeddedBroker this[int node] => node >= 1 && node <= _brokers.Length
-        ? _brokers[node - 1]
-        : throw new ArgumentOutOfRangeException(nameof(node), node, $"Broker ids range from 1 to {_brokers.Length}.");
+    public EmbeddedBroker this[int node] =>
+        node >= 1 && node <= _brokers.Length
+            ? _brokers[node - 1]
+            : throw new ArgumentOutOfRangeException(
+                nameof(node),
+                node,
+                $"Broker ids range from 1 to {_brokers.Length}."
+            );
 
     /// <summary>Starts a cluster; completes once clients can use it and its topics.</summary>
     /// <param name="nodes">The number of brokers.</param>
     /// <param name="options">
-    /// The options, copied for each broker; null for in-memory brokers without topics. Each broker uses a subfolder of the data directory.
+    /// The options, copied for each broker; null for in-memory brokers without topics. Each broker uses a subfolder of
+    /// the data directory.
     /// </param>
     /// <param name="cancellationToken">Cancels the startup.</param>
     /// <exception cref="BrokerStartException">A broker failed to start.</exception>
     /// <exception cref="ArgumentException">A topic, user or ACL cannot be created.</exception>
-    public static async Task<TestCluster> StartAsync(int nodes = 3, EmbeddedBrokerOptions? options = null, CancellationToken cancellationToken = default)
+    public static async Task<TestCluster> StartAsync(
+        int nodes = 3,
+        EmbeddedBrokerOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(nodes);
         options ??= new EmbeddedBrokerOptions();
-        List<NewTopic> topics = [.. options.Topics.Select(static t => EmbeddedBroker.TopicOf(t.Key, t.Value, configs: null))];
+        List<NewTopic> topics =
+        [
+            .. options.Topics.Select(static t => EmbeddedBroker.TopicOf(t.Key, t.Value, configs: null)),
+        ];
         var security = new SecuritySetup(options);
         var cluster = new TestCluster(nodes, options);
         try
         {
-            await Task.WhenAll(cluster._brokers.Select(b => b.StartAgainAsync(cancellationToken))).ConfigureAwait(false);
+            await Task.WhenAll(cluster._brokers.Select(b => b.StartAgainAsync(cancellationToken)))
+                .ConfigureAwait(false);
             await cluster.SetUpAsync(security, cancellationToken).ConfigureAwait(false);
             await cluster.CreateTopicsAsync(topics, cancellationToken).ConfigureAwait(false);
             return cluster;
@@ -74,23 +95,32 @@ public sealed class TestCluster : IAsyncDisposable
 
     /// <inheritdoc cref="EmbeddedBroker.CreateTopicAsync"/>
     public Task CreateTopicAsync(
-        string name, int partitions = 1, IReadOnlyDictionary<string, string>? configs = null, CancellationToken cancellationToken = default) =>
-        CreateTopicsAsync([EmbeddedBroker.TopicOf(name, partitions, configs)], cancellationToken);
+        string name,
+        int partitions = 1,
+        IReadOnlyDictionary<string, string>? configs = null,
+        CancellationToken cancellationToken = default
+    ) => CreateTopicsAsync([EmbeddedBroker.TopicOf(name, partitions, configs)], cancellationToken);
 
-    /// <summary>Waits until exactly one running broker serves a partition as leader, and returns that broker's id.</summary>
+    /// <summary>
+    /// Waits until exactly one running broker serves a partition as leader, and returns that broker's id.
+    /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="partition">The zero-based partition number.</param>
-    /// <param name="cancellationToken">Cancels the wait. No leader is elected without a majority of the replicas.</param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. No leader is elected without a majority of the replicas.
+    /// </param>
     /// <exception cref="ArgumentException">The topic does not exist, or it has no such partition.</exception>
     public async Task<int> LeaderOfAsync(string topic, int partition = 0, CancellationToken cancellationToken = default)
     {
         var since = Stopwatch.GetTimestamp();
         while (true)
         {
-            if (FindLeader(new TopicPartition(topic, partition)) is { } leader) return leader;
+            if (FindLeader(new TopicPartition(topic, partition)) is { } leader)
+                return leader;
 
             // Delay the check, because a producer may be about to auto-create the topic.
-            if (Stopwatch.GetElapsedTime(since) > CreationMax) CheckExists(topic, partition);
+            if (Stopwatch.GetElapsedTime(since) > CreationMax)
+                CheckExists(topic, partition);
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -99,7 +129,8 @@ public sealed class TestCluster : IAsyncDisposable
     public void Cut(int node, int other) => _network.Isolate(node, other);
 
     /// <summary>Cuts a broker off from all others. Clients still reach it.</summary>
-    public void Isolate(int node) => _network.Isolate(node, [.. Enumerable.Range(1, _brokers.Length).Where(other => other != node)]);
+    public void Isolate(int node) =>
+        _network.Isolate(node, [.. Enumerable.Range(1, _brokers.Length).Where(other => other != node)]);
 
     /// <summary>Restores all links.</summary>
     public void Heal() => _network.Heal();
@@ -111,35 +142,63 @@ public sealed class TestCluster : IAsyncDisposable
         await Task.WhenAll(_brokers.Select(static b => b.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
 
-    /// <summary>Throws if the partition does not exist according to the controller, which knows every created topic.</summary>
+    /// <summary>
+    /// Throws if the partition does not exist according to the controller, which knows every created topic.
+    /// </summary>
     private void CheckExists(string topic, int partition)
     {
-        if (_brokers.Select(static b => b.Server?.Member.Metadata).FirstOrDefault(static m => m?.IsController == true)?.Image is not { } image) return;
-        if (!image.TryGetTopic(topic, out var found)) throw new ArgumentException($"There is no topic '{topic}'.", nameof(topic));
+        if (
+            _brokers
+                .Select(static b => b.Server?.Member.Metadata)
+                .FirstOrDefault(static m => m?.IsController == true)
+                ?.Image
+            is not { } image
+        )
+            return;
+        if (!image.TryGetTopic(topic, out var found))
+            throw new ArgumentException($"There is no topic '{topic}'.", nameof(topic));
         if ((uint)partition >= (uint)found.Partitions.Length)
-            throw new ArgumentOutOfRangeException(nameof(partition), partition, $"Topic '{topic}' has {found.Partitions.Length} partitions, counted from 0.");
+            throw new ArgumentOutOfRangeException(
+                nameof(partition),
+                partition,
+                $"Topic '{topic}' has {found.Partitions.Length} partitions, counted from 0."
+            );
     }
 
     private int? FindLeader(TopicPartition name)
     {
         var running = _brokers.Select(static b => b.Server).OfType<BrokerServer>().ToList();
-        var leaders = running.Where(s => s.Node.Partitions.TryGet(name, out var partition) && partition.Status.CanServe).ToList();
+        var leaders = running
+            .Where(s => s.Node.Partitions.TryGet(name, out var partition) && partition.Status.CanServe)
+            .ToList();
         return leaders is [var leader] ? leader.Member.Metadata.SelfId.Value : null;
     }
 
     private Task CreateTopicsAsync(List<NewTopic> topics, CancellationToken cancellationToken) =>
-        topics.Count == 0 ? Task.CompletedTask : OnControllerAsync(controller => controller.CreateHereAsync(topics, cancellationToken), cancellationToken);
+        topics.Count == 0
+            ? Task.CompletedTask
+            : OnControllerAsync(controller => controller.CreateHereAsync(topics, cancellationToken), cancellationToken);
 
-    /// <summary>Waits for every broker, because clients do not retry a failed authentication or authorization. All brokers are running.</summary>
+    /// <summary>
+    /// Waits for every broker, because clients do not retry a failed authentication or authorization. All brokers are
+    /// running.
+    /// </summary>
     private async Task SetUpAsync(SecuritySetup security, CancellationToken cancellationToken)
     {
-        if (security.IsEmpty) return;
-        await OnControllerAsync(c => security.WriteAsync(c.Server!.Member.Metadata, cancellationToken), cancellationToken).ConfigureAwait(false);
+        if (security.IsEmpty)
+            return;
+        await OnControllerAsync(
+                c => security.WriteAsync(c.Server!.Member.Metadata, cancellationToken),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         while (!Array.TrueForAll(_brokers, b => security.IsIn(b.Server!.Member.Metadata.Image)))
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Changes the metadata. The controller may move, so this retries until the change is applied or rejected.</summary>
+    /// <summary>
+    /// Changes the metadata. The controller may move, so this retries until the change is applied or rejected.
+    /// </summary>
     private async Task OnControllerAsync(Func<EmbeddedBroker, Task> change, CancellationToken cancellationToken)
     {
         while (true)
@@ -162,5 +221,6 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    private Task CatchUpAsync() => Task.WhenAll(_brokers.Select(static b => b.Server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask));
+    private Task CatchUpAsync() =>
+        Task.WhenAll(_brokers.Select(static b => b.Server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask));
 }

@@ -1,6 +1,9 @@
 namespace RaftLog.Protocol;
 
-/// <summary>An ACL operation, numbered as in Kafka's protocol. The number is also the bit position in authorized-operations fields.</summary>
+/// <summary>
+/// An ACL operation, numbered as in Kafka's protocol. The number is also the bit position in authorized-operations
+/// fields.
+/// </summary>
 public enum AclOperation : sbyte
 {
     /// <summary>An unrecognized operation.</summary>

@@ -1,6 +1,9 @@
 namespace RaftLog.Records;
 
-/// <summary>The compression codec of a record batch: the lowest three bits of the batch attributes. Values 5 to 7 are unassigned.</summary>
+/// <summary>
+/// The compression codec of a record batch: the lowest three bits of the batch attributes. Values 5 to 7 are
+/// unassigned.
+/// </summary>
 public enum CompressionCodec : byte
 {
     /// <summary>No compression.</summary>

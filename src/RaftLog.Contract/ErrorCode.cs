@@ -1,7 +1,8 @@
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// The error codes of the Kafka protocol. Clients hard-code how they handle each code, so the numbers and meanings must match Kafka's.
+/// The error codes of the Kafka protocol. Clients hard-code how they handle each code, so the numbers and meanings must
+/// match Kafka's.
 /// </summary>
 public enum ErrorCode : short
 {

@@ -2,10 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RaftLog.Coordination;
 
-/// <summary>A coordinator's timers; the caller supplies the time. Timers fire in deadline order, and ties fire in the order they were set.</summary>
+/// <summary>
+/// A coordinator's timers; the caller supplies the time. Timers fire in deadline order, and ties fire in the order they
+/// were set.
+/// </summary>
 /// <remarks>
-/// Every heartbeat resets a session timer, which rarely fires. So postponing a timer only records the new deadline, and the heap is updated lazily
-/// when the old deadline passes. The heap thus holds about one element per timer, regardless of how often timers are reset.
+/// Every heartbeat resets a session timer, which rarely fires. So postponing a timer only records the new deadline, and
+/// the heap is updated lazily when the old deadline passes. The heap thus holds about one element per timer, regardless
+/// of how often timers are reset.
 /// </remarks>
 /// <typeparam name="TKey">The key that identifies a timer.</typeparam>
 internal sealed class Timers<TKey>
@@ -19,7 +23,8 @@ internal sealed class Timers<TKey>
     internal int Count => _settings.Count;
 
     /// <summary>
-    /// The next time to check, in ms of uptime; null if nothing is queued. May be earlier than the first deadline, but never later.
+    /// The next time to check, in ms of uptime; null if nothing is queued. May be earlier than the first deadline, but
+    /// never later.
     /// </summary>
     internal long? NextMs => _heap.TryPeek(out _, out var first) ? first.DueMs : null;
 
@@ -29,7 +34,8 @@ internal sealed class Timers<TKey>
         var setting = new Setting(dueMs, _order++);
         var isQueued = _settings.TryGetValue(timer, out var before) && before.DueMs <= dueMs;
         _settings[timer] = setting;
-        if (!isQueued) _heap.Enqueue(timer, (dueMs, setting.Order));
+        if (!isQueued)
+            _heap.Enqueue(timer, (dueMs, setting.Order));
     }
 
     /// <summary>Cancels a timer, if it is set.</summary>
@@ -45,7 +51,8 @@ internal sealed class Timers<TKey>
         while (_heap.TryPeek(out var timer, out var place) && place.DueMs <= nowMs)
         {
             _heap.Dequeue();
-            if (!_settings.TryGetValue(timer, out var setting)) continue;
+            if (!_settings.TryGetValue(timer, out var setting))
+                continue;
             if (setting.DueMs > place.DueMs)
             {
                 // The timer was postponed. Requeue it, because other timers may be due first.

@@ -1,9 +1,13 @@
 namespace RaftLog.Net;
 
-/// <summary>A byte limit shared by many holders. A holder that does not fit waits, in FIFO order, until other holders return bytes.</summary>
+/// <summary>
+/// A byte limit shared by many holders. A holder that does not fit waits, in FIFO order, until other holders return
+/// bytes.
+/// </summary>
 /// <remarks>
-/// Holders acquire bytes incrementally: a frame is charged as it arrives, so a length prefix alone costs nothing. To prevent a deadlock among holders
-/// of partial frames, one holder at a time may exceed the limit. The total is therefore at most the limit plus one holder's maximum. Thread-safe.
+/// Holders acquire bytes incrementally: a frame is charged as it arrives, so a length prefix alone costs nothing. To
+/// prevent a deadlock among holders of partial frames, one holder at a time may exceed the limit. The total is
+/// therefore at most the limit plus one holder's maximum. Thread-safe.
 /// </remarks>
 /// <param name="bytesMax">The limit.</param>
 public sealed class ByteBudget(long bytesMax)
@@ -20,28 +24,38 @@ public sealed class ByteBudget(long bytesMax)
     /// <summary>True while the held bytes exceed the limit.</summary>
     public bool IsExceeded => HeldBytes > bytesMax;
 
-    /// <summary>Acquires <paramref name="bytes"/> regardless of the limit, for data that is already in memory.</summary>
+    /// <summary>
+    /// Acquires <paramref name="bytes"/> regardless of the limit, for data that is already in memory.
+    /// </summary>
     public void Take(long bytes)
     {
-        lock (_lock) _held += bytes;
-    }
-
-    /// <summary>Acquires <paramref name="bytes"/> for <paramref name="holder"/>. Returns false if the holder must wait.</summary>
-    public bool TryTake(object holder, long bytes)
-    {
-        lock (_lock) return TryTakeLocked(holder, bytes);
+        lock (_lock)
+            _held += bytes;
     }
 
     /// <summary>
-    /// Acquires <paramref name="bytes"/> for <paramref name="holder"/> as soon as they fit. With 0, waits until the limit is no longer exceeded.
+    /// Acquires <paramref name="bytes"/> for <paramref name="holder"/>. Returns false if the holder must wait.
     /// </summary>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled; no bytes were acquired.</exception>
+    public bool TryTake(object holder, long bytes)
+    {
+        lock (_lock)
+            return TryTakeLocked(holder, bytes);
+    }
+
+    /// <summary>
+    /// Acquires <paramref name="bytes"/> for <paramref name="holder"/> as soon as they fit. With 0, waits until the
+    /// limit is no longer exceeded.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">
+    /// <paramref name="cancellation"/> was cancelled; no bytes were acquired.
+    /// </exception>
     public Task TakeAsync(object holder, long bytes, CancellationToken cancellation)
     {
         Waiter waiter;
         lock (_lock)
         {
-            if (TryTakeLocked(holder, bytes)) return Task.CompletedTask;
+            if (TryTakeLocked(holder, bytes))
+                return Task.CompletedTask;
             waiter = new Waiter(holder, bytes);
             (bytes == 0 ? _zeroByteWaiters : _acquireWaiters).Enqueue(waiter);
         }
@@ -56,7 +70,8 @@ public sealed class ByteBudget(long bytesMax)
         lock (_lock)
         {
             _held -= bytes;
-            if (ReferenceEquals(_overBudgetHolder, holder)) _overBudgetHolder = null;
+            if (ReferenceEquals(_overBudgetHolder, holder))
+                _overBudgetHolder = null;
             Admit(_acquireWaiters);
             Admit(_zeroByteWaiters);
         }
@@ -66,21 +81,27 @@ public sealed class ByteBudget(long bytesMax)
     {
         while (waiters.TryPeek(out var next))
         {
-            var isCancelled = next.IsCancelled; // Read once: cancellation can race. Bytes taken for a cancelled waiter are returned below.
-            if (!isCancelled && !TryTakeLocked(next.Holder, next.Bytes)) return;
+            // Read once: cancellation can race. Bytes taken for a cancelled waiter are returned below.
+            var isCancelled = next.IsCancelled;
+            if (!isCancelled && !TryTakeLocked(next.Holder, next.Bytes))
+                return;
             waiters.Dequeue();
-            if (isCancelled || next.TryAdmit()) continue;
+            if (isCancelled || next.TryAdmit())
+                continue;
             _held -= next.Bytes;
-            if (ReferenceEquals(_overBudgetHolder, next.Holder)) _overBudgetHolder = null;
+            if (ReferenceEquals(_overBudgetHolder, next.Holder))
+                _overBudgetHolder = null;
         }
     }
 
     private bool TryTakeLocked(object holder, long bytes)
     {
-        if (bytes == 0) return _held <= bytesMax;
+        if (bytes == 0)
+            return _held <= bytesMax;
         if (_held + bytes > bytesMax)
         {
-            if (_overBudgetHolder is not null && !ReferenceEquals(_overBudgetHolder, holder)) return false;
+            if (_overBudgetHolder is not null && !ReferenceEquals(_overBudgetHolder, holder))
+                return false;
             _overBudgetHolder = holder;
         }
 
@@ -104,15 +125,19 @@ public sealed class ByteBudget(long bytesMax)
 
         internal void CancelWith(CancellationToken cancellation)
         {
-            if (!cancellation.CanBeCanceled) return;
+            if (!cancellation.CanBeCanceled)
+                return;
             var registration = cancellation.UnsafeRegister(
-                static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token), _completion);
+                static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token),
+                _completion
+            );
             _ = _completion.Task.ContinueWith(
                 static (_, state) => ((CancellationTokenRegistration)state!).Dispose(),
                 registration,
                 CancellationToken.None,
                 TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default);
+                TaskScheduler.Default
+            );
         }
     }
 }

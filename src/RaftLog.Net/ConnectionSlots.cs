@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Connections;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Limits the sockets of one or more listeners, counted from <c>accept</c>. Once the regular slots are full, a new connection gets a reserved slot,
-/// evicting the oldest reserved connection if necessary. Idle connections therefore cannot lock out a probe, an admin client or another broker.
-/// Thread-safe.
+/// Limits the sockets of one or more listeners, counted from <c>accept</c>. Once the regular slots are full, a new
+/// connection gets a reserved slot, evicting the oldest reserved connection if necessary. Idle connections therefore
+/// cannot lock out a probe, an admin client or another broker. Thread-safe.
 /// </summary>
 /// <param name="capacity">The number of slots, including the reserved ones.</param>
 /// <param name="evicted">Called for each evicted connection.</param>
@@ -21,21 +21,29 @@ public sealed class ConnectionSlots(int capacity, Action<ConnectionContext> evic
     /// <summary>The number of slots in use.</summary>
     public int Count
     {
-        get { lock (_lock) return _regular.Count + _reservedByAge.Count; }
+        get
+        {
+            lock (_lock)
+                return _regular.Count + _reservedByAge.Count;
+        }
     }
 
-    /// <summary>Middleware that frees the slot when a connection closes. Must come first on every listener that uses these slots.</summary>
-    public ConnectionDelegate ReleaseAfter(ConnectionDelegate next) => async connection =>
-    {
-        try
+    /// <summary>
+    /// Middleware that frees the slot when a connection closes. Must come first on every listener that uses these
+    /// slots.
+    /// </summary>
+    public ConnectionDelegate ReleaseAfter(ConnectionDelegate next) =>
+        async connection =>
         {
-            await next(connection);
-        }
-        finally
-        {
-            Release(connection);
-        }
-    };
+            try
+            {
+                await next(connection);
+            }
+            finally
+            {
+                Release(connection);
+            }
+        };
 
     /// <summary>Called by the accept loop, which can run far ahead of the middleware.</summary>
     internal void Take(ConnectionContext connection)
@@ -43,9 +51,12 @@ public sealed class ConnectionSlots(int capacity, Action<ConnectionContext> evic
         ConnectionContext oldest;
         lock (_lock)
         {
-            if (_regular.Count < _regularMax) _regular.Add(connection);
-            else _reservedByAge.Add(connection);
-            if (_regular.Count + _reservedByAge.Count <= capacity) return;
+            if (_regular.Count < _regularMax)
+                _regular.Add(connection);
+            else
+                _reservedByAge.Add(connection);
+            if (_regular.Count + _reservedByAge.Count <= capacity)
+                return;
             oldest = TakeOldestReserved();
         }
 
@@ -57,8 +68,10 @@ public sealed class ConnectionSlots(int capacity, Action<ConnectionContext> evic
     {
         lock (_lock)
         {
-            if (!_regular.Remove(connection)) _reservedByAge.Remove(connection);
-            else if (_reservedByAge.Count > 0) _regular.Add(TakeOldestReserved());
+            if (!_regular.Remove(connection))
+                _reservedByAge.Remove(connection);
+            else if (_reservedByAge.Count > 0)
+                _regular.Add(TakeOldestReserved());
         }
     }
 

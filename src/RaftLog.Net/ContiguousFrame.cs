@@ -4,8 +4,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Net;
 
 /// <summary>
-/// A frame's content as contiguous memory: the pipe's buffer if the frame fits in one segment, otherwise a <see cref="Payload"/>. Valid until
-/// <see cref="Dispose"/> is called or the pipe is advanced.
+/// A frame's content as contiguous memory: the pipe's buffer if the frame fits in one segment, otherwise a
+/// <see cref="Payload"/>. Valid until <see cref="Dispose"/> is called or the pipe is advanced.
 /// </summary>
 public readonly struct ContiguousFrame : IDisposable
 {
@@ -33,7 +33,9 @@ public readonly struct ContiguousFrame : IDisposable
     /// <summary>The content.</summary>
     public ReadOnlyMemory<byte> Memory { get; }
 
-    /// <summary>The payload that holds the content, for callers that need a part of it longer; null when the pipe holds it.</summary>
+    /// <summary>
+    /// The payload that holds the content, for callers that need a part of it longer; null when the pipe holds it.
+    /// </summary>
     public Payload? Payload { get; }
 
     /// <summary>Releases the payload, if any.</summary>

@@ -4,18 +4,21 @@ using RaftLog.Primitives;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Assembles a connection's frames into contiguous memory. A large frame is copied to its buffer as it arrives, while the bytes are in the CPU cache.
-/// A small frame is read in place.
+/// Assembles a connection's frames into contiguous memory. A large frame is copied to its buffer as it arrives, while
+/// the bytes are in the CPU cache. A small frame is read in place.
 /// </summary>
 /// <remarks>
-/// The buffer for a large frame is rented only after a sixteenth of the frame has arrived, so a length prefix alone costs no memory. Between two
-/// reads, the owner first accounts for <see cref="WantedBytes"/> and then calls <see cref="Prepare"/>. Not thread-safe.
+/// The buffer for a large frame is rented only after a sixteenth of the frame has arrived, so a length prefix alone
+/// costs no memory. Between two reads, the owner first accounts for <see cref="WantedBytes"/> and then calls
+/// <see cref="Prepare"/>. Not thread-safe.
 /// </remarks>
 /// <param name="pool">The pool for frame buffers.</param>
 /// <param name="contentBytesMax">The longest content to accept.</param>
 public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
 {
-    /// <summary>The content length above which a frame gets a separate buffer. Shorter content fits in one pipe block.</summary>
+    /// <summary>
+    /// The content length above which a frame gets a separate buffer. Shorter content fits in one pipe block.
+    /// </summary>
     public const int CollectedBytesMin = 64 << 10;
 
     private const int AnnouncedPerArrivedMax = 16;
@@ -27,7 +30,10 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
     /// <summary>The longest content to accept; may change between frames.</summary>
     public int ContentBytesMax { get; set; } = contentBytesMax;
 
-    /// <summary>The memory that the incoming frame needs after <see cref="Prepare"/>: either the bytes received so far or its full length.</summary>
+    /// <summary>
+    /// The memory that the incoming frame needs after <see cref="Prepare"/>: either the bytes received so far or its
+    /// full length.
+    /// </summary>
     public int WantedBytes { get; private set; }
 
     /// <summary>Takes the next frame off the front of <paramref name="buffer"/>.</summary>
@@ -36,10 +42,14 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
     /// <param name="contentBytes">As with <see cref="FrameReader.TryRead"/>.</param>
     public FrameStatus TryRead(ref ReadOnlySequence<byte> buffer, out ContiguousFrame frame, out int contentBytes)
     {
-        if (_collected is not null) return Collect(_collected, ref buffer, out frame, out contentBytes);
+        if (_collected is not null)
+            return Collect(_collected, ref buffer, out frame, out contentBytes);
         var status = FrameReader.TryRead(ref buffer, ContentBytesMax, out var content, out contentBytes);
         frame = status == FrameStatus.Done ? new ContiguousFrame(content, pool) : default;
-        var isDue = status == FrameStatus.NeedMoreData && contentBytes > CollectedBytesMin && buffer.Length >= contentBytes / AnnouncedPerArrivedMax;
+        var isDue =
+            status == FrameStatus.NeedMoreData
+            && contentBytes > CollectedBytesMin
+            && buffer.Length >= contentBytes / AnnouncedPerArrivedMax;
         _dueBytes = isDue ? contentBytes : 0;
         WantedBytes = isDue ? contentBytes : (int)Math.Min(buffer.Length, ContentBytesMax);
         return status;
@@ -48,7 +58,8 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
     /// <summary>Rents the buffer for the incoming frame, if enough of the frame has arrived.</summary>
     public void Prepare()
     {
-        if (_dueBytes == 0) return;
+        if (_dueBytes == 0)
+            return;
         _collected = pool.Rent(_dueBytes);
         _dueBytes = 0;
     }
@@ -60,17 +71,25 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
         _collected = null;
     }
 
-    private FrameStatus Collect(Payload collected, ref ReadOnlySequence<byte> buffer, out ContiguousFrame frame, out int contentBytes)
+    private FrameStatus Collect(
+        Payload collected,
+        ref ReadOnlySequence<byte> buffer,
+        out ContiguousFrame frame,
+        out int contentBytes
+    )
     {
-        // Bytes that arrived before the buffer was rented were not consumed, so they still start with the length prefix.
-        if (_collectedBytes == 0) buffer = buffer.Slice(FrameReader.PrefixBytes);
+        // Bytes that arrived before the buffer was rented were not consumed, so they still start with the length
+        // prefix.
+        if (_collectedBytes == 0)
+            buffer = buffer.Slice(FrameReader.PrefixBytes);
         var piece = buffer.Slice(0, Math.Min(buffer.Length, collected.Length - _collectedBytes));
         piece.CopyTo(collected.Span[_collectedBytes..]);
         _collectedBytes += (int)piece.Length;
         buffer = buffer.Slice(piece.End);
         contentBytes = collected.Length;
         frame = default;
-        if (_collectedBytes < collected.Length) return FrameStatus.NeedMoreData;
+        if (_collectedBytes < collected.Length)
+            return FrameStatus.NeedMoreData;
         frame = new ContiguousFrame(collected);
         _collected = null;
         _collectedBytes = 0;

@@ -17,19 +17,30 @@ public static class FrameReader
     public const int PrefixBytes = sizeof(int);
 
     /// <summary>Takes the next frame off the front of <paramref name="buffer"/>.</summary>
-    /// <param name="buffer">The received bytes. Advanced past the frame on <see cref="FrameStatus.Done"/>, otherwise unchanged.</param>
+    /// <param name="buffer">
+    /// The received bytes. Advanced past the frame on <see cref="FrameStatus.Done"/>, otherwise unchanged.
+    /// </param>
     /// <param name="contentBytesMax">The longest content to accept.</param>
     /// <param name="content">The frame's content; may span segments.</param>
-    /// <param name="contentBytes">The value of the length prefix, even if invalid; -1 if the prefix has not fully arrived.</param>
+    /// <param name="contentBytes">
+    /// The value of the length prefix, even if invalid; -1 if the prefix has not fully arrived.
+    /// </param>
     public static FrameStatus TryRead(
-        ref ReadOnlySequence<byte> buffer, int contentBytesMax, out ReadOnlySequence<byte> content, out int contentBytes)
+        ref ReadOnlySequence<byte> buffer,
+        int contentBytesMax,
+        out ReadOnlySequence<byte> content,
+        out int contentBytes
+    )
     {
         content = default;
         contentBytes = -1;
-        if (!TryReadPrefix(buffer, out var length)) return FrameStatus.NeedMoreData;
+        if (!TryReadPrefix(buffer, out var length))
+            return FrameStatus.NeedMoreData;
         contentBytes = length;
-        if (length <= 0 || length > contentBytesMax) return FrameStatus.InvalidLength;
-        if (buffer.Length - PrefixBytes < length) return FrameStatus.NeedMoreData;
+        if (length <= 0 || length > contentBytesMax)
+            return FrameStatus.InvalidLength;
+        if (buffer.Length - PrefixBytes < length)
+            return FrameStatus.NeedMoreData;
         content = buffer.Slice(PrefixBytes, length);
         buffer = buffer.Slice(content.End);
         return FrameStatus.Done;
@@ -45,7 +56,8 @@ public static class FrameReader
         }
 
         length = 0;
-        if (buffer.Length < PrefixBytes) return false;
+        if (buffer.Length < PrefixBytes)
+            return false;
         Span<byte> prefix = stackalloc byte[PrefixBytes];
         buffer.Slice(0, PrefixBytes).CopyTo(prefix);
         length = BinaryPrimitives.ReadInt32BigEndian(prefix);

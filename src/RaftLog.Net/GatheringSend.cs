@@ -6,8 +6,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Net;
 
 /// <summary>
-/// The data of one <see cref="GatheringWriter"/> flush: an ordered list of parts, each either copied into a rented block or referenced in the
-/// caller's memory. Pooled; used by one writer at a time.
+/// The data of one <see cref="GatheringWriter"/> flush: an ordered list of parts, each either copied into a rented
+/// block or referenced in the caller's memory. Pooled; used by one writer at a time.
 /// </summary>
 internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesMax)
 {
@@ -93,11 +93,15 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
         await stream.FlushAsync();
     }
 
-    /// <summary>Returns the blocks and drops the parts, so that an idle connection holds no memory. Must not be called during a send.</summary>
+    /// <summary>
+    /// Returns the blocks and drops the parts, so that an idle connection holds no memory. Must not be called during a
+    /// send.
+    /// </summary>
     internal void Clear()
     {
         ClearSegments();
-        foreach (var block in _blocks) block.Dispose();
+        foreach (var block in _blocks)
+            block.Dispose();
         _blocks.Clear();
         _parts.Clear();
         _block = default;
@@ -109,7 +113,8 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
 
     private void ClosePart()
     {
-        if (_blockUsed > _partStart) _parts.Add(_block.Slice(_partStart, _blockUsed - _partStart));
+        if (_blockUsed > _partStart)
+            _parts.Add(_block.Slice(_partStart, _blockUsed - _partStart));
         _partStart = _blockUsed;
     }
 

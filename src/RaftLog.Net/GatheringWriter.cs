@@ -6,13 +6,15 @@ using System.Net.Sockets;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Writes directly to a connection's socket, avoiding the pipe's extra copy. Small writes are copied into blocks and large writes are referenced in
-/// place. A flush sends all parts in order with vectored I/O. With TLS, the parts go directly to the <c>SslStream</c>.
+/// Writes directly to a connection's socket, avoiding the pipe's extra copy. Small writes are copied into blocks and
+/// large writes are referenced in place. A flush sends all parts in order with vectored I/O. With TLS, the parts go
+/// directly to the <c>SslStream</c>.
 /// </summary>
 /// <remarks>
-/// Not thread-safe. Nothing may be written during a flush, and a flush cannot be cancelled. A flush completes when the kernel has accepted every
-/// byte, or with <see cref="FlushResult.IsCompleted"/> when the connection is lost. In both cases the referenced memory is no longer read. The pipe
-/// only signals completion, which makes Kestrel close the socket gracefully. The writer releases its buffers after each flush.
+/// Not thread-safe. Nothing may be written during a flush, and a flush cannot be cancelled. A flush completes when the
+/// kernel has accepted every byte, or with <see cref="FlushResult.IsCompleted"/> when the connection is lost. In both
+/// cases the referenced memory is no longer read. The pipe only signals completion, which makes Kestrel close the
+/// socket gracefully. The writer releases its buffers after each flush.
 /// </remarks>
 public sealed class GatheringWriter : PipeWriter
 {
@@ -64,13 +66,15 @@ public sealed class GatheringWriter : PipeWriter
     public override void Advance(int bytes) => Send.Advance(bytes);
 
     /// <summary>
-    /// Writes array-backed bytes by reference; short inputs are copied. The bytes must not change until the next flush finishes or the writer is
-    /// completed.
+    /// Writes array-backed bytes by reference; short inputs are copied. The bytes must not change until the next flush
+    /// finishes or the writer is completed.
     /// </summary>
     public void WriteReference(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Length >= ReferenceBytesMin) Send.AddReference(bytes);
-        else this.Write(bytes.Span);
+        if (bytes.Length >= ReferenceBytesMin)
+            Send.AddReference(bytes);
+        else
+            this.Write(bytes.Span);
     }
 
     /// <inheritdoc/>
@@ -80,7 +84,9 @@ public sealed class GatheringWriter : PipeWriter
         {
             try
             {
-                if (!_isBroken) await (_secured is null ? send.SendAsync(_socket!) : send.WriteAsync(_secured)); // exactly one is set
+                // exactly one is set
+                if (!_isBroken)
+                    await (_secured is null ? send.SendAsync(_socket!) : send.WriteAsync(_secured));
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException)
             {
@@ -97,10 +103,13 @@ public sealed class GatheringWriter : PipeWriter
     public override void CancelPendingFlush() =>
         throw new NotSupportedException("A pending socket write cannot be cancelled: abort the connection instead.");
 
-    /// <summary>Discards unflushed bytes and completes the connection's output. Must not be called during a flush.</summary>
+    /// <summary>
+    /// Discards unflushed bytes and completes the connection's output. Must not be called during a flush.
+    /// </summary>
     public override void Complete(Exception? exception = null)
     {
-        if (_send is { } send) End(send);
+        if (_send is { } send)
+            End(send);
         _pipe.Complete(exception);
     }
 

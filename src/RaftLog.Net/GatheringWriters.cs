@@ -6,7 +6,8 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Creates each connection's <see cref="GatheringWriter"/>, and pools the state that a writer needs only while sending. Thread-safe.
+/// Creates each connection's <see cref="GatheringWriter"/>, and pools the state that a writer needs only while sending.
+/// Thread-safe.
 /// </summary>
 public sealed class GatheringWriters
 {
@@ -16,19 +17,28 @@ public sealed class GatheringWriters
     private readonly Lock _lock = new();
     private readonly Stack<GatheringSend> _idle = new();
 
-    /// <summary>The size of one send. Below the default it also bounds the unsent bytes in the kernel, which count against a container's limit.</summary>
+    /// <summary>
+    /// The size of one send. Below the default it also bounds the unsent bytes in the kernel, which count against a
+    /// container's limit.
+    /// </summary>
     public int SendBytesMax { get; init; } = DefaultSendBytesMax;
 
     private static int DefaultSendBytesMax { get; } = new SocketBuffers().SendBytesMax;
 
-    /// <summary>Returns the writer for a connection's output. Falls back to the pipe's writer if the transport is neither a socket nor TLS.</summary>
+    /// <summary>
+    /// Returns the writer for a connection's output. Falls back to the pipe's writer if the transport is neither a
+    /// socket nor TLS.
+    /// </summary>
     public PipeWriter WriterOf(ConnectionContext connection)
     {
         var output = connection.Transport.Output;
-        if (connection.Features.Get<IMemoryPoolFeature>() is not { } memory) return output;
+        if (connection.Features.Get<IMemoryPoolFeature>() is not { } memory)
+            return output;
         var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
-        if (socket is not null && SendBytesMax < DefaultSendBytesMax && OperatingSystem.IsLinux()) LimitUnsentBytes(socket);
-        if (connection.Transport is TlsTransport secured) return new GatheringWriter(secured.Stream, output, memory.MemoryPool, this);
+        if (socket is not null && SendBytesMax < DefaultSendBytesMax && OperatingSystem.IsLinux())
+            LimitUnsentBytes(socket);
+        if (connection.Transport is TlsTransport secured)
+            return new GatheringWriter(secured.Stream, output, memory.MemoryPool, this);
         return socket is null ? output : new GatheringWriter(socket, output, memory.MemoryPool, this);
     }
 
@@ -36,7 +46,8 @@ public sealed class GatheringWriters
     {
         lock (_lock)
         {
-            if (_idle.TryPop(out var send)) return send;
+            if (_idle.TryPop(out var send))
+                return send;
         }
 
         return new GatheringSend(SendBytesMax);
@@ -64,7 +75,11 @@ public sealed class GatheringWriters
     {
         try
         {
-            socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpNotSentLowWatermark, BitConverter.GetBytes(SendBytesMax));
+            socket.SetRawSocketOption(
+                (int)ProtocolType.Tcp,
+                TcpNotSentLowWatermark,
+                BitConverter.GetBytes(SendBytesMax)
+            );
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {

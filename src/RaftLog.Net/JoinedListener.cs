@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Connections;
 
 namespace RaftLog.Net;
 
-/// <summary>Combines several listeners into one that accepts connections from any of them, until all have stopped.</summary>
+/// <summary>
+/// Combines several listeners into one that accepts connections from any of them, until all have stopped.
+/// </summary>
 /// <param name="listeners">At least one listener. The first provides the reported endpoint.</param>
 internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listeners) : IConnectionListener
 {
@@ -17,10 +19,13 @@ internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listener
     {
         while (_open.Count > 0)
         {
-            var accepted = await Task.WhenAny(_open.Select(s => s.Next ??= s.Listener.AcceptAsync(cancellationToken).AsTask()));
+            var accepted = await Task.WhenAny(
+                _open.Select(s => s.Next ??= s.Listener.AcceptAsync(cancellationToken).AsTask())
+            );
             var source = _open.Find(s => s.Next == accepted)!; // WhenAny returns one of these tasks
             _open.Remove(source);
-            if (await accepted is not { } connection) continue;
+            if (await accepted is not { } connection)
+                continue;
 
             // Move this listener to the end, so that a busy address cannot starve the others.
             source.Next = null;
@@ -34,13 +39,15 @@ internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listener
     /// <inheritdoc/>
     public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {
-        foreach (var listener in listeners) await listener.UnbindAsync(cancellationToken);
+        foreach (var listener in listeners)
+            await listener.UnbindAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var listener in listeners) await listener.DisposeAsync();
+        foreach (var listener in listeners)
+            await listener.DisposeAsync();
     }
 
     private sealed class Source(IConnectionListener listener)

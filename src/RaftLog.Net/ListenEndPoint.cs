@@ -5,10 +5,13 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace RaftLog.Net;
 
 /// <summary>
-/// A listen address whose sockets can be opened before the server starts, so that the caller, which knows the address's purpose, can report a precise
-/// error. <see cref="SocketListenerFactory"/> then takes ownership of the sockets.
+/// A listen address whose sockets can be opened before the server starts, so that the caller, which knows the address's
+/// purpose, can report a precise error. <see cref="SocketListenerFactory"/> then takes ownership of the sockets.
 /// </summary>
-/// <remarks><c>localhost</c> means 127.0.0.1 and ::1 on the same port. If only one address is available, only that address is used.</remarks>
+/// <remarks>
+/// <c>localhost</c> means 127.0.0.1 and ::1 on the same port. If only one address is available, only that address is
+/// used.
+/// </remarks>
 public sealed class ListenEndPoint : IPEndPoint, IDisposable
 {
     /// <summary>The maximum number of attempts to find a port that is free on both localhost addresses.</summary>
@@ -20,12 +23,14 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     /// <summary>Creates an endpoint for a single address.</summary>
     /// <param name="address">The address; <c>::</c> also accepts IPv4.</param>
     /// <param name="port">The port; 0 picks a free port.</param>
-    public ListenEndPoint(IPAddress address, int port) : this([address], port)
-    {
-    }
+    public ListenEndPoint(IPAddress address, int port)
+        : this([address], port) { }
 
-    /// <summary>Creates an endpoint for several addresses on one port. Addresses that the machine does not have are skipped.</summary>
-    internal ListenEndPoint(IPAddress[] addresses, int port) : base(addresses[0], port) => _addresses = addresses;
+    /// <summary>
+    /// Creates an endpoint for several addresses on one port. Addresses that the machine does not have are skipped.
+    /// </summary>
+    internal ListenEndPoint(IPAddress[] addresses, int port)
+        : base(addresses[0], port) => _addresses = addresses;
 
     /// <summary>Creates an endpoint for the IPv4 and IPv6 loopback addresses.</summary>
     /// <param name="port">The port; 0 picks a port that is free on both addresses.</param>
@@ -54,7 +59,8 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
                 OpenAll();
                 return;
             }
-            catch (ListenException e) when (Port == 0 && e.Error == SocketError.AddressAlreadyInUse && tried < PortsTriedMax)
+            catch (ListenException e)
+                when (Port == 0 && e.Error == SocketError.AddressAlreadyInUse && tried < PortsTriedMax)
             {
                 // The port that was free on one address is taken on the other.
                 Dispose();
@@ -70,14 +76,16 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     /// <summary>Closes the sockets that this endpoint still owns.</summary>
     public void Dispose()
     {
-        foreach (var socket in _sockets) socket.Dispose();
+        foreach (var socket in _sockets)
+            socket.Dispose();
         _sockets = [];
     }
 
     /// <summary>Transfers ownership of the sockets to the caller, opening them first if necessary.</summary>
     internal IReadOnlyList<Socket> Take()
     {
-        if (_sockets.Count == 0) Open();
+        if (_sockets.Count == 0)
+            Open();
         var taken = _sockets;
         _sockets = [];
         return taken;
@@ -99,7 +107,8 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
             {
                 // The machine has no such loopback address, so no client can use it.
             }
-            catch (ListenException e) when (Port != 0 && _sockets.Count > 0 && e.Error == SocketError.AddressAlreadyInUse)
+            catch (ListenException e)
+                when (Port != 0 && _sockets.Count > 0 && e.Error == SocketError.AddressAlreadyInUse)
             {
                 AddressInUse = e.Address;
             }
@@ -107,8 +116,11 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     }
 
     private static bool IsMissing(SocketError error) =>
-        error is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported or SocketError.ProtocolFamilyNotSupported
-            or SocketError.ProtocolNotSupported;
+        error
+            is SocketError.AddressNotAvailable
+                or SocketError.AddressFamilyNotSupported
+                or SocketError.ProtocolFamilyNotSupported
+                or SocketError.ProtocolNotSupported;
 
     private static Socket Listen(IPEndPoint address)
     {

@@ -4,8 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Sends segments over a socket in as few system calls as possible. Completions run on the socket thread. A send that the kernel accepts immediately
-/// completes synchronously and does not allocate.
+/// Sends segments over a socket in as few system calls as possible. Completions run on the socket thread. A send that
+/// the kernel accepts immediately completes synchronously and does not allocate.
 /// </summary>
 /// <remarks>One send at a time; the next may be over another socket.</remarks>
 /// <param name="callBytesMax">The maximum bytes per system call. Larger segments are split.</param>
@@ -17,7 +17,8 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
     private ManualResetValueTaskSourceCore<bool> _completion;
 
     /// <summary>
-    /// Sends all segments in order. They must not change until the task completes, which means that the kernel has accepted every byte.
+    /// Sends all segments in order. They must not change until the task completes, which means that the kernel has
+    /// accepted every byte.
     /// </summary>
     /// <exception cref="IOException">The connection is gone.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
@@ -59,27 +60,32 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _completion.GetStatus(token);
 
     void IValueTaskSource.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _completion.OnCompleted(continuation, state, token, flags);
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _completion.OnCompleted(continuation, state, token, flags);
 
     /// <summary>Called after each socket call with the number of bytes sent.</summary>
-    protected virtual void Sent(int bytes)
-    {
-    }
+    protected virtual void Sent(int bytes) { }
 
     /// <summary>Drops the references to the last segments sent. Must not be called during a send.</summary>
     protected void ClearSegments()
     {
         _call.Clear();
-        if (BufferList is null) SetBuffer(null, 0, 0);
-        else BufferList = null;
+        if (BufferList is null)
+            SetBuffer(null, 0, 0);
+        else
+            BufferList = null;
     }
 
     /// <inheritdoc/>
     protected override void OnCompleted(SocketAsyncEventArgs e)
     {
-        if (SocketError == SocketError.Success) _completion.SetResult(true);
-        else _completion.SetException(Failure());
+        if (SocketError == SocketError.Success)
+            _completion.SetResult(true);
+        else
+            _completion.SetException(Failure());
     }
 
     private ValueTask SendCallAsync(Socket socket)
@@ -91,14 +97,17 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
         }
         else
         {
-            if (BufferList is null) SetBuffer(null, 0, 0);
+            if (BufferList is null)
+                SetBuffer(null, 0, 0);
             BufferList = _call;
         }
 
         _completion.Reset();
-        if (socket.SendAsync(this)) return new ValueTask(this, _completion.Version);
+        if (socket.SendAsync(this))
+            return new ValueTask(this, _completion.Version);
         return SocketError == SocketError.Success ? ValueTask.CompletedTask : ValueTask.FromException(Failure());
     }
 
-    private IOException Failure() => new($"the connection was closed ({SocketError})", new SocketException((int)SocketError));
+    private IOException Failure() =>
+        new($"the connection was closed ({SocketError})", new SocketException((int)SocketError));
 }

@@ -3,12 +3,13 @@ using System.Buffers;
 namespace RaftLog.Net;
 
 /// <summary>
-/// The memory pool for socket pipes: 64 KiB blocks, retained for reuse up to a limit. With Kestrel's usual 4 KiB blocks, a received batch is
-/// split into many segments and costs several times the CPU per byte.
+/// The memory pool for socket pipes: 64 KiB blocks, retained for reuse up to a limit. With Kestrel's usual 4 KiB
+/// blocks, a received batch is split into many segments and costs several times the CPU per byte.
 /// </summary>
 /// <remarks>
-/// Thread-safe. Blocks are reused in LIFO order, so a rented block is likely in the CPU cache and surplus blocks stay untouched. Requests larger than
-/// a block are not pooled; pipes never make such requests. A block returned after <see cref="Dispose(bool)"/> is dropped.
+/// Thread-safe. Blocks are reused in LIFO order, so a rented block is likely in the CPU cache and surplus blocks stay
+/// untouched. Requests larger than a block are not pooled; pipes never make such requests. A block returned after
+/// <see cref="Dispose(bool)"/> is dropped.
 /// </remarks>
 /// <param name="retainedBytesMax">The maximum idle bytes to retain.</param>
 public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.DefaultRetainedBytesMax) : MemoryPool<byte>
@@ -38,7 +39,8 @@ public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.Defa
     {
         get
         {
-            lock (_lock) return (long)_idle.Count * BlockLength;
+            lock (_lock)
+                return (long)_idle.Count * BlockLength;
         }
     }
 
@@ -46,7 +48,8 @@ public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.Defa
     /// <param name="minBufferSize">The minimum length in bytes; -1 for one block.</param>
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
-        if (minBufferSize > BlockLength) return new Unpooled(minBufferSize);
+        if (minBufferSize > BlockLength)
+            return new Unpooled(minBufferSize);
         Block? block;
         lock (_lock)
         {
@@ -60,7 +63,8 @@ public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.Defa
     /// <summary>Leaves the idle blocks to the garbage collector.</summary>
     public void Trim()
     {
-        lock (_lock) _idle.Clear();
+        lock (_lock)
+            _idle.Clear();
     }
 
     /// <inheritdoc/>
@@ -74,17 +78,19 @@ public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.Defa
     }
 
     /// <summary>
-    /// The pinned heap is never compacted, so one live block there keeps up to 32 MiB resident. It pays off only on Windows, which pins a buffer for as
-    /// long as a receive is pending.
+    /// The pinned heap is never compacted, so one live block there keeps up to 32 MiB resident. It pays off only on
+    /// Windows, which pins a buffer for as long as a receive is pending.
     /// </summary>
-    private static byte[] Allocate(int length) => GC.AllocateUninitializedArray<byte>(length, pinned: OperatingSystem.IsWindows());
+    private static byte[] Allocate(int length) =>
+        GC.AllocateUninitializedArray<byte>(length, pinned: OperatingSystem.IsWindows());
 
     private void Return(Block block)
     {
         lock (_lock)
         {
             _rented--;
-            if (!_isDisposed && (_idle.Count + 1L) * BlockLength <= retainedBytesMax) _idle.Push(block);
+            if (!_isDisposed && (_idle.Count + 1L) * BlockLength <= retainedBytesMax)
+                _idle.Push(block);
         }
     }
 
@@ -104,7 +110,8 @@ public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.Defa
         public void Dispose()
         {
             // A second Dispose must not put the block into the pool twice: two connections would share it.
-            if (Interlocked.Exchange(ref _isRented, 0) == 1) pool.Return(this);
+            if (Interlocked.Exchange(ref _isRented, 0) == 1)
+                pool.Return(this);
         }
     }
 

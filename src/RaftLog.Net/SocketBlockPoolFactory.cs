@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Connections;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Replaces Kestrel's memory pools. Register it as <c>IMemoryPoolFactory&lt;byte&gt;</c> before the server is built. All components of a server get
-/// the same pool, so they share idle blocks.
+/// Replaces Kestrel's memory pools. Register it as <c>IMemoryPoolFactory&lt;byte&gt;</c> before the server is built.
+/// All components of a server get the same pool, so they share idle blocks.
 /// </summary>
 public sealed class SocketBlockPoolFactory : IMemoryPoolFactory<byte>, IDisposable
 {
@@ -25,7 +25,9 @@ public sealed class SocketBlockPoolFactory : IMemoryPoolFactory<byte>, IDisposab
     /// <summary>Drops the idle blocks. Rented blocks are dropped when they are returned.</summary>
     public void Dispose() => _pool.Dispose();
 
-    /// <summary>A non-owning view of the pool, which one server component can dispose without affecting the others.</summary>
+    /// <summary>
+    /// A non-owning view of the pool, which one server component can dispose without affecting the others.
+    /// </summary>
     private sealed class NonOwningPool(SocketBlockPool pool) : MemoryPool<byte>
     {
         public override int MaxBufferSize => pool.MaxBufferSize;

@@ -9,7 +9,9 @@ public sealed record SocketBuffers
     /// <summary>Bytes that a pipe may hold before its writer pauses.</summary>
     public long PipeBytesMax { get; init; } = SocketTransport.BufferBytesMax;
 
-    /// <summary>The maximum size of one send, which is also the granularity at which a client's read progress is observed.</summary>
+    /// <summary>
+    /// The maximum size of one send, which is also the granularity at which a client's read progress is observed.
+    /// </summary>
     /// <remarks>Splitting a 1 MiB batch into four sends costs the receiver a sixth more CPU time.</remarks>
     public int SendBytesMax { get; init; } = 4 << 20;
 }

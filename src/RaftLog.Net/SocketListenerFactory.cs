@@ -8,26 +8,39 @@ using Microsoft.Extensions.Options;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Kestrel's socket transport, with <c>WaitForDataBeforeAllocatingBuffer</c> chosen per connection. That option costs a second system call per read.
-/// A listener's first connections therefore each hold a block while they wait for data. Further connections, of which thousands may be idle, do not.
+/// Kestrel's socket transport, with <c>WaitForDataBeforeAllocatingBuffer</c> chosen per connection. That option costs a
+/// second system call per read. A listener's first connections therefore each hold a block while they wait for data.
+/// Further connections, of which thousands may be idle, do not.
 /// </summary>
 /// <param name="options">Creates the transport options that the host has configured.</param>
 /// <param name="loggers">The logger factory for connections.</param>
-public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions> options, ILoggerFactory loggers) : IConnectionListenerFactory
+public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions> options, ILoggerFactory loggers)
+    : IConnectionListenerFactory
 {
     /// <summary>The number of connections per listener that hold a block while idle: 16 MiB in total.</summary>
     public const int EagerMax = 256;
 
     /// <inheritdoc/>
-    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    public async ValueTask<IConnectionListener> BindAsync(
+        EndPoint endpoint,
+        CancellationToken cancellationToken = default
+    )
     {
-        if (endpoint is not ListenEndPoint own) return await ListenAsync(endpoint, null, null, cancellationToken);
+        if (endpoint is not ListenEndPoint own)
+            return await ListenAsync(endpoint, null, null, cancellationToken);
         var listeners = new List<IConnectionListener>();
-        foreach (var socket in own.Take()) listeners.Add(await ListenAsync(socket.LocalEndPoint!, socket, own.Slots, cancellationToken)); // bound
+        // bound
+        foreach (var socket in own.Take())
+            listeners.Add(await ListenAsync(socket.LocalEndPoint!, socket, own.Slots, cancellationToken));
         return listeners.Count == 1 ? listeners[0] : new JoinedListener(listeners);
     }
 
-    private async Task<IConnectionListener> ListenAsync(EndPoint endpoint, Socket? socket, ConnectionSlots? slots, CancellationToken cancellationToken)
+    private async Task<IConnectionListener> ListenAsync(
+        EndPoint endpoint,
+        Socket? socket,
+        ConnectionSlots? slots,
+        CancellationToken cancellationToken
+    )
     {
         // Both listeners accept from the same socket.
         Socket Shared(EndPoint address) => socket ??= SocketTransportOptions.CreateDefaultBoundListenSocket(address);
@@ -44,7 +57,8 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         return new SocketTransportFactory(Options.Create(own), loggers);
     }
 
-    private sealed class Listener(IConnectionListener eager, IConnectionListener lazy, ConnectionSlots? slots) : IConnectionListener
+    private sealed class Listener(IConnectionListener eager, IConnectionListener lazy, ConnectionSlots? slots)
+        : IConnectionListener
     {
         private int _eagerCount;
 
@@ -54,11 +68,16 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         {
             var isEager = Volatile.Read(ref _eagerCount) < EagerMax;
             var connection = await (isEager ? eager : lazy).AcceptAsync(cancellationToken);
-            if (connection is null) return null;
+            if (connection is null)
+                return null;
             slots?.Take(connection);
-            if (!isEager) return connection;
+            if (!isEager)
+                return connection;
             Interlocked.Increment(ref _eagerCount);
-            connection.ConnectionClosed.UnsafeRegister(static state => Interlocked.Decrement(ref ((Listener)state!)._eagerCount), this);
+            connection.ConnectionClosed.UnsafeRegister(
+                static state => Interlocked.Decrement(ref ((Listener)state!)._eagerCount),
+                this
+            );
             return connection;
         }
 

@@ -9,33 +9,41 @@ namespace RaftLog.Net;
 public static class SocketTransport
 {
     /// <summary>
-    /// Bytes a connection may have received and not yet read, or written and not yet sent, before its pipe pauses. Large enough that
-    /// pipelined batches of 1 MiB keep moving.
+    /// Bytes a connection may have received and not yet read, or written and not yet sent, before its pipe pauses.
+    /// Large enough that pipelined batches of 1 MiB keep moving.
     /// </summary>
     public const long BufferBytesMax = 4L << 20;
 
-    /// <summary>Connections that may wait to be accepted; a fleet of clients reconnects at once after a restart.</summary>
+    /// <summary>
+    /// Connections that may wait to be accepted; a fleet of clients reconnects at once after a restart.
+    /// </summary>
     public const int Backlog = 1024;
 
     /// <summary>
-    /// Configures Kestrel's socket transport with RaftLog's memory pool and listeners. Kestrel registers its own pool of 4 KiB blocks and the last
-    /// registration wins, so the order of these calls matters.
+    /// Configures Kestrel's socket transport with RaftLog's memory pool and listeners. Kestrel registers its own pool
+    /// of 4 KiB blocks and the last registration wins, so the order of these calls matters.
     /// </summary>
-    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host) => host.UseSocketTransport(new SocketBuffers());
-
-    /// <summary>Configures the transport with the given buffer sizes, and registers the <see cref="SocketBlockPool"/> as a service.</summary>
-    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host, SocketBuffers buffers) =>
-        host.UseKestrelCore().UseSockets(options => Tune(options, buffers)).ConfigureServices(services =>
-        {
-            var pool = new SocketBlockPool { BlockLength = buffers.BlockBytes };
-            services.AddSingleton(pool);
-            services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new SocketBlockPoolFactory(pool));
-            services.AddSingleton<IConnectionListenerFactory, SocketListenerFactory>();
-        });
+    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host) =>
+        host.UseSocketTransport(new SocketBuffers());
 
     /// <summary>
-    /// Enables inline scheduling: a request runs on the thread that received it, and a response is sent on the thread that completed it. Nothing on
-    /// those paths may block.
+    /// Configures the transport with the given buffer sizes, and registers the <see cref="SocketBlockPool"/> as a
+    /// service.
+    /// </summary>
+    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host, SocketBuffers buffers) =>
+        host.UseKestrelCore()
+            .UseSockets(options => Tune(options, buffers))
+            .ConfigureServices(services =>
+            {
+                var pool = new SocketBlockPool { BlockLength = buffers.BlockBytes };
+                services.AddSingleton(pool);
+                services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new SocketBlockPoolFactory(pool));
+                services.AddSingleton<IConnectionListenerFactory, SocketListenerFactory>();
+            });
+
+    /// <summary>
+    /// Enables inline scheduling: a request runs on the thread that received it, and a response is sent on the thread
+    /// that completed it. Nothing on those paths may block.
     /// </summary>
     private static void Tune(SocketTransportOptions options, SocketBuffers buffers)
     {

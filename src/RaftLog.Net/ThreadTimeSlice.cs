@@ -3,16 +3,18 @@ using System.Diagnostics;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Prevents one connection from monopolising a thread. A socket thread processes received bytes inline and then reads again. A client that keeps
-/// sending would therefore starve the thread's other sockets, including those that carry broker heartbeats. Each connection's read loop has one
-/// instance.
+/// Prevents one connection from monopolising a thread. A socket thread processes received bytes inline and then reads
+/// again. A client that keeps sending would therefore starve the thread's other sockets, including those that carry
+/// broker heartbeats. Each connection's read loop has one instance.
 /// </summary>
 public sealed class ThreadTimeSlice
 {
     /// <summary>A connection does not yield before it has processed this many bytes in a row.</summary>
     private const long BytesMin = 64 << 10;
 
-    /// <summary>The delay that lets the pipe's receive loop drain the socket or fill the pipe, and so release its thread.</summary>
+    /// <summary>
+    /// The delay that lets the pipe's receive loop drain the socket or fill the pipe, and so release its thread.
+    /// </summary>
     private static readonly TimeSpan YieldDelay = TimeSpan.FromMilliseconds(1);
 
     private static readonly long SocketThreadTicks = Stopwatch.Frequency / 20;
@@ -26,9 +28,9 @@ public sealed class ThreadTimeSlice
     private long _bytes;
 
     /// <summary>
-    /// Records processed bytes, and yields if this thread has served no other connection for 50 ms (2 ms on a thread-pool thread). Other connections
-    /// may be waiting, which cannot be detected without yielding. After yielding, the caller resumes on the thread pool, after the work already
-    /// queued there.
+    /// Records processed bytes, and yields if this thread has served no other connection for 50 ms (2 ms on a
+    /// thread-pool thread). Other connections may be waiting, which cannot be detected without yielding. After
+    /// yielding, the caller resumes on the thread pool, after the work already queued there.
     /// </summary>
     /// <param name="bytes">The number of bytes processed; at least 0.</param>
     public ValueTask YieldIfDueAsync(long bytes)
@@ -40,9 +42,11 @@ public sealed class ThreadTimeSlice
         }
 
         _bytes += bytes;
-        if (_bytes < BytesMin) return default;
+        if (_bytes < BytesMin)
+            return default;
         var isPoolThread = Thread.CurrentThread.IsThreadPoolThread;
-        if (Stopwatch.GetTimestamp() - _since < (isPoolThread ? PoolThreadTicks : SocketThreadTicks)) return default;
+        if (Stopwatch.GetTimestamp() - _since < (isPoolThread ? PoolThreadTicks : SocketThreadTicks))
+            return default;
         _last = null;
         return new ValueTask(isPoolThread ? YieldAsync() : Task.Delay(YieldDelay));
     }

@@ -7,7 +7,9 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace RaftLog.Net;
 
-/// <summary>The TLS layer of an accepted connection. Replaces the connection's <see cref="ConnectionContext.Transport"/>.</summary>
+/// <summary>
+/// The TLS layer of an accepted connection. Replaces the connection's <see cref="ConnectionContext.Transport"/>.
+/// </summary>
 /// <remarks>An idle connection holds no receive buffer.</remarks>
 public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
 {
@@ -16,8 +18,16 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
     private TlsTransport(SslStream stream, MemoryPool<byte> blocks)
     {
         Stream = stream;
-        Input = PipeReader.Create(stream, new StreamPipeReaderOptions(
-            blocks, bufferSize: Math.Min(blocks.MaxBufferSize, SocketBlockPool.BlockBytes), minimumReadSize: ReadBytesMin, leaveOpen: true, useZeroByteReads: true));
+        Input = PipeReader.Create(
+            stream,
+            new StreamPipeReaderOptions(
+                blocks,
+                bufferSize: Math.Min(blocks.MaxBufferSize, SocketBlockPool.BlockBytes),
+                minimumReadSize: ReadBytesMin,
+                leaveOpen: true,
+                useZeroByteReads: true
+            )
+        );
         Output = PipeWriter.Create(stream, new StreamPipeWriterOptions(blocks, leaveOpen: true));
     }
 
@@ -37,14 +47,21 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
     /// <exception cref="System.Security.Authentication.AuthenticationException">The handshake failed.</exception>
     /// <exception cref="IOException">The client disconnected.</exception>
     /// <exception cref="OperationCanceledException">The handshake timed out.</exception>
-    public static async Task<TlsTransport> AcceptAsync(ConnectionContext connection, SslServerAuthenticationOptions options, CancellationToken cancellationToken)
+    public static async Task<TlsTransport> AcceptAsync(
+        ConnectionContext connection,
+        SslServerAuthenticationOptions options,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(connection);
         var stream = new SslStream(new DuplexPipeStream(connection.Transport));
         try
         {
             await stream.AuthenticateAsServerAsync(options, cancellationToken);
-            return new TlsTransport(stream, connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool ?? MemoryPool<byte>.Shared);
+            return new TlsTransport(
+                stream,
+                connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool ?? MemoryPool<byte>.Shared
+            );
         }
         catch
         {
@@ -53,7 +70,10 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
         }
     }
 
-    /// <summary>Sends close_notify, so that the client does not suspect a truncation attack. All reads and writes must have finished.</summary>
+    /// <summary>
+    /// Sends close_notify, so that the client does not suspect a truncation attack. All reads and writes must have
+    /// finished.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         try

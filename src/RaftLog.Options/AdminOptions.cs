@@ -2,7 +2,9 @@ using System.Net;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The <c>admin</c> section: the HTTP endpoint for metrics, health checks, the admin API and the console.</summary>
+/// <summary>
+/// The <c>admin</c> section: the HTTP endpoint for metrics, health checks, the admin API and the console.
+/// </summary>
 public sealed class AdminOptions
 {
     /// <summary>The IP address to listen on, or <c>localhost</c> for both 127.0.0.1 and ::1.</summary>
@@ -15,7 +17,8 @@ public sealed class AdminOptions
     public bool Insecure { get; set; }
 
     /// <summary>
-    /// Allows unauthenticated clients to use the admin API and the console as <c>User:ANONYMOUS</c>, if the endpoint does not require authentication.
+    /// Allows unauthenticated clients to use the admin API and the console as <c>User:ANONYMOUS</c>, if the endpoint
+    /// does not require authentication.
     /// </summary>
     public bool Anonymous { get; set; }
 
@@ -26,7 +29,8 @@ public sealed class AdminOptions
     public ListenerTlsOptions Tls { get; set; } = new();
 
     /// <summary>
-    /// A file with a bearer token for reading metrics and health checks; null for none. Setting it makes the endpoint require authentication.
+    /// A file with a bearer token for reading metrics and health checks; null for none. Setting it makes the endpoint
+    /// require authentication.
     /// </summary>
     public string? TokenFile { get; set; }
 

@@ -2,8 +2,8 @@ namespace RaftLog.Server.Configuration;
 
 /// <summary>Everything that can be configured about a broker: the typed form of <c>broker.yaml</c>.</summary>
 /// <remarks>
-/// A host that embeds a broker creates an instance and sets the properties it needs. Their initial values are the defaults of <c>broker.yaml</c>.
-/// With invalid options the broker reports the errors and does not start.
+/// A host that embeds a broker creates an instance and sets the properties it needs. Their initial values are the
+/// defaults of <c>broker.yaml</c>. With invalid options the broker reports the errors and does not start.
 /// </remarks>
 public sealed class BrokerOptions
 {
@@ -22,13 +22,19 @@ public sealed class BrokerOptions
     /// <summary>The HTTP endpoint for metrics and health checks.</summary>
     public AdminOptions Admin { get; set; } = new();
 
-    /// <summary>Default topic configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.</summary>
+    /// <summary>
+    /// Default topic configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.
+    /// </summary>
     public Dictionary<string, string> TopicDefaults { get; set; } = new(StringComparer.Ordinal);
 
-    /// <summary>Group coordinator configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.</summary>
+    /// <summary>
+    /// Group coordinator configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.
+    /// </summary>
     public Dictionary<string, string> Groups { get; set; } = new(StringComparer.Ordinal);
 
-    /// <summary>Transaction coordinator configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.</summary>
+    /// <summary>
+    /// Transaction coordinator configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.
+    /// </summary>
     public Dictionary<string, string> Transactions { get; set; } = new(StringComparer.Ordinal);
 
     /// <summary>Whether a topic is created when a client first asks for it.</summary>
@@ -37,7 +43,9 @@ public sealed class BrokerOptions
     /// <summary>Whether clients can delete topics: Kafka's <c>delete.topic.enable</c>.</summary>
     public bool DeleteTopics { get; set; } = true;
 
-    /// <summary>The budget for resident memory in bytes, at least 128 MiB. Null uses the container's limit, if there is one.</summary>
+    /// <summary>
+    /// The budget for resident memory in bytes, at least 128 MiB. Null uses the container's limit, if there is one.
+    /// </summary>
     public long? Memory { get; set; }
 
     /// <summary>Disk usage settings.</summary>

@@ -6,31 +6,37 @@ public sealed class ClusterOptions
     /// <summary>A display name that appears in logs.</summary>
     public string Name { get; set; } = "raftlog";
 
-    /// <summary>The required cluster id. Null uses the id in the data directory, or a new id if there is none.</summary>
+    /// <summary>
+    /// The required cluster id. Null uses the id in the data directory, or a new id if there is none.
+    /// </summary>
     public string? Id { get; set; }
 
     /// <summary>The interval between heartbeats from a broker that leads Raft groups.</summary>
     public TimeSpan Heartbeat { get; set; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// The minimum time without a heartbeat before a replica starts an election. The actual timeout is randomized up to twice this value.
+    /// The minimum time without a heartbeat before a replica starts an election. The actual timeout is randomized up to
+    /// twice this value.
     /// </summary>
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>How long a broker must run without a restart or missed heartbeats before it gets its preferred leaderships back.</summary>
+    /// <summary>
+    /// How long a broker must run without a restart or missed heartbeats before it gets its preferred leaderships back.
+    /// </summary>
     public TimeSpan PreferredLeaderDelay { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The inter-broker listener. A standalone broker does not open it.</summary>
     public PeerListenerOptions Listener { get; set; } = new();
 
     /// <summary>
-    /// A file with the shared secret that brokers use to authenticate each other. If null, any peer that can connect to the inter-broker listener is
-    /// trusted.
+    /// A file with the shared secret that brokers use to authenticate each other. If null, any peer that can connect to
+    /// the inter-broker listener is trusted.
     /// </summary>
     public string? SecretFile { get; set; }
 
     /// <summary>
-    /// The brokers that bootstrap the cluster. Afterwards, any one of them is enough to discover it. Empty for a standalone broker.
+    /// The brokers that bootstrap the cluster. Afterwards, any one of them is enough to discover it. Empty for a
+    /// standalone broker.
     /// </summary>
     public List<SeedOptions> Seeds { get; set; } = [];
 }
@@ -39,18 +45,20 @@ public sealed class ClusterOptions
 public sealed class PeerListenerOptions
 {
     /// <summary>
-    /// The IP address to listen on, or <c>localhost</c> for both 127.0.0.1 and ::1. Null uses the host of this broker's seed entry if that is a
-    /// loopback address, and loopback if the broker is not a seed.
+    /// The IP address to listen on, or <c>localhost</c> for both 127.0.0.1 and ::1. Null uses the host of this broker's
+    /// seed entry if that is a loopback address, and loopback if the broker is not a seed.
     /// </summary>
     public string? Address { get; set; }
 
     /// <summary>
-    /// The port, 0 to 65535; 0 picks a free one. Null uses the port of this broker's seed entry, or 9093 if the broker is not a seed.
+    /// The port, 0 to 65535; 0 picks a free one. Null uses the port of this broker's seed entry, or 9093 if the broker
+    /// is not a seed.
     /// </summary>
     public int? Port { get; set; }
 
     /// <summary>
-    /// The <c>host:port</c> advertised to other brokers. Null uses this broker's seed entry, or else the listener's address and port.
+    /// The <c>host:port</c> advertised to other brokers. Null uses this broker's seed entry, or else the listener's
+    /// address and port.
     /// </summary>
     public string? Advertised { get; set; }
 
@@ -62,18 +70,22 @@ public sealed class PeerListenerOptions
 public sealed class PeerTlsOptions
 {
     /// <summary>
-    /// A PEM file with this broker's certificate and any intermediate certificates. It is used as both server and client certificate.
+    /// A PEM file with this broker's certificate and any intermediate certificates. It is used as both server and
+    /// client certificate.
     /// </summary>
     public string? Certificate { get; set; }
 
     /// <summary>A PEM file with the certificate's private key, not encrypted.</summary>
     public string? Key { get; set; }
 
-    /// <summary>A PEM file with the trusted CA certificates. These CAs must issue certificates only to brokers of this cluster.</summary>
+    /// <summary>
+    /// A PEM file with the trusted CA certificates. These CAs must issue certificates only to brokers of this cluster.
+    /// </summary>
     public string? Ca { get; set; }
 
     /// <summary>
-    /// False to allow plaintext connections to and from brokers that do not use TLS yet. Use this while enabling TLS in a rolling restart.
+    /// False to allow plaintext connections to and from brokers that do not use TLS yet. Use this while enabling TLS in
+    /// a rolling restart.
     /// </summary>
     public bool Required { get; set; } = true;
 

@@ -22,7 +22,10 @@ internal static class HostAddress
         }
 
         // IPAddress also accepts "1", "0x7f.1" and "[::1]:9092" (dropping the port). Reject these as likely mistakes.
-        var ok = IPAddress.TryParse(text, out var parsed) && (text.Contains(':') || text.Count(c => c == '.') == 3) && (text[0] != '[' || text[^1] == ']');
+        var ok =
+            IPAddress.TryParse(text, out var parsed)
+            && (text.Contains(':') || text.Count(c => c == '.') == 3)
+            && (text[0] != '[' || text[^1] == ']');
         address = parsed ?? IPAddress.None;
         return ok;
     }
@@ -38,21 +41,28 @@ internal static class HostAddress
         host = "";
         port = 0;
         var colon = text.LastIndexOf(':');
-        if (colon <= 0) return false;
-        if (!int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port)) return false;
+        if (colon <= 0)
+            return false;
+        if (!int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port))
+            return false;
 
         host = text[..colon];
-        if (host.StartsWith('[') && host.EndsWith(']')) host = host[1..^1];
-        else if (host.Contains(':')) return false;
+        if (host.StartsWith('[') && host.EndsWith(']'))
+            host = host[1..^1];
+        else if (host.Contains(':'))
+            return false;
         return port is >= 1 and <= 65535 && Uri.CheckHostName(host) != UriHostNameType.Unknown;
     }
 
     /// <summary>Like <see cref="TrySplit"/>, for options that are already validated.</summary>
     /// <exception cref="FormatException">The text is not <c>host:port</c>.</exception>
     public static (string Host, int Port) Split(string text) =>
-        TrySplit(text, out var host, out var port) ? (host, port) : throw new FormatException($"'{text}' is not host:port");
+        TrySplit(text, out var host, out var port)
+            ? (host, port)
+            : throw new FormatException($"'{text}' is not host:port");
 
     /// <summary>True for the wildcard addresses 0.0.0.0 and ::, which can be bound but not connected to.</summary>
     public static bool IsAny(string host) =>
-        IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+        IPAddress.TryParse(host, out var address)
+        && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Token validation settings for a listener that offers <see cref="ListenerSaslMechanism.OAuthBearer"/>.</summary>
+/// <summary>
+/// Token validation settings for a listener that offers <see cref="ListenerSaslMechanism.OAuthBearer"/>.
+/// </summary>
 public sealed class ListenerOAuthOptions
 {
     /// <summary>The expected <c>iss</c> claim. Required.</summary>
@@ -12,19 +14,30 @@ public sealed class ListenerOAuthOptions
     /// <summary>Additional accepted audiences. A token must match at least one configured audience.</summary>
     public List<string> Audiences { get; set; } = [];
 
-    /// <summary>A file with the issuer's public keys, as a JWK set. Without this and <see cref="JwksUrl"/>, OpenID Connect discovery finds the keys.</summary>
+    /// <summary>
+    /// A file with the issuer's public keys, as a JWK set. Without this and <see cref="JwksUrl"/>, OpenID Connect
+    /// discovery finds the keys.
+    /// </summary>
     public string? JwksFile { get; set; }
 
     /// <summary>The former name of <see cref="JwksFile"/>.</summary>
     [Obsolete("Use JwksFile")]
-    public string? KeysFile { get => JwksFile; set => JwksFile = value; }
+    public string? KeysFile
+    {
+        get => JwksFile;
+        set => JwksFile = value;
+    }
 
     /// <summary>The issuer's JWKS URL. It must use <c>https</c>, or <c>http</c> on a loopback address.</summary>
     public string? JwksUrl { get; set; }
 
     /// <summary>The former name of <see cref="JwksUrl"/>.</summary>
     [Obsolete("Use JwksUrl")]
-    public string? KeysUrl { get => JwksUrl; set => JwksUrl = value; }
+    public string? KeysUrl
+    {
+        get => JwksUrl;
+        set => JwksUrl = value;
+    }
 
     /// <summary>The claim that holds the user's name.</summary>
     public string NameClaim { get; set; } = "sub";

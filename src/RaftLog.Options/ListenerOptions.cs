@@ -5,7 +5,9 @@ namespace RaftLog.Server.Configuration;
 /// <summary>One entry of <c>listeners</c>: an endpoint that serves the Kafka protocol.</summary>
 public sealed class ListenerOptions
 {
-    /// <summary>The listener's name, also used as the <c>listener</c> metric label. Must be unique within the broker.</summary>
+    /// <summary>
+    /// The listener's name, also used as the <c>listener</c> metric label. Must be unique within the broker.
+    /// </summary>
     public string Name { get; set; } = "external";
 
     /// <summary>The IP address to listen on, or <c>localhost</c> (the default) for both 127.0.0.1 and ::1.</summary>
@@ -33,9 +35,7 @@ public sealed class ListenerOptions
     /// <summary>Returns the host and port advertised to clients once the listener is bound.</summary>
     /// <param name="boundPort">The port actually bound, which matters when <see cref="Port"/> is 0.</param>
     public (string Host, int Port) AdvertisedEndpoint(int boundPort) =>
-        Advertised is null
-            ? (HostAddress.ParseIp(Address).ToString(), boundPort)
-            : HostAddress.Split(Advertised);
+        Advertised is null ? (HostAddress.ParseIp(Address).ToString(), boundPort) : HostAddress.Split(Advertised);
 }
 
 /// <summary>A listener's security protocol.</summary>

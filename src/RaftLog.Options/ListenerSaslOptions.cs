@@ -4,12 +4,18 @@ namespace RaftLog.Server.Configuration;
 public sealed class ListenerSaslOptions
 {
     /// <summary>The enabled mechanisms. At least one is required.</summary>
-    public List<ListenerSaslMechanism> Mechanisms { get; set; } = [ListenerSaslMechanism.ScramSha256, ListenerSaslMechanism.ScramSha512];
+    public List<ListenerSaslMechanism> Mechanisms { get; set; } =
+    [ListenerSaslMechanism.ScramSha256, ListenerSaslMechanism.ScramSha512];
 
-    /// <summary>The lifetime of a SASL session, at least one second. If null, the session lasts as long as the connection.</summary>
+    /// <summary>
+    /// The lifetime of a SASL session, at least one second. If null, the session lasts as long as the connection.
+    /// </summary>
     public TimeSpan? SessionLifetime { get; set; }
 
-    /// <summary>Token validation settings. Used only if <see cref="Mechanisms"/> contains <see cref="ListenerSaslMechanism.OAuthBearer"/>.</summary>
+    /// <summary>
+    /// Token validation settings. Used only if <see cref="Mechanisms"/> contains
+    /// <see cref="ListenerSaslMechanism.OAuthBearer"/>.
+    /// </summary>
     public ListenerOAuthOptions OAuth { get; set; } = new();
 }
 

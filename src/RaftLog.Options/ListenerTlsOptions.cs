@@ -3,10 +3,15 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The <c>tls</c> section of a listener. Changed files are reloaded without a restart.</summary>
 public sealed class ListenerTlsOptions
 {
-    /// <summary>The server certificate file: either PEM, followed by any intermediate certificates, or PKCS#12 including the private key.</summary>
+    /// <summary>
+    /// The server certificate file: either PEM, followed by any intermediate certificates, or PKCS#12 including the
+    /// private key.
+    /// </summary>
     public string? Certificate { get; set; }
 
-    /// <summary>A PEM file with the certificate's private key; null when it is in the same file as the certificate.</summary>
+    /// <summary>
+    /// A PEM file with the certificate's private key; null when it is in the same file as the certificate.
+    /// </summary>
     public string? Key { get; set; }
 
     /// <summary>A file with the password of the key, or of the PKCS#12 file; null when there is none.</summary>
@@ -18,18 +23,24 @@ public sealed class ListenerTlsOptions
     /// <summary>Whether clients authenticate with a certificate (mutual TLS).</summary>
     public TlsClientAuth ClientAuth { get; set; }
 
-    /// <summary>A PEM file with the CAs trusted for client certificates. Required when client certificates are requested.</summary>
+    /// <summary>
+    /// A PEM file with the CAs trusted for client certificates. Required when client certificates are requested.
+    /// </summary>
     public string? Ca { get; set; }
 
     /// <summary>
-    /// A PEM file with revoked certificates or CRLs for the CAs in <see cref="Ca"/>; it may be empty. Connections that used a revoked certificate are
-    /// closed within seconds. Null for none.
+    /// A PEM file with revoked certificates or CRLs for the CAs in <see cref="Ca"/>; it may be empty. Connections that
+    /// used a revoked certificate are closed within seconds. Null for none.
     /// </summary>
     public string? Revoked { get; set; }
 
     /// <summary>The former name of <see cref="Revoked"/>.</summary>
     [Obsolete("Use Revoked")]
-    public string? Withdrawn { get => Revoked; set => Revoked = value; }
+    public string? Withdrawn
+    {
+        get => Revoked;
+        set => Revoked = value;
+    }
 
     /// <summary>
     /// Kafka's <c>ssl.principal.mapping.rules</c>, which map a client certificate's subject to a principal name:

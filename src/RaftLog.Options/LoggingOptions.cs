@@ -15,7 +15,10 @@ public sealed class LoggingOptions
 /// <summary>The format of log lines.</summary>
 public enum LogFormat
 {
-    /// <summary><see cref="Systemd"/> where stderr is systemd's journal, <see cref="Text"/> on a terminal, <see cref="Json"/> otherwise.</summary>
+    /// <summary>
+    /// <see cref="Systemd"/> where stderr is systemd's journal, <see cref="Text"/> on a terminal, <see cref="Json"/>
+    /// otherwise.
+    /// </summary>
     Auto,
 
     /// <summary>Human-readable text: <c>12:04:31.120 INF raft[3] became leader term=7</c>.</summary>

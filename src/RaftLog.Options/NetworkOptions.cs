@@ -6,7 +6,10 @@ public sealed class NetworkOptions
     /// <summary>The largest request in bytes, without its length prefix. A larger one closes the connection.</summary>
     public int RequestBytesMax { get; set; } = 100 << 20;
 
-    /// <summary>The broker-wide limit in bytes for requests being read or processed. Above it, the broker stops reading from sockets.</summary>
+    /// <summary>
+    /// The broker-wide limit in bytes for requests being read or processed. Above it, the broker stops reading from
+    /// sockets.
+    /// </summary>
     public long RequestMemoryMax { get; set; } = 256L << 20;
 
     /// <summary>The maximum number of requests per connection that have been read but not yet responded to.</summary>
@@ -15,10 +18,14 @@ public sealed class NetworkOptions
     /// <summary>The broker-wide limit on client connections. Excess connections are closed immediately.</summary>
     public int ConnectionsMax { get; set; } = 10_000;
 
-    /// <summary>The limit on client connections per IP address. If null, only <see cref="ConnectionsMax"/> applies.</summary>
+    /// <summary>
+    /// The limit on client connections per IP address. If null, only <see cref="ConnectionsMax"/> applies.
+    /// </summary>
     public int? ConnectionsPerIpMax { get; set; }
 
-    /// <summary>The limit on connections in a TLS handshake or SASL exchange. When it is exceeded, the oldest is closed.</summary>
+    /// <summary>
+    /// The limit on connections in a TLS handshake or SASL exchange. When it is exceeded, the oldest is closed.
+    /// </summary>
     public int UnauthenticatedConnectionsMax { get; set; } = 1024;
 
     /// <summary>The time after which an idle connection is closed.</summary>

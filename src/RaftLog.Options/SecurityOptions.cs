@@ -12,7 +12,9 @@ public sealed class SecurityOptions
     /// <summary>The names of users who bypass ACLs. The <see cref="Administrator"/> is also a super user.</summary>
     public List<string> SuperUsers { get; set; } = [];
 
-    /// <summary>Whether a resource without any ACL is open to all clients: Kafka's <c>allow.everyone.if.no.acl.found</c>.</summary>
+    /// <summary>
+    /// Whether a resource without any ACL is open to all clients: Kafka's <c>allow.everyone.if.no.acl.found</c>.
+    /// </summary>
     public bool AllowEveryoneIfNoAcl { get; set; }
 
     /// <summary>Destinations for audit events besides the broker log.</summary>
@@ -32,7 +34,10 @@ public enum AuthorizerKind
     Acl,
 }
 
-/// <summary>The bootstrap administrator. Once the cluster has a user with this name, only that user's stored credentials are accepted.</summary>
+/// <summary>
+/// The bootstrap administrator. Once the cluster has a user with this name, only that user's stored credentials are
+/// accepted.
+/// </summary>
 public sealed class AdministratorOptions
 {
     /// <summary>The user name, or null for no bootstrap administrator.</summary>
@@ -41,6 +46,8 @@ public sealed class AdministratorOptions
     /// <summary>The password; null when it is in <see cref="PasswordFile"/>.</summary>
     public string? Password { get; set; }
 
-    /// <summary>A file with the password; surrounding whitespace is ignored. Null if <see cref="Password"/> is used.</summary>
+    /// <summary>
+    /// A file with the password; surrounding whitespace is ignored. Null if <see cref="Password"/> is used.
+    /// </summary>
     public string? PasswordFile { get; set; }
 }

@@ -4,13 +4,14 @@ namespace RaftLog.Server.Configuration;
 public sealed class StorageOptions
 {
     /// <summary>
-    /// The free disk space in bytes below which produces are rejected with a retriable error. It is capped at 5 % of the filesystem, so that small
-    /// disks work.
+    /// The free disk space in bytes below which produces are rejected with a retriable error. It is capped at 5 % of
+    /// the filesystem, so that small disks work.
     /// </summary>
     public long MinFreeDisk { get; set; } = 1L << 30;
 
     /// <summary>
-    /// Whether fsync scheduling favors low-traffic partitions over partitions with a backlog, at the cost of the backlogged partitions' throughput.
+    /// Whether fsync scheduling favors low-traffic partitions over partitions with a backlog, at the cost of the
+    /// backlogged partitions' throughput.
     /// </summary>
     public bool FairSyncs { get; set; } = true;
 }

@@ -6,16 +6,17 @@ namespace RaftLog.PeerProtocol;
 public interface IEntrySource
 {
     /// <summary>
-    /// Adds the entries from <paramref name="from"/> through <paramref name="last"/>, up to about <paramref name="bytesMax"/> bytes, to
-    /// <paramref name="entries"/>. The caller owns one reference to each payload. Returns false if the entries are not in memory and must be read on
-    /// a thread that may block. Valid only within <see cref="IPeerTransport.Send"/>, while the sender is known to be the leader of the message's
-    /// term.
+    /// Adds the entries from <paramref name="from"/> through <paramref name="last"/>, up to about
+    /// <paramref name="bytesMax"/> bytes, to <paramref name="entries"/>. The caller owns one reference to each payload.
+    /// Returns false if the entries are not in memory and must be read on a thread that may block. Valid only within
+    /// <see cref="IPeerTransport.Send"/>, while the sender is known to be the leader of the message's term.
     /// </summary>
     bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries);
 
     /// <summary>
-    /// Reads entries from memory or disk. Blocks, and may be called after the send. Returns false if the entries are unavailable, or if the replica
-    /// is no longer the leader of <paramref name="term"/>, in which case its log may have changed. The message is then dropped.
+    /// Reads entries from memory or disk. Blocks, and may be called after the send. Returns false if the entries are
+    /// unavailable, or if the replica is no longer the leader of <paramref name="term"/>, in which case its log may
+    /// have changed. The message is then dropped.
     /// </summary>
     /// <param name="term">The message's term.</param>
     /// <param name="from">The first index wanted.</param>

@@ -9,8 +9,8 @@ public interface IPeerCalls
     const int BytesMax = 64 << 20;
 
     /// <summary>
-    /// Sends an RPC to a broker. The caller owns the response bytes. Requests and responses are limited to 64 MiB. They use the bulk lane, never the
-    /// lane for heartbeats and votes.
+    /// Sends an RPC to a broker. The caller owns the response bytes. Requests and responses are limited to 64 MiB. They
+    /// use the bulk lane, never the lane for heartbeats and votes.
     /// </summary>
     /// <param name="to">A known peer.</param>
     /// <param name="kind">The request type, as numbered by the caller.</param>
@@ -19,5 +19,10 @@ public interface IPeerCalls
     /// <exception cref="PeerCallException">
     /// The peer is unreachable, the connection was lost, or the handler failed. The request may have been executed.
     /// </exception>
-    Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
+    Task<ReadOnlyMemory<byte>> CallAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    );
 }

@@ -3,16 +3,22 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>Receives messages from other brokers for this broker's Raft groups. Called concurrently on connection threads; must not block.</summary>
+/// <summary>
+/// Receives messages from other brokers for this broker's Raft groups. Called concurrently on connection threads; must
+/// not block.
+/// </summary>
 public interface IPeerReceiver
 {
     /// <summary>
-    /// Delivers a message to a group. Always takes ownership of one reference to each entry's payload and to <see cref="RaftMessage.Chunk"/>.
+    /// Delivers a message to a group. Always takes ownership of one reference to each entry's payload and to
+    /// <see cref="RaftMessage.Chunk"/>.
     /// </summary>
     /// <returns>False when the group is not open here: the message is dropped.</returns>
     bool Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries);
 
-    /// <summary>Handles a broker heartbeat. <paramref name="incarnation"/> changes each time that broker's process starts.</summary>
+    /// <summary>
+    /// Handles a broker heartbeat. <paramref name="incarnation"/> changes each time that broker's process starts.
+    /// </summary>
     void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>

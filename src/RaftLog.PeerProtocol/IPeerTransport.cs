@@ -4,13 +4,15 @@ using RaftLog.Raft;
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// Sends all Raft messages to other brokers. Thread-safe and never blocks: a message that cannot be sent is dropped, and Raft retries.
+/// Sends all Raft messages to other brokers. Thread-safe and never blocks: a message that cannot be sent is dropped,
+/// and Raft retries.
 /// </summary>
 public interface IPeerTransport
 {
     /// <summary>
-    /// Sends a group's <paramref name="message"/>. For an AppendEntries, the transport reads the index range from <paramref name="entries"/>, and may
-    /// split it into several messages. A <see cref="RaftMessage.Chunk"/> is valid only during the call, unless the transport adds a reference.
+    /// Sends a group's <paramref name="message"/>. For an AppendEntries, the transport reads the index range from
+    /// <paramref name="entries"/>, and may split it into several messages. A <see cref="RaftMessage.Chunk"/> is valid
+    /// only during the call, unless the transport adds a reference.
     /// </summary>
     void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries);
 

@@ -3,12 +3,16 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>The transport of a broker without peers. A single-voter group sends nothing, so any call is a bug.</summary>
+/// <summary>
+/// The transport of a broker without peers. A single-voter group sends nothing, so any call is a bug.
+/// </summary>
 public sealed class NoPeers : IPeerTransport
 {
     /// <inheritdoc/>
     public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
-        throw new InvariantBrokenException($"Group {group} has a message for node {message.To}, but this broker has no peers.");
+        throw new InvariantBrokenException(
+            $"Group {group} has a message for node {message.To}, but this broker has no peers."
+        );
 
     /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, SleepDigest digest) =>
@@ -16,5 +20,7 @@ public sealed class NoPeers : IPeerTransport
 
     /// <inheritdoc/>
     public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie) =>
-        throw new InvariantBrokenException($"Group {tie.Group} has a quiescence message for node {to}, but this broker has no peers.");
+        throw new InvariantBrokenException(
+            $"Group {tie.Group} has a quiescence message for node {to}, but this broker has no peers."
+        );
 }

@@ -5,13 +5,9 @@ public sealed class PeerCallException : Exception
 {
     /// <summary>Creates the exception with a message.</summary>
     public PeerCallException(string message)
-        : base(message)
-    {
-    }
+        : base(message) { }
 
     /// <summary>Creates the exception with a message and a cause.</summary>
     public PeerCallException(string message, Exception innerException)
-        : base(message, innerException)
-    {
-    }
+        : base(message, innerException) { }
 }

@@ -2,7 +2,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>The state of the connections to one broker, for metrics and administration. Counters are cumulative since this process started.</summary>
+/// <summary>
+/// The state of the connections to one broker, for metrics and administration. Counters are cumulative since this
+/// process started.
+/// </summary>
 /// <param name="Node">The broker.</param>
 /// <param name="Address">The address of the broker's peer listener.</param>
 public sealed record PeerStatus(NodeId Node, PeerAddress Address)
@@ -13,7 +16,9 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
     /// <summary>True if the bulk lane is connected.</summary>
     public bool IsBulkConnected { get; init; }
 
-    /// <summary>True if only RPCs are allowed, for example because one of the two brokers has not joined a cluster yet.</summary>
+    /// <summary>
+    /// True if only RPCs are allowed, for example because one of the two brokers has not joined a cluster yet.
+    /// </summary>
     public bool IsCallsOnly { get; init; }
 
     /// <summary>The protocol version on the urgent lane; 0 while disconnected.</summary>

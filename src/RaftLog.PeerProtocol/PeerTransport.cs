@@ -1,15 +1,15 @@
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Net;
+using RaftLog.PeerProtocol.Connections;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.PeerProtocol.Connections;
 
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// The peer protocol over TCP (docs/internals/replication-protocol.md). A broker opens two connections (lanes) to each peer. The urgent lane carries
-/// votes, heartbeats, acknowledgements and entries from memory. The bulk lane carries snapshots, entries read from disk and RPCs. Thread-safe unless
-/// noted otherwise.
+/// The peer protocol over TCP (docs/internals/replication-protocol.md). A broker opens two connections (lanes) to each
+/// peer. The urgent lane carries votes, heartbeats, acknowledgements and entries from memory. The bulk lane carries
+/// snapshots, entries read from disk and RPCs. Thread-safe unless noted otherwise.
 /// </summary>
 public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 {
@@ -40,8 +40,8 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <summary>
-    /// Replaces the set of peers. Removed peers are disconnected, and peers with a changed address are reconnected. An entry for this node is
-    /// ignored. May be called at any time.
+    /// Replaces the set of peers. Removed peers are disconnected, and peers with a changed address are reconnected. An
+    /// entry for this node is ignored. May be called at any time.
     /// </summary>
     public void SetPeers(IReadOnlyDictionary<NodeId, PeerAddress> peers)
     {
@@ -49,11 +49,13 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         var obsolete = new List<PeerLink>();
         lock (_gate)
         {
-            if (_isDisposed) return;
+            if (_isDisposed)
+                return;
             var links = new Dictionary<int, PeerLink>();
             foreach (var (node, address) in peers)
             {
-                if (node == _context.Options.SelfId) continue;
+                if (node == _context.Options.SelfId)
+                    continue;
                 if (_links.TryGetValue(node.Value, out var link) && link.Address == address)
                 {
                     links.Add(node.Value, link);
@@ -62,31 +64,43 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 
                 link = new PeerLink(_context, node, address, _reader);
                 links.Add(node.Value, link);
-                if (_timer is not null) link.Start();
+                if (_timer is not null)
+                    link.Start();
             }
 
             foreach (var link in _links.Values)
             {
-                if (!links.TryGetValue(link.Node.Value, out var kept) || kept != link) obsolete.Add(link);
+                if (!links.TryGetValue(link.Node.Value, out var kept) || kept != link)
+                    obsolete.Add(link);
             }
 
             Volatile.Write(ref _links, links);
-            foreach (var link in obsolete) _stopping.Add(link.DisposeAsync().AsTask());
+            foreach (var link in obsolete)
+                _stopping.Add(link.DisposeAsync().AsTask());
             _stopping.RemoveWhere(static stopping => stopping.IsCompleted);
         }
     }
 
-    /// <summary>Records that this node has joined a cluster. Existing connections allow only RPCs, so they are drained and replaced.</summary>
+    /// <summary>
+    /// Records that this node has joined a cluster. Existing connections allow only RPCs, so they are drained and
+    /// replaced.
+    /// </summary>
     /// <param name="clusterId">1 to 255 bytes of UTF-8. Repeating the same id has no effect.</param>
     /// <exception cref="InvalidOperationException">The node already belongs to a different cluster.</exception>
     public void BindToCluster(string clusterId)
     {
         ArgumentException.ThrowIfNullOrEmpty(clusterId);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(System.Text.Encoding.UTF8.GetByteCount(clusterId), byte.MaxValue, nameof(clusterId));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(
+            System.Text.Encoding.UTF8.GetByteCount(clusterId),
+            byte.MaxValue,
+            nameof(clusterId)
+        );
         lock (_gate)
         {
-            if (_context.ClusterId == clusterId) return;
-            if (_context.ClusterId is { } other) throw new InvalidOperationException($"This node belongs to cluster {other}, not to {clusterId}.");
+            if (_context.ClusterId == clusterId)
+                return;
+            if (_context.ClusterId is { } other)
+                throw new InvalidOperationException($"This node belongs to cluster {other}, not to {clusterId}.");
             _context.ClusterId = clusterId;
         }
 
@@ -104,47 +118,66 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (_timer is not null) return;
+            if (_timer is not null)
+                return;
             var interval = _context.Options.PingInterval;
-            _timer = _context.Options.Time.CreateTimer(static state => ((PeerTransport)state!).Tick(), this, interval, interval);
-            foreach (var link in _links.Values) link.Start();
+            _timer = _context.Options.Time.CreateTimer(
+                static state => ((PeerTransport)state!).Tick(),
+                this,
+                interval,
+                interval
+            );
+            foreach (var link in _links.Values)
+                link.Start();
         }
     }
 
     /// <summary>
-    /// Completes when each currently known peer has completed a handshake or failed a connection attempt. By then, every reachable peer that can
-    /// detect a rollback of this broker's data directory has reported it.
+    /// Completes when each currently known peer has completed a handshake or failed a connection attempt. By then,
+    /// every reachable peer that can detect a rollback of this broker's data directory has reported it.
     /// </summary>
-    public Task WaitForFirstAttemptsAsync() => Task.WhenAll(Links.Values.Select(static link => link.Urgent.FirstAttempt));
+    public Task WaitForFirstAttemptsAsync() =>
+        Task.WhenAll(Links.Values.Select(static link => link.Urgent.FirstAttempt));
 
     /// <summary>Returns the connection status of each peer, ordered by node id.</summary>
-    public IReadOnlyList<PeerStatus> ListPeers() => [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
+    public IReadOnlyList<PeerStatus> ListPeers() =>
+        [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
 
     /// <inheritdoc/>
     public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
     {
         Invariant.Check(message.From == _context.Options.SelfId);
-        if (Links.TryGetValue(message.To.Value, out var link)) link.Send(group, message, entries);
-        else Interlocked.Increment(ref _unknownPeerCounters.Dropped);
+        if (Links.TryGetValue(message.To.Value, out var link))
+            link.Send(group, message, entries);
+        else
+            Interlocked.Increment(ref _unknownPeerCounters.Dropped);
     }
 
     /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, SleepDigest digest)
     {
-        if (Links.TryGetValue(to.Value, out var link)) link.SendHeartbeat(digest);
+        if (Links.TryGetValue(to.Value, out var link))
+            link.SendHeartbeat(digest);
     }
 
     /// <inheritdoc/>
     public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
     {
-        if (Links.TryGetValue(to.Value, out var link)) link.SendQuiesce(step, tie);
+        if (Links.TryGetValue(to.Value, out var link))
+            link.SendQuiesce(step, tie);
     }
 
     /// <inheritdoc/>
-    public async Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    public async Task<ReadOnlyMemory<byte>> CallAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(request.Length, IPeerCalls.BytesMax, nameof(request));
-        if (!Links.TryGetValue(to.Value, out var link)) throw new PeerCallException($"Node {to} is not a known peer.");
+        if (!Links.TryGetValue(to.Value, out var link))
+            throw new PeerCallException($"Node {to} is not a known peer.");
         var copy = _context.Options.Payloads.Copy(request.Span);
         try
         {
@@ -162,10 +195,12 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         Task[] stopping;
         lock (_gate)
         {
-            if (_isDisposed) return;
+            if (_isDisposed)
+                return;
             _isDisposed = true;
             _timer?.Dispose();
-            foreach (var link in _links.Values) _stopping.Add(link.DisposeAsync().AsTask());
+            foreach (var link in _links.Values)
+                _stopping.Add(link.DisposeAsync().AsTask());
             stopping = [.. _stopping];
         }
 
@@ -189,7 +224,8 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 
     private static void RetireCallsOnly(OutboundLane lane)
     {
-        if (lane.Current is { Handshake.IsCallsOnly: true } current) current.Retire();
+        if (lane.Current is { Handshake.IsCallsOnly: true } current)
+            current.Retire();
     }
 
     private void Tick()
@@ -205,10 +241,12 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 
     private void OnPeerConnected(PeerIdentity peer)
     {
-        if (!Links.TryGetValue(peer.Node.Value, out var link)) return;
+        if (!Links.TryGetValue(peer.Node.Value, out var link))
+            return;
         link.Urgent.OnPeerConnected(peer);
         link.Bulk.OnPeerConnected(peer);
     }
 
-    private PeerCounters CountersOf(NodeId peer) => Links.TryGetValue(peer.Value, out var link) ? link.Counters : _unknownPeerCounters;
+    private PeerCounters CountersOf(NodeId peer) =>
+        Links.TryGetValue(peer.Value, out var link) ? link.Counters : _unknownPeerCounters;
 }

@@ -4,7 +4,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>The settings and dependencies of a <see cref="PeerTransport"/>. The defaults suit election timeouts of 600 ms or more.</summary>
+/// <summary>
+/// The settings and dependencies of a <see cref="PeerTransport"/>. The defaults suit election timeouts of 600 ms or
+/// more.
+/// </summary>
 public sealed record PeerTransportOptions
 {
     /// <summary>This broker's node id.</summary>
@@ -17,42 +20,59 @@ public sealed record PeerTransportOptions
     public required Guid Incarnation { get; init; }
 
     /// <summary>
-    /// The secret with which brokers authenticate each other; null for none. It is never transmitted. It must be random and at least 16 bytes long,
-    /// because an attacker that accepts a broker's connection can brute-force it offline.
+    /// The secret with which brokers authenticate each other; null for none. It is never transmitted. It must be random
+    /// and at least 16 bytes long, because an attacker that accepts a broker's connection can brute-force it offline.
     /// </summary>
     public byte[]? SharedSecret { get; init; }
 
     /// <summary>
-    /// TLS options for inbound connections; null for no TLS. Require a client certificate for mutual TLS. Called per connection, so that certificates
-    /// can be renewed.
+    /// TLS options for inbound connections; null for no TLS. Require a client certificate for mutual TLS. Called per
+    /// connection, so that certificates can be renewed.
     /// </summary>
     public Func<SslServerAuthenticationOptions>? ServerTls { get; init; }
 
-    /// <summary>TLS options for outbound connections; null for no TLS. Called per connection, so that certificates can be renewed.</summary>
+    /// <summary>
+    /// TLS options for outbound connections; null for no TLS. Called per connection, so that certificates can be
+    /// renewed.
+    /// </summary>
     public Func<PeerAddress, SslClientAuthenticationOptions>? ClientTls { get; init; }
 
-    /// <summary>False during a TLS rollout: plaintext connections are accepted, and outbound connections fall back to plaintext.</summary>
+    /// <summary>
+    /// False during a TLS rollout: plaintext connections are accepted, and outbound connections fall back to plaintext.
+    /// </summary>
     public bool IsTlsRequired { get; init; } = true;
 
-    /// <summary>Detects rolled-back data directories. Null disables the detection, for example when nothing is persisted.</summary>
+    /// <summary>
+    /// Detects rolled-back data directories. Null disables the detection, for example when nothing is persisted.
+    /// </summary>
     public IDirectoryGenerations? Generations { get; init; }
 
-    /// <summary>The versions offered. Narrower than <see cref="PeerVersionRange.Supported"/> only to hold an upgrade back.</summary>
+    /// <summary>
+    /// The versions offered. Narrower than <see cref="PeerVersionRange.Supported"/> only to hold an upgrade back.
+    /// </summary>
     public PeerVersionRange Versions { get; init; } = PeerVersionRange.Supported;
 
-    /// <summary>The maximum entry bytes queued on a peer's urgent lane. Above the limit, messages are dropped and leaders probe again.</summary>
+    /// <summary>
+    /// The maximum entry bytes queued on a peer's urgent lane. Above the limit, messages are dropped and leaders probe
+    /// again.
+    /// </summary>
     public long AppendQueueBytesMax { get; init; } = 32 << 20;
 
     /// <summary>
-    /// The maximum entry bytes written to a peer's urgent lane but not yet read by the peer. This bounds the data ahead of a heartbeat. The lane's
-    /// throughput is at most this value per round trip.
+    /// The maximum entry bytes written to a peer's urgent lane but not yet read by the peer. This bounds the data ahead
+    /// of a heartbeat. The lane's throughput is at most this value per round trip.
     /// </summary>
     public long AppendsInFlightBytesMax { get; init; } = 2 << 20;
 
-    /// <summary>The maximum bytes of control messages, such as votes and heartbeats, queued on a peer's urgent lane.</summary>
+    /// <summary>
+    /// The maximum bytes of control messages, such as votes and heartbeats, queued on a peer's urgent lane.
+    /// </summary>
     public long ControlQueueBytesMax { get; init; } = 8 << 20;
 
-    /// <summary>The maximum bytes of snapshots, RPCs and catch-up entries queued on a peer's bulk lane. A single request may exceed it.</summary>
+    /// <summary>
+    /// The maximum bytes of snapshots, RPCs and catch-up entries queued on a peer's bulk lane. A single request may
+    /// exceed it.
+    /// </summary>
     public long BulkQueueBytesMax { get; init; } = 16 << 20;
 
     /// <summary>The approximate limit on entry bytes per message. A larger range is split.</summary>
@@ -64,7 +84,9 @@ public sealed record PeerTransportOptions
     /// <summary>The initial reconnect backoff, which doubles with each failed attempt.</summary>
     public TimeSpan ReconnectDelayMin { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The maximum reconnect backoff. Must be below the election timeout, or a restarted broker misses the election.</summary>
+    /// <summary>
+    /// The maximum reconnect backoff. Must be below the election timeout, or a restarted broker misses the election.
+    /// </summary>
     public TimeSpan ReconnectDelayMax { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The timeout of one connection attempt.</summary>
@@ -76,7 +98,9 @@ public sealed record PeerTransportOptions
     /// <summary>The interval between pings on each connection.</summary>
     public TimeSpan PingInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A connection that is silent for this long is closed. TCP alone takes minutes to detect a dead host.</summary>
+    /// <summary>
+    /// A connection that is silent for this long is closed. TCP alone takes minutes to detect a dead host.
+    /// </summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The timeout of an RPC.</summary>
@@ -107,17 +131,24 @@ public sealed record PeerTransportOptions
         Require(SelfId.Value >= 0, nameof(SelfId));
         Require(SharedSecret is null or { Length: >= 16 }, nameof(SharedSecret));
         Require(Versions.Min >= 1 && Versions.Max >= Versions.Min, nameof(Versions));
-        Require(AppendQueueBytesMax > 0 && ControlQueueBytesMax > 0 && BulkQueueBytesMax > 0, nameof(AppendQueueBytesMax));
+        Require(
+            AppendQueueBytesMax > 0 && ControlQueueBytesMax > 0 && BulkQueueBytesMax > 0,
+            nameof(AppendQueueBytesMax)
+        );
         Require(AppendsInFlightBytesMax >= 4, nameof(AppendsInFlightBytesMax));
         Require(AppendBytesMax > 0 && FrameBytesMax >= 1 << 16, nameof(FrameBytesMax));
         Require(ReconnectDelayMin > TimeSpan.Zero && ReconnectDelayMax >= ReconnectDelayMin, nameof(ReconnectDelayMax));
         Require(PingInterval > TimeSpan.Zero && SilenceMax > PingInterval, nameof(SilenceMax));
-        Require(ConnectTimeout > TimeSpan.Zero && HandshakeTimeout > TimeSpan.Zero && CallTimeout > TimeSpan.Zero, nameof(ConnectTimeout));
+        Require(
+            ConnectTimeout > TimeSpan.Zero && HandshakeTimeout > TimeSpan.Zero && CallTimeout > TimeSpan.Zero,
+            nameof(ConnectTimeout)
+        );
         Require(PendingHandshakesMax > 0 && CallsInProgressMax > 0, nameof(PendingHandshakesMax));
     }
 
     private static void Require(bool holds, string name)
     {
-        if (!holds) throw new ArgumentException("The value is out of range.", name);
+        if (!holds)
+            throw new ArgumentException("The value is out of range.", name);
     }
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.PeerProtocol;
 
-/// <summary>An inclusive range of peer protocol versions. Two brokers use the highest version that both support.</summary>
+/// <summary>
+/// An inclusive range of peer protocol versions. Two brokers use the highest version that both support.
+/// </summary>
 /// <param name="Min">The oldest, at least 1.</param>
 /// <param name="Max">The newest.</param>
 public readonly record struct PeerVersionRange(ushort Min, ushort Max)
@@ -8,7 +10,9 @@ public readonly record struct PeerVersionRange(ushort Min, ushort Max)
     /// <summary>The versions that this build supports.</summary>
     public static readonly PeerVersionRange Supported = new(1, 1);
 
-    /// <summary>Returns the highest version in both this range and <paramref name="other"/>; 0 if there is none.</summary>
+    /// <summary>
+    /// Returns the highest version in both this range and <paramref name="other"/>; 0 if there is none.
+    /// </summary>
     public ushort Negotiate(PeerVersionRange other)
     {
         var highest = Math.Min(Max, other.Max);

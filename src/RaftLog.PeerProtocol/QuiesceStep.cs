@@ -1,6 +1,8 @@
 namespace RaftLog.PeerProtocol;
 
-/// <summary>A step of the protocol that quiesces a Raft group. The values are part of the wire format and are never reused.</summary>
+/// <summary>
+/// A step of the protocol that quiesces a Raft group. The values are part of the wire format and are never reused.
+/// </summary>
 public enum QuiesceStep : byte
 {
     /// <summary>Not a step.</summary>
@@ -12,6 +14,8 @@ public enum QuiesceStep : byte
     /// <summary>A follower confirms that it has quiesced.</summary>
     Agreed = 2,
 
-    /// <summary>A follower that had quiesced at the given term and index has woken. The leader should wake too.</summary>
+    /// <summary>
+    /// A follower that had quiesced at the given term and index has woken. The leader should wake too.
+    /// </summary>
     Woke = 3,
 }

@@ -5,8 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Loads TLS certificates and keys from the contents of PEM and PKCS#12 files, for the client and the broker. Error messages are worded to follow
-/// "FILE cannot be used:".
+/// Loads TLS certificates and keys from the contents of PEM and PKCS#12 files, for the client and the broker. Error
+/// messages are worded to follow "FILE cannot be used:".
 /// </summary>
 public static class CertificateLoader
 {
@@ -17,23 +17,31 @@ public static class CertificateLoader
     {
         var certificates = new X509Certificate2Collection();
         certificates.ImportFromPem(pem);
-        return certificates.Count > 0 ? certificates : throw new CryptographicException($"it holds no certificate in PEM form{advice}");
+        return certificates.Count > 0
+            ? certificates
+            : throw new CryptographicException($"it holds no certificate in PEM form{advice}");
     }
 
     /// <summary>True if the text contains an encrypted PKCS#8 key.</summary>
-    public static bool IsEncryptedKey(string pem) => pem.Contains("-----BEGIN ENCRYPTED PRIVATE KEY-----", StringComparison.Ordinal);
+    public static bool IsEncryptedKey(string pem) =>
+        pem.Contains("-----BEGIN ENCRYPTED PRIVATE KEY-----", StringComparison.Ordinal);
 
-    /// <summary>Loads the first certificate with its private key. Ignores the password if the key is not encrypted.</summary>
+    /// <summary>
+    /// Loads the first certificate with its private key. Ignores the password if the key is not encrypted.
+    /// </summary>
     public static X509Certificate2 LoadPemWithKey(string certificatePem, string keyPem, string? password) =>
         password is not null && IsEncryptedKey(keyPem)
             ? X509Certificate2.CreateFromEncryptedPem(certificatePem, keyPem, password)
             : X509Certificate2.CreateFromPem(certificatePem, keyPem);
 
-    /// <summary>Loads PKCS#12 data. Returns the certificate that has a private key, and the remaining certificates.</summary>
+    /// <summary>
+    /// Loads PKCS#12 data. Returns the certificate that has a private key, and the remaining certificates.
+    /// </summary>
     public static (X509Certificate2 Leaf, X509Certificate2Collection Chain) LoadPkcs12(byte[] data, string? password)
     {
         var all = X509CertificateLoader.LoadPkcs12Collection(data, password);
-        var leaf = all.FirstOrDefault(static c => c.HasPrivateKey) ?? throw new CryptographicException("it holds no private key");
+        var leaf = all.FirstOrDefault(static c => c.HasPrivateKey)
+            ?? throw new CryptographicException("it holds no private key");
         all.Remove(leaf);
         return (leaf, all);
     }
@@ -41,7 +49,8 @@ public static class CertificateLoader
     /// <summary>On Windows, reimports the certificate, because Schannel rejects ephemeral keys.</summary>
     public static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
     {
-        if (!OperatingSystem.IsWindows()) return certificate;
+        if (!OperatingSystem.IsWindows())
+            return certificate;
         try
         {
             return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
@@ -55,6 +64,11 @@ public static class CertificateLoader
 
     /// <summary>True if the exception means that a certificate source is unreadable or invalid.</summary>
     public static bool IsLoadFailure(Exception exception) =>
-        exception is IOException or UnauthorizedAccessException or SecurityException or CryptographicException or ArgumentException
-            or NotSupportedException;
+        exception
+            is IOException
+                or UnauthorizedAccessException
+                or SecurityException
+                or CryptographicException
+                or ArgumentException
+                or NotSupportedException;
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.Primitives;
 
-/// <summary>Computes retry delays that double up to a limit. Deterministic: a caller that needs jitter adds it.</summary>
+/// <summary>
+/// Computes retry delays that double up to a limit. Deterministic: a caller that needs jitter adds it.
+/// </summary>
 public static class ExponentialBackoff
 {
     /// <summary>Returns the delay before the next attempt.</summary>

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Assertions about internal state that fail only if RaftLog has a bug. They stay enabled in Release builds, where a failure stops the affected Raft
-/// group. Bytes from a socket or a disk are validated, never asserted.
+/// Assertions about internal state that fail only if RaftLog has a bug. They stay enabled in Release builds, where a
+/// failure stops the affected Raft group. Bytes from a socket or a disk are validated, never asserted.
 /// </summary>
 public static class Invariant
 {
@@ -13,9 +13,11 @@ public static class Invariant
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Check(
         [DoesNotReturnIf(false)] bool condition,
-        [CallerArgumentExpression(nameof(condition))] string? claim = null)
+        [CallerArgumentExpression(nameof(condition))] string? claim = null
+    )
     {
-        if (!condition) ThrowBroken(claim);
+        if (!condition)
+            ThrowBroken(claim);
     }
 
     [DoesNotReturn]

@@ -2,16 +2,21 @@ using System.Buffers.Text;
 
 namespace RaftLog.Primitives;
 
-/// <summary>Kafka's text form of a uuid: URL-safe base64 of its 16 big-endian bytes without padding, 22 characters.</summary>
+/// <summary>
+/// Kafka's text form of a uuid: URL-safe base64 of its 16 big-endian bytes without padding, 22 characters.
+/// </summary>
 public static class KafkaUuid
 {
-    /// <summary>Returns a random uuid whose text does not begin with a dash, which Kafka's tools would parse as an option.</summary>
+    /// <summary>
+    /// Returns a random uuid whose text does not begin with a dash, which Kafka's tools would parse as an option.
+    /// </summary>
     public static Guid NewTypeable()
     {
         while (true)
         {
             var value = Guid.NewGuid();
-            if (value.ToKafkaString()[0] != '-') return value;
+            if (value.ToKafkaString()[0] != '-')
+                return value;
         }
     }
 
@@ -28,8 +33,10 @@ public static class KafkaUuid
     {
         Span<byte> bytes = stackalloc byte[16];
         value = Guid.Empty;
-        if (text.Length != 22) return false;
-        if (!Base64Url.IsValid(text) || !Base64Url.TryDecodeFromChars(text, bytes, out _)) return false;
+        if (text.Length != 22)
+            return false;
+        if (!Base64Url.IsValid(text) || !Base64Url.TryDecodeFromChars(text, bytes, out _))
+            return false;
         value = new Guid(bytes, bigEndian: true);
         return true;
     }

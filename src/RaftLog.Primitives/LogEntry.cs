@@ -1,8 +1,8 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// One Raft entry: its index, offset and payload. Has the header fields of the disk and wire formats, except the replica-local fields (synced index,
-/// chained CRC).
+/// One Raft entry: its index, offset and payload. Has the header fields of the disk and wire formats, except the
+/// replica-local fields (synced index, chained CRC).
 /// </summary>
 /// <remarks>
 /// Invariants between consecutive entries, checked on append and on recovery:
@@ -11,7 +11,8 @@ namespace RaftLog.Primitives;
 /// <item><c>next.BaseOffset = this.BaseOffset + this.RecordSpan</c></item>
 /// <item><c>next.Term >= this.Term</c></item>
 /// </list>
-/// The struct does not own its payload. Code that retains an entry must add a reference (<see cref="Primitives.Payload"/>).
+/// The struct does not own its payload. Code that retains an entry must add a reference
+/// (<see cref="Primitives.Payload"/>).
 /// </remarks>
 public readonly record struct LogEntry
 {
@@ -24,25 +25,30 @@ public readonly record struct LogEntry
     /// <summary>The term of the leader that appended it.</summary>
     public required Term Term { get; init; }
 
-    /// <summary>The offset of the entry's first record. For an entry without records, the next offset to be assigned.</summary>
+    /// <summary>
+    /// The offset of the entry's first record. For an entry without records, the next offset to be assigned.
+    /// </summary>
     public required Offset BaseOffset { get; init; }
 
     /// <summary>The number of indexes that the entry occupies: 1, except for a gap.</summary>
     public int IndexSpan { get; init; } = 1;
 
-    /// <summary>The number of offsets that the entry occupies: last offset delta + 1 for data, any number for a gap, otherwise 0.</summary>
+    /// <summary>
+    /// The number of offsets that the entry occupies: last offset delta + 1 for data, any number for a gap, otherwise
+    /// 0.
+    /// </summary>
     public long RecordSpan { get; init; }
 
-    /// <summary>The leader's wall clock at append, in ms since the Unix epoch. Replicated, so that all replicas agree on expiry.</summary>
+    /// <summary>
+    /// The leader's wall clock at append, in ms since the Unix epoch. Replicated, so that all replicas agree on expiry.
+    /// </summary>
     public long AppendTimeMs { get; init; }
 
     /// <summary>The bytes; null for an empty payload.</summary>
     public Payload? Payload { get; init; }
 
     /// <summary>Creates an entry of span 1.</summary>
-    public LogEntry()
-    {
-    }
+    public LogEntry() { }
 
     /// <summary>The last index it occupies (inclusive).</summary>
     public LogIndex LastIndex => Index + (IndexSpan - 1);

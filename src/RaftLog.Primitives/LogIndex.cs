@@ -3,8 +3,9 @@ using System.Globalization;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A position in a Raft log. Each entry occupies one index, except a gap entry, which may span several. The first index is 1; 0 is the empty prefix.
-/// Distinct from <see cref="Offset"/>: an entry without records occupies an index but no offset.
+/// A position in a Raft log. Each entry occupies one index, except a gap entry, which may span several. The first index
+/// is 1; 0 is the empty prefix. Distinct from <see cref="Offset"/>: an entry without records occupies an index but no
+/// offset.
 /// </summary>
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {

@@ -3,7 +3,8 @@ using System.Globalization;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A Kafka offset: one per record, starting at 0. Distinct from <see cref="LogIndex"/>; every entry header stores both (docs/internals/offsets.md).
+/// A Kafka offset: one per record, starting at 0. Distinct from <see cref="LogIndex"/>; every entry header stores both
+/// (docs/internals/offsets.md).
 /// </summary>
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {

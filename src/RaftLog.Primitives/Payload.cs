@@ -1,12 +1,13 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A pooled, reference-counted buffer. A produced batch goes to the disk, to every follower and to tailing consumers without a copy. The buffer
-/// returns to its <see cref="PayloadPool"/> when the last reference is released.
+/// A pooled, reference-counted buffer. A produced batch goes to the disk, to every follower and to tailing consumers
+/// without a copy. The buffer returns to its <see cref="PayloadPool"/> when the last reference is released.
 /// </summary>
 /// <remarks>
-/// Starts with one reference, owned by the caller that rented it. May be written only before it is shared (the leader stamps the base offset and
-/// epoch before the append). <see cref="AddReference"/> and <see cref="Release"/> are thread-safe.
+/// Starts with one reference, owned by the caller that rented it. May be written only before it is shared (the leader
+/// stamps the base offset and epoch before the append). <see cref="AddReference"/> and <see cref="Release"/> are
+/// thread-safe.
 /// </remarks>
 public sealed class Payload
 {
@@ -24,7 +25,9 @@ public sealed class Payload
     /// <summary>The length in bytes that was requested from the pool.</summary>
     public int Length => _length;
 
-    /// <summary>The size of the underlying block, at least <see cref="Length"/>. For a slice, the size of the parent's block.</summary>
+    /// <summary>
+    /// The size of the underlying block, at least <see cref="Length"/>. For a slice, the size of the parent's block.
+    /// </summary>
     public int CapacityBytes => Block.Bytes;
 
     /// <summary>The bytes.</summary>
@@ -51,17 +54,28 @@ public sealed class Payload
     internal ref PayloadBlock Block => ref _block;
 
     /// <summary>
-    /// Returns a slice as a separate payload with one reference. A slice larger than half the block shares the memory, and keeps this payload alive
-    /// until the slice is released. A smaller slice is copied, so that it does not retain the whole block.
+    /// Returns a slice as a separate payload with one reference. A slice larger than half the block shares the memory,
+    /// and keeps this payload alive until the slice is released. A smaller slice is copied, so that it does not retain
+    /// the whole block.
     /// </summary>
     public Payload Extract(int start, int length)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(start);
         ArgumentOutOfRangeException.ThrowIfNegative(length);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(length, _length - start);
-        if (length <= CapacityBytes / 2) return _pool.Copy(Span.Slice(start, length));
+        if (length <= CapacityBytes / 2)
+            return _pool.Copy(Span.Slice(start, length));
         AddReference();
-        return new Payload(_pool, new PayloadBlock { Slab = Block.Slab, Start = Block.Start + start, Bytes = Block.Bytes, Whole = this }).Begin(length);
+        return new Payload(
+            _pool,
+            new PayloadBlock
+            {
+                Slab = Block.Slab,
+                Start = Block.Start + start,
+                Bytes = Block.Bytes,
+                Whole = this,
+            }
+        ).Begin(length);
     }
 
     /// <summary>Adds a reference, which must be matched by one <see cref="Release"/>.</summary>
@@ -71,14 +85,18 @@ public sealed class Payload
         Invariant.Check(references > 1);
     }
 
-    /// <summary>Adds a reference unless the count has reached zero. For caches whose entries may be evicted by another thread.</summary>
+    /// <summary>
+    /// Adds a reference unless the count has reached zero. For caches whose entries may be evicted by another thread.
+    /// </summary>
     public bool TryAddReference()
     {
         while (true)
         {
             var references = Volatile.Read(ref _references);
-            if (references <= 0) return false;
-            if (Interlocked.CompareExchange(ref _references, references + 1, references) == references) return true;
+            if (references <= 0)
+                return false;
+            if (Interlocked.CompareExchange(ref _references, references + 1, references) == references)
+                return true;
         }
     }
 
@@ -87,7 +105,8 @@ public sealed class Payload
     {
         var references = Interlocked.Decrement(ref _references);
         Invariant.Check(references >= 0);
-        if (references == 0) _pool.Return(this);
+        if (references == 0)
+            _pool.Return(this);
     }
 
     internal Payload Begin(int length)

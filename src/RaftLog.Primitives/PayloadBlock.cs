@@ -1,7 +1,8 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A <see cref="Payload"/>'s location in a slab, with links to adjacent blocks. The pool's lock guards all fields except the location.
+/// A <see cref="Payload"/>'s location in a slab, with links to adjacent blocks. The pool's lock guards all fields
+/// except the location.
 /// </summary>
 internal struct PayloadBlock
 {

@@ -1,10 +1,13 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Allocates <see cref="Payload"/>s from slabs. A block is split off on rent, and merged with adjacent free blocks on return. Memory used for small
-/// batches can therefore serve large batches later, and the footprint follows current use rather than past traffic. Steady traffic allocates nothing.
+/// Allocates <see cref="Payload"/>s from slabs. A block is split off on rent, and merged with adjacent free blocks on
+/// return. Memory used for small batches can therefore serve large batches later, and the footprint follows current use
+/// rather than past traffic. Steady traffic allocates nothing.
 /// </summary>
-/// <remarks>Thread-safe. Buffers larger than <see cref="PooledBytesMax"/> are ordinary garbage-collected arrays.</remarks>
+/// <remarks>
+/// Thread-safe. Buffers larger than <see cref="PooledBytesMax"/> are ordinary garbage-collected arrays.
+/// </remarks>
 public sealed class PayloadPool
 {
     /// <summary>The longest buffer that is pooled.</summary>
@@ -19,11 +22,14 @@ public sealed class PayloadPool
 
     /// <summary>An empty pool.</summary>
     /// <param name="retainedBytesMax">The maximum bytes of free slabs to retain for reuse; 0 disables pooling.</param>
-    /// <param name="poisonOnReturn">For tests: fills returned buffers with 0xDD and never reuses them, to expose a use after release.</param>
+    /// <param name="poisonOnReturn">
+    /// For tests: fills returned buffers with 0xDD and never reuses them, to expose a use after release.
+    /// </param>
     public PayloadPool(long retainedBytesMax = DefaultRetainedBytesMax, bool poisonOnReturn = false)
     {
         _poisonOnReturn = poisonOnReturn;
-        if (retainedBytesMax > 0 && !poisonOnReturn) _slabs = new PayloadSlabs(this, retainedBytesMax);
+        if (retainedBytesMax > 0 && !poisonOnReturn)
+            _slabs = new PayloadSlabs(this, retainedBytesMax);
     }
 
     /// <summary>Idle bytes at the moment: free slabs, and free parts of slabs in use.</summary>
@@ -31,7 +37,8 @@ public sealed class PayloadPool
     {
         get
         {
-            lock (_gate) return _slabs?.IdleBytes ?? 0;
+            lock (_gate)
+                return _slabs?.IdleBytes ?? 0;
         }
     }
 
@@ -40,18 +47,25 @@ public sealed class PayloadPool
     {
         get
         {
-            lock (_gate) return _slabs?.AllocatedBytes ?? 0;
+            lock (_gate)
+                return _slabs?.AllocatedBytes ?? 0;
         }
     }
 
-    /// <summary>Rents a buffer of exactly <paramref name="length"/> visible bytes, with one reference. Contents are undefined.</summary>
+    /// <summary>
+    /// Rents a buffer of exactly <paramref name="length"/> visible bytes, with one reference. Contents are undefined.
+    /// </summary>
     public Payload Rent(int length)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(length);
         if (_slabs is null || length > PooledBytesMax)
-            return new Payload(this, new PayloadBlock { Slab = GC.AllocateUninitializedArray<byte>(length), Bytes = length }).Begin(length);
+            return new Payload(
+                this,
+                new PayloadBlock { Slab = GC.AllocateUninitializedArray<byte>(length), Bytes = length }
+            ).Begin(length);
         Payload payload;
-        lock (_gate) payload = _slabs.Take(length);
+        lock (_gate)
+            payload = _slabs.Take(length);
         return payload.Begin(length);
     }
 
@@ -66,7 +80,8 @@ public sealed class PayloadPool
     /// <summary>Leaves free slabs beyond <paramref name="keptBytes"/> to the garbage collector.</summary>
     public void Trim(long keptBytes)
     {
-        lock (_gate) _slabs?.Trim(keptBytes);
+        lock (_gate)
+            _slabs?.Trim(keptBytes);
     }
 
     internal void Return(Payload payload)
@@ -77,8 +92,11 @@ public sealed class PayloadPool
             return;
         }
 
-        if (_poisonOnReturn) payload.Block.Slab.AsSpan().Fill(Poison);
-        if (!payload.Block.IsPooled) return;
-        lock (_gate) _slabs!.Return(payload); // a pooled block implies that _slabs is set
+        if (_poisonOnReturn)
+            payload.Block.Slab.AsSpan().Fill(Poison);
+        if (!payload.Block.IsPooled)
+            return;
+        lock (_gate)
+            _slabs!.Return(payload); // a pooled block implies that _slabs is set
     }
 }

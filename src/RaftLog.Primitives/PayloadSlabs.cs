@@ -3,16 +3,20 @@ using System.Numerics;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A two-level segregated fit allocator over slabs (Masmano et al., "TLSF", ECRTS 2004). Allocating and freeing are O(1). A block is at most 127
-/// bytes larger than requested, and adjacent free blocks are always merged. Not thread-safe: the pool holds the lock.
+/// A two-level segregated fit allocator over slabs (Masmano et al., "TLSF", ECRTS 2004). Allocating and freeing are
+/// O(1). A block is at most 127 bytes larger than requested, and adjacent free blocks are always merged. Not
+/// thread-safe: the pool holds the lock.
 /// </summary>
 /// <remarks>
-/// There are eight free lists per power of two of block size. A search begins at the first list whose blocks are all large enough. Block metadata is
-/// stored in the payload objects, not in the slab. Slabs are on the large object heap, which the GC compacts only on request or near the heap limit.
-/// The pinned heap is unsuitable: it is never compacted, so one live slab would keep its whole region resident.
+/// There are eight free lists per power of two of block size. A search begins at the first list whose blocks are all
+/// large enough. Block metadata is stored in the payload objects, not in the slab. Slabs are on the large object heap,
+/// which the GC compacts only on request or near the heap limit. The pinned heap is unsuitable: it is never compacted,
+/// so one live slab would keep its whole region resident.
 /// </remarks>
 /// <param name="pool">The pool that owns the payloads.</param>
-/// <param name="freeSlabBytesMax">The maximum total size of free slabs. A newly freed slab that would exceed it is dropped.</param>
+/// <param name="freeSlabBytesMax">
+/// The maximum total size of free slabs. A newly freed slab that would exceed it is dropped.
+/// </param>
 internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
 {
     /// <summary>The largest block, and the largest slab.</summary>
@@ -42,13 +46,16 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
     /// <summary>Bytes of all free blocks.</summary>
     public long IdleBytes { get; private set; }
 
-    /// <summary>Takes a block of at least <paramref name="length"/> bytes, which is at most <see cref="BlockBytesMax"/>.</summary>
+    /// <summary>
+    /// Takes a block of at least <paramref name="length"/> bytes, which is at most <see cref="BlockBytesMax"/>.
+    /// </summary>
     public Payload Take(int length)
     {
         var bytes = Math.Max(BlockBytesMin, (length + Granularity - 1) & -Granularity);
         var payload = FindFree(bytes) ?? AddSlab(bytes);
         RemoveFromFreeList(payload);
-        if (payload.Block.Bytes - bytes >= BlockBytesMin) Split(payload, bytes);
+        if (payload.Block.Bytes - bytes >= BlockBytesMin)
+            Split(payload, bytes);
         return payload;
     }
 
@@ -69,8 +76,10 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
             payload = below;
         }
 
-        if (IsWholeSlab(payload) && _freeSlabBytes + payload.Block.Bytes > freeSlabBytesMax) ReleaseSlab(payload);
-        else AddToFreeList(payload);
+        if (IsWholeSlab(payload) && _freeSlabBytes + payload.Block.Bytes > freeSlabBytesMax)
+            ReleaseSlab(payload);
+        else
+            AddToFreeList(payload);
     }
 
     /// <summary>Drops free slabs until at most <paramref name="keptBytes"/> of them remain.</summary>
@@ -78,7 +87,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
     {
         for (var list = ListOf(SlabBytesMin); list < Lists; list++)
         {
-            for (var payload = _free[list]; payload is not null && _freeSlabBytes > keptBytes;)
+            for (var payload = _free[list]; payload is not null && _freeSlabBytes > keptBytes; )
             {
                 var next = payload.Block.NextFree;
                 if (IsWholeSlab(payload))
@@ -116,20 +125,26 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         var filled = _filled[word] & (ulong.MaxValue << (list & 63));
         while (filled == 0)
         {
-            if (++word == _filled.Length) return null;
+            if (++word == _filled.Length)
+                return null;
             filled = _filled[word];
         }
 
         return _free[(word << 6) + BitOperations.TrailingZeroCount(filled)];
     }
 
-    /// <summary>Adds a slab. The slab size grows with the pool, so that a small broker, or one of many in a test, uses little memory.</summary>
+    /// <summary>
+    /// Adds a slab. The slab size grows with the pool, so that a small broker, or one of many in a test, uses little
+    /// memory.
+    /// </summary>
     private Payload AddSlab(int bytes)
     {
         var wanted = Math.Max(SlabBytesMin, Math.Max(bytes, Math.Min(AllocatedBytes, BlockBytesMax)));
 
-        // A power of two could leave a large block's slab half empty. Round up just enough for FindFree to find the slab for the same size.
-        var slabBytes = bytes > BlockBytesMax / 2 ? RoundUpToList(bytes) : (int)BitOperations.RoundUpToPowerOf2((ulong)wanted);
+        // A power of two could leave a large block's slab half empty. Round up just enough for FindFree to find the
+        // slab for the same size.
+        var slabBytes =
+            bytes > BlockBytesMax / 2 ? RoundUpToList(bytes) : (int)BitOperations.RoundUpToPowerOf2((ulong)wanted);
         AllocatedBytes += slabBytes;
         var payload = TakeObject();
         payload.Block = new PayloadBlock
@@ -162,7 +177,8 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
             Below = payload,
             Above = block.Above,
         };
-        if (block.Above is { } above) above.Block.Below = rest;
+        if (block.Above is { } above)
+            above.Block.Below = rest;
         block.Above = rest;
         block.Bytes = bytes;
         AddToFreeList(rest);
@@ -173,7 +189,8 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
     {
         payload.Block.Bytes += above.Block.Bytes;
         payload.Block.Above = above.Block.Above;
-        if (above.Block.Above is { } next) next.Block.Below = payload;
+        if (above.Block.Above is { } next)
+            next.Block.Below = payload;
         RecycleObject(above);
     }
 
@@ -184,30 +201,38 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         block.IsFree = true;
         block.PreviousFree = null;
         block.NextFree = _free[list];
-        if (block.NextFree is { } next) next.Block.PreviousFree = payload;
+        if (block.NextFree is { } next)
+            next.Block.PreviousFree = payload;
         _free[list] = payload;
         _filled[list >> 6] |= 1UL << (list & 63);
         IdleBytes += block.Bytes;
-        if (IsWholeSlab(payload)) _freeSlabBytes += block.Bytes;
+        if (IsWholeSlab(payload))
+            _freeSlabBytes += block.Bytes;
     }
 
     private void RemoveFromFreeList(Payload payload)
     {
         ref var block = ref payload.Block;
         var list = ListOf(block.Bytes);
-        if (block.NextFree is { } next) next.Block.PreviousFree = block.PreviousFree;
-        if (block.PreviousFree is { } previous) previous.Block.NextFree = block.NextFree;
-        else _free[list] = block.NextFree;
-        if (_free[list] is null) _filled[list >> 6] &= ~(1UL << (list & 63));
+        if (block.NextFree is { } next)
+            next.Block.PreviousFree = block.PreviousFree;
+        if (block.PreviousFree is { } previous)
+            previous.Block.NextFree = block.NextFree;
+        else
+            _free[list] = block.NextFree;
+        if (_free[list] is null)
+            _filled[list >> 6] &= ~(1UL << (list & 63));
         block.NextFree = block.PreviousFree = null;
         block.IsFree = false;
         IdleBytes -= block.Bytes;
-        if (IsWholeSlab(payload)) _freeSlabBytes -= block.Bytes;
+        if (IsWholeSlab(payload))
+            _freeSlabBytes -= block.Bytes;
     }
 
     private Payload TakeObject()
     {
-        if (_spare is not { } payload) return new Payload(pool, default);
+        if (_spare is not { } payload)
+            return new Payload(pool, default);
         _spare = payload.Block.NextFree;
         return payload;
     }

@@ -1,7 +1,8 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Identifies a Raft group by its partition: the topic id (never reused, never zero) and the partition number. Unrelated to a consumer group id.
+/// Identifies a Raft group by its partition: the topic id (never reused, never zero) and the partition number.
+/// Unrelated to a consumer group id.
 /// </summary>
 public readonly record struct RaftGroupId(Guid TopicId, int Partition)
 {

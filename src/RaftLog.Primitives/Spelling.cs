@@ -7,19 +7,21 @@ public static class Spelling
     private const int NameLengthMax = 100;
 
     /// <summary>
-    /// Returns the first candidate with the smallest edit distance, or null if that distance exceeds a third of the name's length. Ignores case and
-    /// the separators <c>. _ -</c>, which users often confuse.
+    /// Returns the first candidate with the smallest edit distance, or null if that distance exceeds a third of the
+    /// name's length. Ignores case and the separators <c>. _ -</c>, which users often confuse.
     /// </summary>
     public static string? Closest(string name, IEnumerable<string> candidates)
     {
-        if (name.Length > NameLengthMax) return null;
+        if (name.Length > NameLengthMax)
+            return null;
         var wanted = Fold(name);
         var bestDistance = Math.Max(1, wanted.Length / 3) + 1;
         string? best = null;
         foreach (var candidate in candidates)
         {
             var distance = Distance(wanted, Fold(candidate), bestDistance);
-            if (distance >= bestDistance) continue;
+            if (distance >= bestDistance)
+                continue;
             bestDistance = distance;
             best = candidate;
         }
@@ -30,14 +32,18 @@ public static class Spelling
     private static string Fold(string name) =>
         string.Concat(name.Where(static c => c is not ('.' or '_' or '-'))).ToLowerInvariant();
 
-    /// <summary>Counts insertions, deletions, substitutions and adjacent transpositions, capped at <paramref name="limit"/>.</summary>
+    /// <summary>
+    /// Counts insertions, deletions, substitutions and adjacent transpositions, capped at <paramref name="limit"/>.
+    /// </summary>
     private static int Distance(string a, string b, int limit)
     {
-        if (Math.Abs(a.Length - b.Length) >= limit) return limit;
+        if (Math.Abs(a.Length - b.Length) >= limit)
+            return limit;
         var beforePrevious = new int[b.Length + 1];
         var previous = new int[b.Length + 1];
         var current = new int[b.Length + 1];
-        for (var j = 0; j <= b.Length; j++) previous[j] = j;
+        for (var j = 0; j <= b.Length; j++)
+            previous[j] = j;
         for (var i = 1; i <= a.Length; i++)
         {
             current[0] = i;

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A Raft term, which Kafka clients see as the partition's leader epoch (docs/internals/offsets.md). 0 means that no leader has been elected yet; -1
-/// means no term.
+/// A Raft term, which Kafka clients see as the partition's leader epoch (docs/internals/offsets.md). 0 means that no
+/// leader has been elected yet; -1 means no term.
 /// </summary>
 public readonly record struct Term(int Value) : IComparable<Term>
 {
@@ -15,8 +15,8 @@ public readonly record struct Term(int Value) : IComparable<Term>
     public static readonly Term None = new(-1);
 
     /// <summary>
-    /// The number of terms that an unclean election skips (ADR 0013). The abandoned replicas may still be running and holding elections in isolation,
-    /// but ordinary elections never advance a term this far.
+    /// The number of terms that an unclean election skips (ADR 0013). The abandoned replicas may still be running and
+    /// holding elections in isolation, but ordinary elections never advance a term this far.
     /// </summary>
     public const int UncleanElectionStep = 1_000_000;
 
@@ -24,7 +24,8 @@ public readonly record struct Term(int Value) : IComparable<Term>
     public Term Next() => new(checked(Value + 1));
 
     /// <summary>
-    /// True if an unclean election has occurred since <paramref name="earlier"/>, so entries from that term may be missing from this term's log.
+    /// True if an unclean election has occurred since <paramref name="earlier"/>, so entries from that term may be
+    /// missing from this term's log.
     /// </summary>
     public bool IsInOtherHistoryThan(Term earlier) => (long)Value - earlier.Value > UncleanElectionStep / 2;
 

@@ -1,14 +1,17 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Distinguishes a witness from a full replica by its uuid (ADR 0012). A witness uses the random (version 4) uuid of its broker's data directory,
-/// with the version changed to 8. A witness therefore cannot be confused with a full replica, even one that later replaces it on the same broker.
+/// Distinguishes a witness from a full replica by its uuid (ADR 0012). A witness uses the random (version 4) uuid of
+/// its broker's data directory, with the version changed to 8. A witness therefore cannot be confused with a full
+/// replica, even one that later replaces it on the same broker.
 /// </summary>
 public static class WitnessId
 {
     private const int Version = 8;
 
-    /// <summary>The uuid that a witness has on the broker whose data directory has <paramref name="nodeUuid"/>.</summary>
+    /// <summary>
+    /// The uuid that a witness has on the broker whose data directory has <paramref name="nodeUuid"/>.
+    /// </summary>
     public static Guid Of(Guid nodeUuid) => WithVersion(nodeUuid, Version);
 
     /// <summary>True for the uuid of a witness.</summary>

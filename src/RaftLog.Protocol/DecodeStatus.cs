@@ -10,8 +10,8 @@ public enum DecodeStatus
     UnknownApi,
 
     /// <summary>
-    /// The API is known, but the version is unsupported. Kafka closes the connection, except that ApiVersions gets a v0 response with
-    /// <see cref="ErrorCode.UnsupportedVersion"/> and the supported range (KIP-511).
+    /// The API is known, but the version is unsupported. Kafka closes the connection, except that ApiVersions gets a v0
+    /// response with <see cref="ErrorCode.UnsupportedVersion"/> and the supported range (KIP-511).
     /// </summary>
     UnsupportedVersion,
 

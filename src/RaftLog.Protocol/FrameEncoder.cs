@@ -12,7 +12,13 @@ public static class FrameEncoder
     /// <returns>The bytes written, size included.</returns>
     /// <exception cref="MessageNotEncodableException">The response cannot be written in that version; nothing has been
     /// written.</exception>
-    public static int WriteResponse(IBufferWriter<byte> output, ApiKey api, short version, int correlationId, IWireMessage response)
+    public static int WriteResponse(
+        IBufferWriter<byte> output,
+        ApiKey api,
+        short version,
+        int correlationId,
+        IWireMessage response
+    )
     {
         var headerVersion = Apis.ResponseHeaderVersion(api, version);
         var header = new ResponseHeader { CorrelationId = correlationId };
@@ -24,7 +30,13 @@ public static class FrameEncoder
     /// <exception cref="MessageNotEncodableException">The request cannot be written in that version; nothing has been
     /// written.</exception>
     public static int WriteRequest(
-        IBufferWriter<byte> output, ApiKey api, short version, int correlationId, string? clientId, IWireMessage request)
+        IBufferWriter<byte> output,
+        ApiKey api,
+        short version,
+        int correlationId,
+        string? clientId,
+        IWireMessage request
+    )
     {
         var header = new RequestHeader
         {
@@ -36,7 +48,9 @@ public static class FrameEncoder
         return WriteRequest(output, header, request);
     }
 
-    /// <summary>Writes a request, taking its API key and version from the header. The caller may reuse the header.</summary>
+    /// <summary>
+    /// Writes a request, taking its API key and version from the header. The caller may reuse the header.
+    /// </summary>
     /// <returns>The bytes written, size included.</returns>
     /// <exception cref="MessageNotEncodableException">The request cannot be written in that version; nothing has been
     /// written.</exception>
@@ -46,7 +60,9 @@ public static class FrameEncoder
         return Write(output, header, Apis.RequestHeaderVersion(api, version), request, version);
     }
 
-    /// <summary>Writes a SASL token as clients expect it after version 0 of SaslHandshake: size and content, and no header.</summary>
+    /// <summary>
+    /// Writes a SASL token as clients expect it after version 0 of SaslHandshake: size and content, and no header.
+    /// </summary>
     public static void WriteToken(IBufferWriter<byte> output, ReadOnlySpan<byte> token)
     {
         var writer = new KafkaWriter(output);
@@ -55,7 +71,13 @@ public static class FrameEncoder
         writer.Complete();
     }
 
-    private static int Write(IBufferWriter<byte> output, IWireMessage header, short headerVersion, IWireMessage body, short version)
+    private static int Write(
+        IBufferWriter<byte> output,
+        IWireMessage header,
+        short headerVersion,
+        IWireMessage body,
+        short version
+    )
     {
         var size = checked(header.ComputeSize(headerVersion) + body.ComputeSize(version));
         var writer = new KafkaWriter(output);

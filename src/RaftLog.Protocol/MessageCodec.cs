@@ -1,6 +1,9 @@
 namespace RaftLog.Protocol;
 
-/// <summary>One API's versions, and readers for its request and response. Writing needs no codec, because messages serialize themselves.</summary>
+/// <summary>
+/// One API's versions, and readers for its request and response. Writing needs no codec, because messages serialize
+/// themselves.
+/// </summary>
 public abstract class MessageCodec
 {
     /// <summary>The API.</summary>
@@ -36,7 +39,9 @@ public abstract class MessageCodec
     public abstract IWireMessage NewResponse();
 }
 
-/// <summary>The codec of the API with request <typeparamref name="TRequest"/> and response <typeparamref name="TResponse"/>.</summary>
+/// <summary>
+/// The codec of the API with request <typeparamref name="TRequest"/> and response <typeparamref name="TResponse"/>.
+/// </summary>
 internal sealed class MessageCodec<TRequest, TResponse> : MessageCodec
     where TRequest : class, IKafkaMessage<TRequest>, new()
     where TResponse : class, IKafkaMessage<TResponse>, new()
@@ -59,9 +64,11 @@ internal sealed class MessageCodec<TRequest, TResponse> : MessageCodec
 
     public override Type ResponseType => typeof(TResponse);
 
-    public override IWireMessage ReadRequest(ref KafkaReader reader, short version) => TRequest.Read(ref reader, version);
+    public override IWireMessage ReadRequest(ref KafkaReader reader, short version) =>
+        TRequest.Read(ref reader, version);
 
-    public override IWireMessage ReadResponse(ref KafkaReader reader, short version) => TResponse.Read(ref reader, version);
+    public override IWireMessage ReadResponse(ref KafkaReader reader, short version) =>
+        TResponse.Read(ref reader, version);
 
     public override IWireMessage NewRequest() => new TRequest();
 

@@ -32,7 +32,8 @@ public static partial class MessageTable
     private static MessageCodec?[] Index(MessageCodec[] codecs)
     {
         var byKey = new MessageCodec?[(int)codecs[^1].Api + 1];
-        foreach (var codec in codecs) byKey[(int)codec.Api] = codec;
+        foreach (var codec in codecs)
+            byKey[(int)codec.Api] = codec;
         return byKey;
     }
 }

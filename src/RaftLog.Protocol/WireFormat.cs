@@ -4,7 +4,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RaftLog.Protocol;
 
-/// <summary>Encodes and decodes single records outside frames, such as the keys and values of coordinator logs.</summary>
+/// <summary>
+/// Encodes and decodes single records outside frames, such as the keys and values of coordinator logs.
+/// </summary>
 public static class WireFormat
 {
     private const int PrefixBytes = sizeof(short);
@@ -13,7 +15,9 @@ public static class WireFormat
     /// <exception cref="MessageNotEncodableException">The message cannot be encoded in that version.</exception>
     public static byte[] Encode(IWireMessage message, short version) => Encode([], message, version);
 
-    /// <summary>Encodes the message with an int16 prefix: the record type for a coordinator key, or the version for a value.</summary>
+    /// <summary>
+    /// Encodes the message with an int16 prefix: the record type for a coordinator key, or the version for a value.
+    /// </summary>
     /// <exception cref="MessageNotEncodableException">The message cannot be encoded in that version.</exception>
     public static byte[] EncodePrefixed(short prefix, IWireMessage message, short version)
     {
@@ -22,11 +26,14 @@ public static class WireFormat
         return Encode(bytes, message, version);
     }
 
-    /// <summary>Reads the int16 prefix of a coordinator key or value. Returns false if the input is too short.</summary>
+    /// <summary>
+    /// Reads the int16 prefix of a coordinator key or value. Returns false if the input is too short.
+    /// </summary>
     public static bool TryReadPrefix(ReadOnlyMemory<byte> bytes, out short prefix, out ReadOnlyMemory<byte> rest)
     {
         rest = default;
-        if (!BinaryPrimitives.TryReadInt16BigEndian(bytes.Span, out prefix)) return false;
+        if (!BinaryPrimitives.TryReadInt16BigEndian(bytes.Span, out prefix))
+            return false;
         rest = bytes[PrefixBytes..];
         return true;
     }
@@ -34,18 +41,23 @@ public static class WireFormat
     /// <summary>Reads one message; bytes after it are ignored, because later versions may append fields.</summary>
     /// <exception cref="MalformedMessageException">The message is malformed.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The version is not declared.</exception>
-    public static T Decode<T>(ReadOnlyMemory<byte> bytes, short version) where T : class, IWireMessage<T>
+    public static T Decode<T>(ReadOnlyMemory<byte> bytes, short version)
+        where T : class, IWireMessage<T>
     {
         var reader = new KafkaReader(bytes);
         return T.Read(ref reader, version);
     }
 
-    /// <summary>Reads one message like <see cref="Decode{T}"/>. Returns false if the version is not declared or the message is malformed.</summary>
+    /// <summary>
+    /// Reads one message like <see cref="Decode{T}"/>. Returns false if the version is not declared or the message is
+    /// malformed.
+    /// </summary>
     public static bool TryDecode<T>(ReadOnlyMemory<byte> bytes, short version, [NotNullWhen(true)] out T? message)
         where T : class, IWireMessage<T>
     {
         message = null;
-        if (!T.Versions.Contains(version)) return false;
+        if (!T.Versions.Contains(version))
+            return false;
         try
         {
             message = Decode<T>(bytes, version);

@@ -3,22 +3,33 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Tracks the quiesced Raft groups of one broker (ADR 0010). Pure and deterministic like <see cref="RaftNode"/>: the inputs are node heartbeats and
-/// ticks, and the output is the groups to wake.
+/// Tracks the quiesced Raft groups of one broker (ADR 0010). Pure and deterministic like <see cref="RaftNode"/>: the
+/// inputs are node heartbeats and ticks, and the output is the groups to wake.
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>A leader that may quiesce (<see cref="RaftNode.MaySleep"/>) sends its <see cref="SleepTie"/> to its members' brokers. A follower that agrees
-/// (<see cref="RaftNode.TryFallAsleep"/>) registers with <see cref="FollowerSleeps"/> and responds. When all live followers have responded, the
-/// leader quiesces and calls <see cref="LeaderSleeps"/>.</item>
-/// <item>Every node heartbeat carries the sender's incarnation and the receiver's digest (<see cref="DigestTowards"/>). A follower stays quiesced
-/// only while the leader's broker keeps the same incarnation and its digest covers the group. Heartbeats from other brokers do not count.</item>
-/// <item>If the leader's broker times out or restarts, its followers wake and campaign, with jitter to avoid a thundering herd. After a persistent
-/// digest mismatch they wake to check on their leader.</item>
-/// <item>If a follower's broker times out, no group wakes. When its heartbeats resume, each leader with a follower there wakes once to probe
-/// it.</item>
-/// <item>A caller that wakes a group for another reason (a proposal, a message, a disk failure) must call <see cref="Forget"/>. The resulting digest
-/// mismatch wakes the remote replicas.</item>
+/// <item>
+/// A leader that may quiesce (<see cref="RaftNode.MaySleep"/>) sends its <see cref="SleepTie"/> to its members'
+/// brokers. A follower that agrees (<see cref="RaftNode.TryFallAsleep"/>) registers with <see cref="FollowerSleeps"/>
+/// and responds. When all live followers have responded, the leader quiesces and calls <see cref="LeaderSleeps"/>.
+/// </item>
+/// <item>
+/// Every node heartbeat carries the sender's incarnation and the receiver's digest (<see cref="DigestTowards"/>). A
+/// follower stays quiesced only while the leader's broker keeps the same incarnation and its digest covers the group.
+/// Heartbeats from other brokers do not count.
+/// </item>
+/// <item>
+/// If the leader's broker times out or restarts, its followers wake and campaign, with jitter to avoid a thundering
+/// herd. After a persistent digest mismatch they wake to check on their leader.
+/// </item>
+/// <item>
+/// If a follower's broker times out, no group wakes. When its heartbeats resume, each leader with a follower there
+/// wakes once to probe it.
+/// </item>
+/// <item>
+/// A caller that wakes a group for another reason (a proposal, a message, a disk failure) must call
+/// <see cref="Forget"/>. The resulting digest mismatch wakes the remote replicas.
+/// </item>
 /// </list>
 /// </remarks>
 public sealed class Dormancy
@@ -45,7 +56,9 @@ public sealed class Dormancy
     /// <summary>The number of quiesced groups on this broker, counting leaders and followers.</summary>
     public int SleepingCount => _following.Count + _leading.Count;
 
-    /// <summary>True if the broker's heartbeats have not timed out. Check-quorum for quiesced groups relies on this.</summary>
+    /// <summary>
+    /// True if the broker's heartbeats have not timed out. Check-quorum for quiesced groups relies on this.
+    /// </summary>
     public bool IsAlive(NodeId broker) => _peers.TryGetValue(broker.Value, out var peer) && peer.IsAlive;
 
     /// <summary>Advances time by one tick.</summary>
@@ -54,18 +67,21 @@ public sealed class Dormancy
         _now++;
         foreach (var peer in _peers.Values)
         {
-            if (!peer.IsAlive || _now - peer.LastHeartbeatAt < _options.LapseTicks) continue;
+            if (!peer.IsAlive || _now - peer.LastHeartbeatAt < _options.LapseTicks)
+                continue;
             peer.IsAlive = false;
             WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
         }
     }
 
     /// <summary>
-    /// Marks a broker dead before its heartbeat timeout, because its connection broke and it has since been silent for abnormally long.
+    /// Marks a broker dead before its heartbeat timeout, because its connection broke and it has since been silent for
+    /// abnormally long.
     /// </summary>
     public void Lose(NodeId broker)
     {
-        if (!_peers.TryGetValue(broker.Value, out var peer) || !peer.IsAlive) return;
+        if (!_peers.TryGetValue(broker.Value, out var peer) || !peer.IsAlive)
+            return;
         peer.IsAlive = false;
         WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
     }
@@ -74,7 +90,8 @@ public sealed class Dormancy
     /// <returns>False if that incarnation is not known to be alive; the caller must then wake the group.</returns>
     public bool FollowerSleeps(NodeId leader, Guid incarnation, in SleepTie tie)
     {
-        if (!_peers.TryGetValue(leader.Value, out var peer) || !peer.IsAlive || peer.Incarnation != incarnation) return false;
+        if (!_peers.TryGetValue(leader.Value, out var peer) || !peer.IsAlive || peer.Incarnation != incarnation)
+            return false;
         Forget(tie.Group);
         _following[tie.Group] = (leader, tie);
         peer.TiedTo.Add(tie.Group);
@@ -83,7 +100,10 @@ public sealed class Dormancy
         return true;
     }
 
-    /// <summary>Registers a quiesced leader. <paramref name="followers"/> lists the brokers of the other members, including dead brokers.</summary>
+    /// <summary>
+    /// Registers a quiesced leader. <paramref name="followers"/> lists the brokers of the other members, including dead
+    /// brokers.
+    /// </summary>
     public void LeaderSleeps(in SleepTie tie, IReadOnlyList<NodeId> followers)
     {
         ArgumentNullException.ThrowIfNull(followers);
@@ -107,7 +127,8 @@ public sealed class Dormancy
             peer.Expected = peer.Expected.Without(followed.Tie);
         }
 
-        if (!_leading.Remove(group, out var led)) return;
+        if (!_leading.Remove(group, out var led))
+            return;
         foreach (var follower in led.Followers)
         {
             var peer = PeerOf(follower);
@@ -117,14 +138,18 @@ public sealed class Dormancy
     }
 
     /// <summary>
-    /// Returns the heartbeat digest for a broker. It covers the quiesced groups that are led here and have a member on that broker.
+    /// Returns the heartbeat digest for a broker. It covers the quiesced groups that are led here and have a member on
+    /// that broker.
     /// </summary>
-    public SleepDigest DigestTowards(NodeId broker) => _peers.TryGetValue(broker.Value, out var peer) ? peer.Told : default;
+    public SleepDigest DigestTowards(NodeId broker) =>
+        _peers.TryGetValue(broker.Value, out var peer) ? peer.Told : default;
 
     /// <summary>Handles a node heartbeat from a broker.</summary>
     /// <param name="broker">The sender.</param>
     /// <param name="incarnation">An id that changes each time the sender's process starts.</param>
-    /// <param name="digest">The digest of the quiesced groups that the sender leads and that have a member on this broker.</param>
+    /// <param name="digest">
+    /// The digest of the quiesced groups that the sender leads and that have a member on this broker.
+    /// </param>
     public void Heard(NodeId broker, Guid incarnation, SleepDigest digest)
     {
         var peer = PeerOf(broker);
@@ -132,25 +157,31 @@ public sealed class Dormancy
         var hasReturned = !peer.IsAlive || isNew;
 
         // A restarted broker has lost all its leaderships, regardless of its digest.
-        if (isNew && peer.TiedTo.Count > 0) WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
+        if (isNew && peer.TiedTo.Count > 0)
+            WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
         (peer.LastHeartbeatAt, peer.Incarnation, peer.IsAlive) = (_now, incarnation, true);
-        if (hasReturned) ProbeLedTowards(peer);
+        if (hasReturned)
+            ProbeLedTowards(peer);
         if (digest == peer.Expected)
         {
             peer.Mismatches = 0;
         }
         else if (++peer.Mismatches >= _options.MismatchesMax)
         {
-            // One side has woken or never quiesced. Quiescing takes a round trip, so the first few mismatches are ignored.
+            // One side has woken or never quiesced. Quiescing takes a round trip, so the first few mismatches are
+            // ignored.
             peer.Mismatches = 0;
             WakeFollowersOf(peer, SleepWakeCause.DigestDiffers);
         }
     }
 
-    /// <summary>Returns and clears the list of groups to wake. These groups are no longer tracked as quiesced.</summary>
+    /// <summary>
+    /// Returns and clears the list of groups to wake. These groups are no longer tracked as quiesced.
+    /// </summary>
     public IReadOnlyList<SleepWake> TakeWakes()
     {
-        if (_wakes.Count == 0) return [];
+        if (_wakes.Count == 0)
+            return [];
         SleepWake[] wakes = [.. _wakes];
         _wakes.Clear();
         return wakes;
@@ -169,7 +200,8 @@ public sealed class Dormancy
                 expected = expected.With(_following[group].Tie);
             }
 
-            foreach (var group in peer.Led) told = told.With(_leading[group].Tie);
+            foreach (var group in peer.Led)
+                told = told.With(_leading[group].Tie);
             Invariant.Check(expected == peer.Expected && told == peer.Told);
             Invariant.Check(peer.IsAlive || peer.TiedTo.Count == 0);
         }
@@ -177,7 +209,8 @@ public sealed class Dormancy
 
     private Peer PeerOf(NodeId node)
     {
-        if (_peers.TryGetValue(node.Value, out var peer)) return peer;
+        if (_peers.TryGetValue(node.Value, out var peer))
+            return peer;
         return _peers[node.Value] = new Peer();
     }
 

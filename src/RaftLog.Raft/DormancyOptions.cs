@@ -4,8 +4,8 @@ namespace RaftLog.Raft;
 public sealed record DormancyOptions
 {
     /// <summary>
-    /// The heartbeat timeout after which a broker is considered dead. Must be at least the election timeout, so that a quiesced follower's leader
-    /// stickiness has expired when it campaigns.
+    /// The heartbeat timeout after which a broker is considered dead. Must be at least the election timeout, so that a
+    /// quiesced follower's leader stickiness has expired when it campaigns.
     /// </summary>
     public int LapseTicks { get; init; } = 12;
 
@@ -19,8 +19,11 @@ public sealed record DormancyOptions
     /// <exception cref="ArgumentException">A value is out of range; the message gives the limit.</exception>
     public void Validate()
     {
-        if (LapseTicks < 1) throw new ArgumentException("The value must be at least 1 tick.", nameof(LapseTicks));
-        if (JitterTicks is < 0 or > 1_000_000) throw new ArgumentException("0 to 1,000,000 ticks.", nameof(JitterTicks));
-        if (MismatchesMax < 1) throw new ArgumentException("The value must be at least 1.", nameof(MismatchesMax));
+        if (LapseTicks < 1)
+            throw new ArgumentException("The value must be at least 1 tick.", nameof(LapseTicks));
+        if (JitterTicks is < 0 or > 1_000_000)
+            throw new ArgumentException("0 to 1,000,000 ticks.", nameof(JitterTicks));
+        if (MismatchesMax < 1)
+            throw new ArgumentException("The value must be at least 1.", nameof(MismatchesMax));
     }
 }

@@ -3,8 +3,9 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A queue of effects that the driver receives as one span and that is cleared once the driver has executed them. Effects added in the meantime are
-/// queued for the next span. The array is reused, so steady traffic does not allocate.
+/// A queue of effects that the driver receives as one span and that is cleared once the driver has executed them.
+/// Effects added in the meantime are queued for the next span. The array is reused, so steady traffic does not
+/// allocate.
 /// </summary>
 internal sealed class EffectBuffer<T>
 {
@@ -22,13 +23,15 @@ internal sealed class EffectBuffer<T>
 
     public void Add(in T item)
     {
-        if (_count == _items.Length) Grow(_count + 1);
+        if (_count == _items.Length)
+            Grow(_count + 1);
         _items[_count++] = item;
     }
 
     public void AddRange(ReadOnlySpan<T> items)
     {
-        if (_count + items.Length > _items.Length) Grow(_count + items.Length);
+        if (_count + items.Length > _items.Length)
+            Grow(_count + items.Length);
         items.CopyTo(_items.AsSpan(_count));
         _count += items.Length;
     }
@@ -41,13 +44,16 @@ internal sealed class EffectBuffer<T>
         _count = index;
     }
 
-    /// <summary>Removes the items that match <paramref name="condition"/> and have not been handed out, preserving order.</summary>
+    /// <summary>
+    /// Removes the items that match <paramref name="condition"/> and have not been handed out, preserving order.
+    /// </summary>
     public void RemoveNew(Predicate<T> condition)
     {
         var kept = _handedOut;
         for (var i = _handedOut; i < _count; i++)
         {
-            if (!condition(_items[i])) _items[kept++] = _items[i];
+            if (!condition(_items[i]))
+                _items[kept++] = _items[i];
         }
 
         Clear(kept, _count - kept);
@@ -64,7 +70,8 @@ internal sealed class EffectBuffer<T>
     public void Advance()
     {
         var rest = _count - _handedOut;
-        if (rest > 0) Array.Copy(_items, _handedOut, _items, 0, rest);
+        if (rest > 0)
+            Array.Copy(_items, _handedOut, _items, 0, rest);
         Clear(rest, _count - rest);
         _count = rest;
         _handedOut = 0;
@@ -73,7 +80,8 @@ internal sealed class EffectBuffer<T>
     private void Clear(int start, int length)
     {
         // Clear removed slots so that they do not keep borrowed payloads alive.
-        if (RuntimeHelpers.IsReferenceOrContainsReferences<T>()) Array.Clear(_items, start, length);
+        if (RuntimeHelpers.IsReferenceOrContainsReferences<T>())
+            Array.Clear(_items, start, length);
     }
 
     // Allocates a new array, so a span that was handed out stays valid.

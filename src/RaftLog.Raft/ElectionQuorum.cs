@@ -1,12 +1,14 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Decides whether voters in given states elect a leader. Elections count votes with it. Leadership transfers, membership changes and
-/// unclean elections use it to predict an election. ADR 0028 has the safety argument.
+/// Decides whether voters in given states elect a leader. Elections count votes with it. Leadership transfers,
+/// membership changes and unclean elections use it to predict an election. ADR 0028 has the safety argument.
 /// </summary>
 public static class ElectionQuorum
 {
-    /// <summary>Evaluates a configuration. During a joint phase both voter sets must elect the candidate (Raft §6).</summary>
+    /// <summary>
+    /// Evaluates a configuration. During a joint phase both voter sets must elect the candidate (Raft §6).
+    /// </summary>
     /// <param name="configuration">The candidate's current configuration.</param>
     /// <param name="stateOf">The state of each voter, the candidate included.</param>
     public static QuorumResult Evaluate(RaftConfiguration configuration, Func<Member, VoterState> stateOf)
@@ -15,10 +17,15 @@ public static class ElectionQuorum
         ArgumentNullException.ThrowIfNull(stateOf);
         var incoming = Count(configuration.Voters, stateOf);
         var outgoing = configuration.IsJoint ? Count(configuration.OutgoingVoters, stateOf) : incoming;
-        if (incoming.IsComplete && outgoing.IsComplete) return QuorumResult.Complete;
-        if (!incoming.IsUnanimous || !outgoing.IsUnanimous) return QuorumResult.None;
-        if (incoming.Refilling + outgoing.Refilling == 0) return QuorumResult.BestRemaining;
-        return incoming.CanSpareRefilling && outgoing.CanSpareRefilling ? QuorumResult.BestRemaining : QuorumResult.None;
+        if (incoming.IsComplete && outgoing.IsComplete)
+            return QuorumResult.Complete;
+        if (!incoming.IsUnanimous || !outgoing.IsUnanimous)
+            return QuorumResult.None;
+        if (incoming.Refilling + outgoing.Refilling == 0)
+            return QuorumResult.BestRemaining;
+        return incoming.CanSpareRefilling && outgoing.CanSpareRefilling
+            ? QuorumResult.BestRemaining
+            : QuorumResult.None;
     }
 
     private static Votes Count(IReadOnlyList<Member> voters, Func<Member, VoterState> stateOf)
@@ -27,11 +34,16 @@ public static class ElectionQuorum
         foreach (var voter in voters)
         {
             var state = stateOf(voter);
-            if (state != VoterState.Unavailable) votes.Granted++;
-            if (state == VoterState.Clean) votes.Clean++;
-            if (state is VoterState.Suspect or VoterState.RefillingWithFloor && !voter.IsWitness) votes.CheckingCopies++;
-            if (state is VoterState.Refilling or VoterState.RefillingAhead or VoterState.RefillingWithFloor) votes.Refilling++;
-            if (state == (voter.IsWitness ? VoterState.WitnessAhead : VoterState.RefillingAhead)) votes.IsAnyAhead = true;
+            if (state != VoterState.Unavailable)
+                votes.Granted++;
+            if (state == VoterState.Clean)
+                votes.Clean++;
+            if (state is VoterState.Suspect or VoterState.RefillingWithFloor && !voter.IsWitness)
+                votes.CheckingCopies++;
+            if (state is VoterState.Refilling or VoterState.RefillingAhead or VoterState.RefillingWithFloor)
+                votes.Refilling++;
+            if (state == (voter.IsWitness ? VoterState.WitnessAhead : VoterState.RefillingAhead))
+                votes.IsAnyAhead = true;
         }
 
         return votes;
@@ -49,12 +61,16 @@ public static class ElectionQuorum
 
         public readonly bool IsUnanimous => Granted == Voters;
 
-        /// <summary>Half of an even-sized voter set is not a majority, but it overlaps every majority that committed an entry.</summary>
-        public readonly bool IsComplete => Clean >= Quorum.MajorityOf(Voters) || (IsUnanimous && OverlapsEveryMajority(Clean));
+        /// <summary>
+        /// Half of an even-sized voter set is not a majority, but it overlaps every majority that committed an entry.
+        /// </summary>
+        public readonly bool IsComplete =>
+            Clean >= Quorum.MajorityOf(Voters) || (IsUnanimous && OverlapsEveryMajority(Clean));
 
         /// <summary>
-        /// True when every majority has a voter that checked the candidate's log, and no voter knows of entries that the candidate lacks. Otherwise a
-        /// majority that lost a membership change could elect a candidate with an obsolete configuration.
+        /// True when every majority has a voter that checked the candidate's log, and no voter knows of entries that
+        /// the candidate lacks. Otherwise a majority that lost a membership change could elect a candidate with an
+        /// obsolete configuration.
         /// </summary>
         public readonly bool CanSpareRefilling => !IsAnyAhead && OverlapsEveryMajority(Clean + CheckingCopies);
 

@@ -2,7 +2,9 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>The rules for campaigning, voting and winning an election (Raft §5.2, §5.4.1; thesis §4.2.3, §9.6).</summary>
+/// <summary>
+/// The rules for campaigning, voting and winning an election (Raft §5.2, §5.4.1; thesis §4.2.3, §9.6).
+/// </summary>
 internal sealed class ElectionRules(ReplicaState state)
 {
     private readonly VoteTally _tally = new();
@@ -11,38 +13,53 @@ internal sealed class ElectionRules(ReplicaState state)
     private bool _urgent;
 
     /// <summary>
-    /// True if this replica may become a candidate. It must be a voter (or a former voter whose removal is not known to be committed), have a usable
-    /// log and not be installing a snapshot. A witness stores no records, so it cannot lead.
+    /// True if this replica may become a candidate. It must be a voter (or a former voter whose removal is not known to
+    /// be committed), have a usable log and not be installing a snapshot. A witness stores no records, so it cannot
+    /// lead.
     /// </summary>
     public bool MayCampaign =>
-        state.Role != RaftRole.Leader && !state.IsWitness && state.Willingness != Willingness.Unwilling
-        && state.Installing is null && state.IsEligibleCandidate && state.Membership.IsEligibleCandidate(state.Self);
+        state.Role != RaftRole.Leader
+        && !state.IsWitness
+        && state.Willingness != Willingness.Unwilling
+        && state.Installing is null
+        && state.IsEligibleCandidate
+        && state.Membership.IsEligibleCandidate(state.Self);
 
     private bool HasFloor => state.ElectionFloor is not null;
 
-    private VoterState OwnState => state.IsRefilling ? (HasFloor ? VoterState.RefillingWithFloor : VoterState.Refilling)
+    private VoterState OwnState =>
+        state.IsRefilling ? (HasFloor ? VoterState.RefillingWithFloor : VoterState.Refilling)
         : state.IsSuspect ? VoterState.Suspect
         : VoterState.Clean;
 
     public void Tick()
     {
-        if (state.Role == RaftRole.Leader || state.Now < state.ElectionDeadline) return;
-        if (MayCampaign) Campaign();
-        else state.RestartElectionTimer(newTimeout: true);
+        if (state.Role == RaftRole.Leader || state.Now < state.ElectionDeadline)
+            return;
+        if (MayCampaign)
+            Campaign();
+        else
+            state.RestartElectionTimer(newTimeout: true);
     }
 
     public void Campaign()
     {
-        if (!MayCampaign) return;
+        if (!MayCampaign)
+            return;
         _urgent = false;
-        if (state.Options.PreVote) StartPreVote();
-        else StartVote();
+        if (state.Options.PreVote)
+            StartPreVote();
+        else
+            StartVote();
     }
 
-    /// <summary>Campaigns immediately, skipping the pre-vote and overriding the voters' leader stickiness (thesis §3.10).</summary>
+    /// <summary>
+    /// Campaigns immediately, skipping the pre-vote and overriding the voters' leader stickiness (thesis §3.10).
+    /// </summary>
     public void OnTimeoutNow(in RaftMessage message)
     {
-        if (message.From != state.Leader.Node || message.FromReplica != state.Leader.ReplicaUuid) return;
+        if (message.From != state.Leader.Node || message.FromReplica != state.Leader.ReplicaUuid)
+            return;
         if (!MayCampaign || state.Willingness != Willingness.Willing)
         {
             Decline(message);
@@ -54,20 +71,23 @@ internal sealed class ElectionRules(ReplicaState state)
     }
 
     /// <summary>
-    /// Declines a leadership transfer, so that the leader resumes accepting proposals without waiting for the transfer to time out.
+    /// Declines a leadership transfer, so that the leader resumes accepting proposals without waiting for the transfer
+    /// to time out.
     /// </summary>
     private void Decline(in RaftMessage message) =>
-        state.Send(state.Reply(message, RaftMessageKind.AppendEntriesResponse) with
-        {
-            Rejected = true,
-            Urgent = true,
-            MatchIndex = state.ValidatedIndex,
-            AckableIndex = LogIndex.Min(state.Log.AckableIndex, state.ValidatedIndex),
-            LastIndex = state.Log.LastIndex,
-            Sequence = message.Sequence,
-            Suspect = state.IsSuspect,
-            SuspectNonce = state.SuspectNonce,
-        });
+        state.Send(
+            state.Reply(message, RaftMessageKind.AppendEntriesResponse) with
+            {
+                Rejected = true,
+                Urgent = true,
+                MatchIndex = state.ValidatedIndex,
+                AckableIndex = LogIndex.Min(state.Log.AckableIndex, state.ValidatedIndex),
+                LastIndex = state.Log.LastIndex,
+                Sequence = message.Sequence,
+                Suspect = state.IsSuspect,
+                SuspectNonce = state.SuspectNonce,
+            }
+        );
 
     public void OnPreVoteRequest(in RaftMessage message)
     {
@@ -79,11 +99,15 @@ internal sealed class ElectionRules(ReplicaState state)
     public void OnVoteRequest(in RaftMessage message)
     {
         var candidate = new Member(message.From, message.FromReplica);
-        var free = state.Vote.IsNone ? state.Leader.Node.IsNone : state.Vote == candidate.Node && state.VoteReplica == candidate.ReplicaUuid;
+        var free = state.Vote.IsNone
+            ? state.Leader.Node.IsNone
+            : state.Vote == candidate.Node && state.VoteReplica == candidate.ReplicaUuid;
 
-        // Membership is not checked: this replica may not have seen the configuration that makes the candidate a voter (trap 15).
+        // Membership is not checked: this replica may not have seen the configuration that makes the candidate a voter
+        // (trap 15).
         var granted = message.Term == state.Term && free && MayLead(message);
-        if (granted) state.GrantVote(candidate);
+        if (granted)
+            state.GrantVote(candidate);
         Respond(message, RaftMessageKind.VoteResponse, granted);
     }
 
@@ -91,7 +115,8 @@ internal sealed class ElectionRules(ReplicaState state)
     {
         var expected = message.Kind == RaftMessageKind.PreVoteResponse ? RaftRole.PreCandidate : RaftRole.Candidate;
         var campaign = expected == RaftRole.PreCandidate ? state.Term.Next() : state.Term;
-        if (state.Role != expected || message.CampaignTerm != campaign) return;
+        if (state.Role != expected || message.CampaignTerm != campaign)
+            return;
         _tally.Record(voter, StateOf(message));
         Decide();
     }
@@ -99,7 +124,8 @@ internal sealed class ElectionRules(ReplicaState state)
     /// <summary>Counts the candidate's vote for itself once that vote is durable (trap 1).</summary>
     public void OnHardStateDurable()
     {
-        if (state.Role != RaftRole.Candidate || !state.IsTermDurable || state.Durable.Vote != state.Self.Node) return;
+        if (state.Role != RaftRole.Candidate || !state.IsTermDurable || state.Durable.Vote != state.Self.Node)
+            return;
         _tally.Record(state.Self, OwnState);
         Decide();
     }
@@ -129,7 +155,8 @@ internal sealed class ElectionRules(ReplicaState state)
         }
 
         var result = _tally.Evaluate(state.Membership.Current);
-        if (result == QuorumResult.None) return;
+        if (result == QuorumResult.None)
+            return;
         if (state.Role == RaftRole.PreCandidate)
         {
             StartVote();
@@ -145,25 +172,30 @@ internal sealed class ElectionRules(ReplicaState state)
     {
         foreach (var member in state.Membership.Current.AllMembers())
         {
-            if (member == state.Self || !state.Membership.IsVoter(member)) continue;
-            state.Send(state.To(member, kind) with
-            {
-                CampaignTerm = campaign,
-                LastIndex = state.Log.LastIndex,
-                LastTerm = state.Log.LastTerm,
-                Urgent = _urgent,
-                Suspect = state.IsSuspect,
-            });
+            if (member == state.Self || !state.Membership.IsVoter(member))
+                continue;
+            state.Send(
+                state.To(member, kind) with
+                {
+                    CampaignTerm = campaign,
+                    LastIndex = state.Log.LastIndex,
+                    LastTerm = state.Log.LastTerm,
+                    Urgent = _urgent,
+                    Suspect = state.IsSuspect,
+                }
+            );
         }
     }
 
     /// <summary>
-    /// Checks the candidate's log. A witness cannot supply entries that the candidate lacks, so a witness that is ahead still votes, but as a
-    /// suspect. Such a vote counts only in a unanimous election, which shows that no full replica has those entries. A refilling replica without an
-    /// election floor may be unable to win despite a better log, so it leaves the comparison to the candidate.
+    /// Checks the candidate's log. A witness cannot supply entries that the candidate lacks, so a witness that is ahead
+    /// still votes, but as a suspect. Such a vote counts only in a unanimous election, which shows that no full replica
+    /// has those entries. A refilling replica without an election floor may be unable to win despite a better log, so
+    /// it leaves the comparison to the candidate.
     /// </summary>
     private bool MayLead(in RaftMessage request) =>
-        state.Supports(new LogPosition(request.LastTerm, request.LastIndex)) && (state.IsWitness || (state.IsRefilling && !HasFloor) || IsUpToDate(request));
+        state.Supports(new LogPosition(request.LastTerm, request.LastIndex))
+        && (state.IsWitness || (state.IsRefilling && !HasFloor) || IsUpToDate(request));
 
     private VoterState StateOf(in RaftMessage response)
     {
@@ -185,16 +217,19 @@ internal sealed class ElectionRules(ReplicaState state)
         || (request.LastTerm == state.Log.LastTerm && request.LastIndex >= state.Log.LastIndex);
 
     private void Respond(in RaftMessage request, RaftMessageKind kind, bool granted) =>
-        state.Send(state.Reply(request, kind) with
-        {
-            CampaignTerm = request.CampaignTerm,
+        state.Send(
+            state.Reply(request, kind) with
+            {
+                CampaignTerm = request.CampaignTerm,
 
-            // A 0.1.0 candidate would count a refilling voter as a suspect, which is unsafe. This encoding looks like a rejection to 0.1.0 (ADR
-            // 0028).
-            Rejected = !granted || state.IsRefilling,
-            Urgent = granted && (state.IsRefilling || (state.IsSuspect && (HasFloor || !state.HasMissedConfiguration))),
-            Suspect = state.IsRefilling ? !HasFloor : state.IsSuspect || (granted && !IsUpToDate(request)),
-            LastIndex = state.Log.LastIndex,
-            LastTerm = state.Log.LastTerm,
-        });
+                // A 0.1.0 candidate would count a refilling voter as a suspect, which is unsafe. This encoding looks
+                // like a rejection to 0.1.0 (ADR 0028).
+                Rejected = !granted || state.IsRefilling,
+                Urgent =
+                    granted && (state.IsRefilling || (state.IsSuspect && (HasFloor || !state.HasMissedConfiguration))),
+                Suspect = state.IsRefilling ? !HasFloor : state.IsSuspect || (granted && !IsUpToDate(request)),
+                LastIndex = state.Log.LastIndex,
+                LastTerm = state.Log.LastTerm,
+            }
+        );
 }

@@ -3,8 +3,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The Raft core's read-only view of the log. Calls are served from memory, never block, and reflect every <see cref="Ready"/> that the driver has
-/// executed. Only the group's driver updates the view, on the thread that calls the core.
+/// The Raft core's read-only view of the log. Calls are served from memory, never block, and reflect every
+/// <see cref="Ready"/> that the driver has executed. Only the group's driver updates the view, on the thread that calls
+/// the core.
 /// </summary>
 public interface ILogView
 {
@@ -17,19 +18,22 @@ public interface ILogView
     /// <summary>The offset the next record will get.</summary>
     Offset EndOffset { get; }
 
-    /// <summary>The term of the entry at <paramref name="index"/>, from the boundary to the last index (both inclusive).</summary>
+    /// <summary>
+    /// The term of the entry at <paramref name="index"/>, from the boundary to the last index (both inclusive).
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The index is outside that range.</exception>
     Term TermAt(LogIndex index);
 
     /// <summary>
-    /// Returns the last index in [boundary, <paramref name="notAfter"/>] whose term is at most <paramref name="term"/>. Followers and leaders use it
-    /// to skip a whole conflicting term at a time (Raft §5.3, thesis §3.5).
+    /// Returns the last index in [boundary, <paramref name="notAfter"/>] whose term is at most <paramref name="term"/>.
+    /// Followers and leaders use it to skip a whole conflicting term at a time (Raft §5.3, thesis §3.5).
     /// </summary>
     LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter);
 
     /// <summary>
-    /// The last index such that the entries from <paramref name="from"/> to it take about <paramref name="bytesMax"/> bytes; at least
-    /// <paramref name="from"/> itself, at most <paramref name="last"/>. An estimate is enough: frames are split again on the wire.
+    /// The last index such that the entries from <paramref name="from"/> to it take about <paramref name="bytesMax"/>
+    /// bytes; at least <paramref name="from"/> itself, at most <paramref name="last"/>. An estimate is enough: frames
+    /// are split again on the wire.
     /// </summary>
     LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax);
 

@@ -1,8 +1,9 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Maps a leader's message sequence numbers to ticks. A quorum's response to message n then proves that the quorum followed this leader at tick t.
-/// Used for leases, check-quorum and liveness, and evaluated on demand rather than by a timer.
+/// Maps a leader's message sequence numbers to ticks. A quorum's response to message n then proves that the quorum
+/// followed this leader at tick t. Used for leases, check-quorum and liveness, and evaluated on demand rather than by a
+/// timer.
 /// </summary>
 internal sealed class LeaderClock(int horizonTicks)
 {
@@ -24,7 +25,9 @@ internal sealed class LeaderClock(int horizonTicks)
         Array.Clear(_sentBefore);
     }
 
-    /// <summary>Restarts the clock after a period without local ticks. Responses to earlier messages no longer count as recent.</summary>
+    /// <summary>
+    /// Restarts the clock after a period without local ticks. Responses to earlier messages no longer count as recent.
+    /// </summary>
     public void Restart(long now)
     {
         _baseline = Sequence;
@@ -37,12 +40,15 @@ internal sealed class LeaderClock(int horizonTicks)
     public void TickBegins(long now) => _sentBefore[now % _sentBefore.Length] = Sequence;
 
     /// <summary>
-    /// True if message <paramref name="sequence"/> was sent in the last <paramref name="ticks"/> ticks, including the current tick.
+    /// True if message <paramref name="sequence"/> was sent in the last <paramref name="ticks"/> ticks, including the
+    /// current tick.
     /// </summary>
     public bool WasSentWithin(long sequence, int ticks, long now)
     {
-        if (ticks <= 0) return false;
-        if (sequence == long.MaxValue) return true;
+        if (ticks <= 0)
+            return false;
+        if (sequence == long.MaxValue)
+            return true;
         var since = now - ticks + 1;
         return since <= StartedAt ? sequence > _baseline : sequence > _sentBefore[since % _sentBefore.Length];
     }

@@ -2,7 +2,9 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>The leader's rules (Raft §5.3, §5.4.2, §6): appending, windowed replication, committing and check-quorum.</summary>
+/// <summary>
+/// The leader's rules (Raft §5.3, §5.4.2, §6): appending, windowed replication, committing and check-quorum.
+/// </summary>
 internal sealed class LeaderRules
 {
     private readonly ReplicaState _state;
@@ -39,14 +41,17 @@ internal sealed class LeaderRules
     public long UncommittedTotal => _uncommitted.Total;
 
     /// <summary>
-    /// True for one election timeout after becoming leader or waking. During this grace period, silent followers are not marked lost.
+    /// True for one election timeout after becoming leader or waking. During this grace period, silent followers are
+    /// not marked lost.
     /// </summary>
     private bool IsInGracePeriod => _state.Now - Clock.StartedAt < _state.Options.ElectionTimeoutTicks;
 
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
     public bool IsTransferring { get; set; }
 
-    /// <summary>Starts the term by appending a no-op, so that entries from earlier terms can be committed (Raft §8).</summary>
+    /// <summary>
+    /// Starts the term by appending a no-op, so that entries from earlier terms can be committed (Raft §8).
+    /// </summary>
     public void Start()
     {
         Peers.Clear();
@@ -55,7 +60,8 @@ internal sealed class LeaderRules
         {
             // Assume that voters are in sync until there has been time to measure their lag.
             var guessedFor = Math.Min(_state.Options.InSyncTicks, _state.Options.ElectionTimeoutTicks);
-            if (peer.IsVoter) peer.CaughtUpAt = _state.Now - _state.Options.InSyncTicks + guessedFor;
+            if (peer.IsVoter)
+                peer.CaughtUpAt = _state.Now - _state.Options.InSyncTicks + guessedFor;
         }
 
         Clock.Start(_state.Now);
@@ -68,11 +74,19 @@ internal sealed class LeaderRules
         Append(EntryKind.NoOp, 0, _state.Log.LastAppendTimeMs, null, out _);
     }
 
-    public ProposeResult Propose(EntryKind kind, long recordSpan, long appendTimeMs, Payload? payload, out LogEntry entry)
+    public ProposeResult Propose(
+        EntryKind kind,
+        long recordSpan,
+        long appendTimeMs,
+        Payload? payload,
+        out LogEntry entry
+    )
     {
         entry = default;
-        if (_state.Role != RaftRole.Leader) return ProposeResult.NotLeader;
-        if (IsTransferring) return ProposeResult.TransferInProgress;
+        if (_state.Role != RaftRole.Leader)
+            return ProposeResult.NotLeader;
+        if (IsTransferring)
+            return ProposeResult.TransferInProgress;
         var length = payload?.Length ?? 0;
         if (length > 0 && _uncommitted.Total > 0 && _uncommitted.Total + length > _state.Options.MaxUncommittedBytes)
         {
@@ -84,15 +98,20 @@ internal sealed class LeaderRules
     }
 
     /// <summary>
-    /// Proposes a membership change. Only one may be in progress, and an entry of the current term must be committed first (trap 13).
+    /// Proposes a membership change. Only one may be in progress, and an entry of the current term must be committed
+    /// first (trap 13).
     /// </summary>
     public ProposeResult ProposeConfiguration(RaftConfigurationChange change, long appendTimeMs)
     {
-        if (_state.Role != RaftRole.Leader) return ProposeResult.NotLeader;
-        if (IsTransferring) return ProposeResult.TransferInProgress;
+        if (_state.Role != RaftRole.Leader)
+            return ProposeResult.NotLeader;
+        if (IsTransferring)
+            return ProposeResult.TransferInProgress;
         var current = _state.Membership.Current;
-        var isSettled = _state.HasCommittedOwnTerm && !current.IsJoint && _state.Membership.CurrentIndex <= _state.CommitIndex;
-        if (!isSettled || change.TargetFrom(current) is not { } target) return ProposeResult.ConfigurationChangeRefused;
+        var isSettled =
+            _state.HasCommittedOwnTerm && !current.IsJoint && _state.Membership.CurrentIndex <= _state.CommitIndex;
+        if (!isSettled || change.TargetFrom(current) is not { } target)
+            return ProposeResult.ConfigurationChangeRefused;
         AppendConfiguration(current.HasSameVoters(target) ? target : current.EnterJoint(target), appendTimeMs);
         return ProposeResult.Accepted;
     }
@@ -107,12 +126,18 @@ internal sealed class LeaderRules
 
         // A message that overdraws one tick's budget is charged to the following ticks.
         _learnerBudgetBytes = LearnerBytesPerTick + Math.Min(_learnerBudgetBytes, 0);
-        if (_state.Now - _heartbeatAt >= _state.Options.HeartbeatTicks) _heartbeatDue = true;
+        if (_state.Now - _heartbeatAt >= _state.Options.HeartbeatTicks)
+            _heartbeatDue = true;
         foreach (var peer in Peers.All)
         {
-            if (!IsInGracePeriod && !peer.IsLost && !IsActive(peer)) peer.MarkLost(Clock.Sequence);
+            if (!IsInGracePeriod && !peer.IsLost && !IsActive(peer))
+                peer.MarkLost(Clock.Sequence);
             peer.UpdateCaughtUpAt(_state.Log.LastIndex, _state.Now);
-            peer.UpdateIsBehind(_state.Now, _state.Options.InSyncTicks, Math.Min(_state.Options.InSyncTicks, _state.Options.ElectionTimeoutTicks));
+            peer.UpdateIsBehind(
+                _state.Now,
+                _state.Options.InSyncTicks,
+                Math.Min(_state.Options.InSyncTicks, _state.Options.ElectionTimeoutTicks)
+            );
             _snapshots.ExpireLostChunk(peer);
         }
 
@@ -120,40 +145,56 @@ internal sealed class LeaderRules
 
         // Check-quorum (thesis §6.2): a leader that cannot reach a quorum must step down.
         var timeout = _state.Options.ElectionTimeoutTicks;
-        if (!_state.Options.CheckQuorum || _state.Now - Clock.StartedAt < timeout) return;
-        if (!Clock.WasSentWithin(Peers.SequenceAckedByQuorum(), timeout, _state.Now)) StepDown();
+        if (!_state.Options.CheckQuorum || _state.Now - Clock.StartedAt < timeout)
+            return;
+        if (!Clock.WasSentWithin(Peers.SequenceAckedByQuorum(), timeout, _state.Now))
+            StepDown();
     }
 
     public void RequestHeartbeat() => _heartbeatDue = true;
 
     public void OnAppendResponse(in RaftMessage message, Progress peer)
     {
-        if (!Acknowledge(message, peer)) return;
-        if (message.Rejected) OnRejection(message, peer);
+        if (!Acknowledge(message, peer))
+            return;
+        if (message.Rejected)
+            OnRejection(message, peer);
     }
 
     /// <summary>Appends a no-op for a follower that is waiting for a commit and already has the whole log.</summary>
     public void OnEntryRequest(in RaftMessage message)
     {
-        if (IsTransferring || !_state.HasCommittedOwnTerm || message.LastIndex != _state.Log.LastIndex) return;
+        if (IsTransferring || !_state.HasCommittedOwnTerm || message.LastIndex != _state.Log.LastIndex)
+            return;
         Append(EntryKind.NoOp, 0, _state.Log.LastAppendTimeMs, null, out _);
     }
 
     public void OnHeartbeatResponse(in RaftMessage message, Progress peer)
     {
-        if (!Acknowledge(message, peer)) return;
+        if (!Acknowledge(message, peer))
+            return;
         peer.IsProbing = false;
 
-        // The follower is behind and has made no progress since the last heartbeat, so probe its position. Skip the probe if its next entry was
-        // trimmed, because it needs a snapshot anyway.
-        if (peer.State == ProgressState.Replicate && peer.Match < _state.Log.LastIndex && peer.Match == peer.MatchAtHeartbeat
-            && peer.Next > peer.Match + 1 && !NeedsSnapshot(peer))
+        // The follower is behind and has made no progress since the last heartbeat, so probe its position. Skip the
+        // probe if its next entry was trimmed, because it needs a snapshot anyway.
+        if (
+            peer.State == ProgressState.Replicate
+            && peer.Match < _state.Log.LastIndex
+            && peer.Match == peer.MatchAtHeartbeat
+            && peer.Next > peer.Match + 1
+            && !NeedsSnapshot(peer)
+        )
         {
             SendAppend(peer, peer.Next - 1, urgent: true);
         }
 
-        // The follower restarted in this term. It needs an AppendEntries to revalidate its log before it can advance its commit index.
-        if (peer.State == ProgressState.Replicate && peer.Match == _state.Log.LastIndex && message.MatchIndex < peer.Match)
+        // The follower restarted in this term. It needs an AppendEntries to revalidate its log before it can advance
+        // its commit index.
+        if (
+            peer.State == ProgressState.Replicate
+            && peer.Match == _state.Log.LastIndex
+            && message.MatchIndex < peer.Match
+        )
             SendAppend(peer, peer.Next - 1, urgent: true);
 
         peer.MatchAtHeartbeat = peer.Match;
@@ -161,85 +202,108 @@ internal sealed class LeaderRules
 
     public void OnSnapshotResponse(in RaftMessage message, Progress peer)
     {
-        if (!Acknowledge(message, peer)) return;
+        if (!Acknowledge(message, peer))
+            return;
         SnapshotSender.OnResponse(message, peer);
     }
 
     public void OnUnreachable(NodeId node)
     {
-        if (Peers.Find(node) is not { IsSelf: false } peer) return;
-        if (peer.State == ProgressState.Replicate) peer.BecomeProbe(peer.Match + 1);
+        if (Peers.Find(node) is not { IsSelf: false } peer)
+            return;
+        if (peer.State == ProgressState.Replicate)
+            peer.BecomeProbe(peer.Match + 1);
         peer.IsProbing = false;
         peer.SnapshotSentAt = null;
     }
 
-    /// <summary>Marks the broker's replica as lost, even if the group is quiesced or the broker returns immediately.</summary>
+    /// <summary>
+    /// Marks the broker's replica as lost, even if the group is quiesced or the broker returns immediately.
+    /// </summary>
     public void OnBrokerLost(NodeId node)
     {
         foreach (var peer in Peers.All)
         {
-            if (peer.Member.Node == node && !peer.IsSelf) peer.MarkLost(Clock.Sequence);
+            if (peer.Member.Node == node && !peer.IsSelf)
+                peer.MarkLost(Clock.Sequence);
         }
     }
 
     public void OnSnapshotUnavailable(NodeId node)
     {
-        if (Peers.Find(node) is { State: ProgressState.Snapshot } peer) peer.BecomeProbe(peer.Match + 1);
+        if (Peers.Find(node) is { State: ProgressState.Snapshot } peer)
+            peer.BecomeProbe(peer.Match + 1);
     }
 
     /// <summary>
-    /// Advances the commit index. Only current-term entries commit by counting replicas; earlier entries commit with them (Raft §5.4.2).
+    /// Advances the commit index. Only current-term entries commit by counting replicas; earlier entries commit with
+    /// them (Raft §5.4.2).
     /// </summary>
     public void MaybeCommit()
     {
         var index = Peers.AckableByQuorum();
         var commits = index > _state.CommitIndex && _state.Log.TermAt(index) == _state.Term;
-        if (commits) _state.AdvanceCommit(index);
+        if (commits)
+            _state.AdvanceCommit(index);
 
         // Committed entries still use memory until the leader's disk has them.
         _uncommitted.Free(LogIndex.Min(_state.CommitIndex, _state.Log.AckableIndex));
-        if (commits) OnCommitted();
+        if (commits)
+            OnCommitted();
     }
 
-    /// <summary>Sends pending appends and heartbeats. Called once per pump round, so that the round's proposals share a message.</summary>
+    /// <summary>
+    /// Sends pending appends and heartbeats. Called once per pump round, so that the round's proposals share a message.
+    /// </summary>
     public void Emit()
     {
         foreach (var peer in Peers.All)
         {
-            if (!peer.IsSelf) Replicate(peer);
+            if (!peer.IsSelf)
+                Replicate(peer);
         }
 
-        if (!_heartbeatDue) return;
+        if (!_heartbeatDue)
+            return;
         _heartbeatDue = false;
         _heartbeatAt = _state.Now;
         foreach (var peer in Peers.All)
         {
-            if (peer.IsSelf) continue;
+            if (peer.IsSelf)
+                continue;
             var commitIndex = LogIndex.Min(_state.CommitIndex, peer.Match);
             peer.SentCommit = LogIndex.Max(peer.SentCommit, commitIndex);
-            _state.Send(_state.To(peer.Member, RaftMessageKind.Heartbeat) with
-            {
-                CommitIndex = commitIndex,
-                LastIndex = _state.Log.LastIndex,
-                Sequence = Clock.NextSequence(),
-                Suspect = peer.HasLostTail,
-                SuspectNonce = peer.ClearedNonce,
-            });
+            _state.Send(
+                _state.To(peer.Member, RaftMessageKind.Heartbeat) with
+                {
+                    CommitIndex = commitIndex,
+                    LastIndex = _state.Log.LastIndex,
+                    Sequence = Clock.NextSequence(),
+                    Suspect = peer.HasLostTail,
+                    SuspectNonce = peer.ClearedNonce,
+                }
+            );
         }
     }
 
     public void StepDown() => _state.BecomeFollower(_state.Term, new Member(NodeId.None, Guid.Empty));
 
-    public bool IsActive(Progress peer) => peer.IsSelf
+    public bool IsActive(Progress peer) =>
+        peer.IsSelf
         || (!peer.IsLost && Clock.WasSentWithin(peer.AckedSequence, _state.Options.ElectionTimeoutTicks, _state.Now));
 
     public bool IsInSync(Progress peer)
     {
-        if (peer.IsSelf) return true;
-        if (peer.HasLostTail || peer.IsUnderSuspicion || peer.IsLost || !(IsInGracePeriod || IsActive(peer))) return false;
-        if (peer.IsWitness) return true;
-        if (_witnesses.IsAheadOf(peer)) return false;
-        return peer.Ackable >= _state.Log.LastIndex || (!peer.IsBehind && _state.Now - peer.CaughtUpAt <= _state.Options.InSyncTicks);
+        if (peer.IsSelf)
+            return true;
+        if (peer.HasLostTail || peer.IsUnderSuspicion || peer.IsLost || !(IsInGracePeriod || IsActive(peer)))
+            return false;
+        if (peer.IsWitness)
+            return true;
+        if (_witnesses.IsAheadOf(peer))
+            return false;
+        return peer.Ackable >= _state.Log.LastIndex
+            || (!peer.IsBehind && _state.Now - peer.CaughtUpAt <= _state.Options.InSyncTicks);
     }
 
     public PeerProgress Describe(Progress peer)
@@ -247,18 +311,34 @@ internal sealed class LeaderRules
         var ackable = peer.IsSelf ? _state.Log.AckableIndex : peer.Ackable;
         var lagTicks = peer.IsSelf ? 0 : (int)Math.Min(_state.Now - peer.CaughtUpAt, int.MaxValue);
         return new PeerProgress(
-            peer.Member, peer.IsVoter, peer.IsSelf ? _state.Log.LastIndex : peer.Match, ackable, IsActive(peer), IsInSync(peer),
-            peer.State == ProgressState.Snapshot, peer.HasLostTail, lagTicks, peer.ReportsSuspect)
-        { IsHeldBack = IsOutOfBudget(peer), IsUnreachable = peer.IsLost };
+            peer.Member,
+            peer.IsVoter,
+            peer.IsSelf ? _state.Log.LastIndex : peer.Match,
+            ackable,
+            IsActive(peer),
+            IsInSync(peer),
+            peer.State == ProgressState.Snapshot,
+            peer.HasLostTail,
+            lagTicks,
+            peer.ReportsSuspect
+        )
+        {
+            IsHeldBack = IsOutOfBudget(peer),
+            IsUnreachable = peer.IsLost,
+        };
     }
 
     public void Validate()
     {
-        foreach (var peer in Peers.All) peer.Validate(_state.Log.LastIndex);
+        foreach (var peer in Peers.All)
+            peer.Validate(_state.Log.LastIndex);
         Invariant.Check(_uncommitted.Total >= 0);
     }
 
-    /// <summary>Records a response. Returns false if it is inconsistent with the leader's state, or if the leader stepped down as a result.</summary>
+    /// <summary>
+    /// Records a response. Returns false if it is inconsistent with the leader's state, or if the leader stepped down
+    /// as a result.
+    /// </summary>
     private bool Acknowledge(in RaftMessage message, Progress peer)
     {
         if (peer.IsWitness && HasDiverged(message))
@@ -268,40 +348,56 @@ internal sealed class LeaderRules
             return false;
         }
 
-        if (message.Sequence > Clock.Sequence || message.MatchIndex > _state.Log.LastIndex) return false;
+        if (message.Sequence > Clock.Sequence || message.MatchIndex > _state.Log.LastIndex)
+            return false;
         var flushedMore = peer.Acknowledge(message, Clock.Sequence);
         peer.TrackSuspectState(message, _state.Log.LastIndex, Clock.Sequence);
         peer.FreeWindow();
-        if (peer.State == ProgressState.Probe && !message.Rejected && message.Kind == RaftMessageKind.AppendEntriesResponse
-            && peer.Match + 1 >= peer.Next)
+        if (
+            peer.State == ProgressState.Probe
+            && !message.Rejected
+            && message.Kind == RaftMessageKind.AppendEntriesResponse
+            && peer.Match + 1 >= peer.Next
+        )
         {
             peer.BecomeReplicate();
         }
 
-        if (peer.State == ProgressState.Snapshot && peer.Match >= peer.Snapshot!.LastIndex) peer.BecomeReplicate();
-        if (flushedMore) MaybeCommit();
+        if (peer.State == ProgressState.Snapshot && peer.Match >= peer.Snapshot!.LastIndex)
+            peer.BecomeReplicate();
+        if (flushedMore)
+            MaybeCommit();
         return _state.Role == RaftRole.Leader;
     }
 
     /// <summary>
-    /// Detects a diverged witness. A follower reports its committed entries as matching without comparing them. A witness may have committed entries
-    /// that every replica has since lost, and must not acknowledge the new entries at those indexes.
+    /// Detects a diverged witness. A follower reports its committed entries as matching without comparing them. A
+    /// witness may have committed entries that every replica has since lost, and must not acknowledge the new entries
+    /// at those indexes.
     /// </summary>
-    private bool HasDiverged(in RaftMessage response) => response.MatchIndex > _state.Log.LastIndex
-        || (response.LastTerm != Term.Zero && response.MatchIndex >= _state.Log.Boundary && _state.Log.TermAt(response.MatchIndex) != response.LastTerm);
+    private bool HasDiverged(in RaftMessage response) =>
+        response.MatchIndex > _state.Log.LastIndex
+        || (
+            response.LastTerm != Term.Zero
+            && response.MatchIndex >= _state.Log.Boundary
+            && _state.Log.TermAt(response.MatchIndex) != response.LastTerm
+        );
 
     private void OnRejection(in RaftMessage message, Progress peer)
     {
         // Ignore a stale rejection: the rejected index is now known to match, or a newer probe is in flight.
-        if (peer.State == ProgressState.Snapshot || message.PrevIndex <= peer.Match) return;
-        if (peer.State == ProgressState.Probe && message.PrevIndex != peer.Next - 1) return;
+        if (peer.State == ProgressState.Snapshot || message.PrevIndex <= peer.Match)
+            return;
+        if (peer.State == ProgressState.Probe && message.PrevIndex != peer.Next - 1)
+            return;
         var limit = LogIndex.Min(message.HintIndex, message.PrevIndex - 1);
         var next = _state.Log.LastIndexWithTermAtMost(message.HintTerm, limit) + 1;
         peer.BecomeProbe(next);
     }
 
     /// <summary>True if the follower's next entry has been trimmed, or a snapshot transfer is in progress.</summary>
-    private bool NeedsSnapshot(Progress peer) => peer.State == ProgressState.Snapshot || peer.Next <= _state.Log.Boundary;
+    private bool NeedsSnapshot(Progress peer) =>
+        peer.State == ProgressState.Snapshot || peer.Next <= _state.Log.Boundary;
 
     private void Replicate(Progress peer)
     {
@@ -313,7 +409,8 @@ internal sealed class LeaderRules
 
         if (peer.State == ProgressState.Probe)
         {
-            if (peer.IsProbing) return;
+            if (peer.IsProbing)
+                return;
             peer.IsProbing = true;
             SendAppend(peer, Limit(peer), urgent: true);
             return;
@@ -323,57 +420,76 @@ internal sealed class LeaderRules
         while (peer.Next <= _state.Log.LastIndex && !peer.IsWindowFull)
         {
             var last = Limit(peer);
-            if (last < peer.Next || IsThrottled(peer, last)) break;
+            if (last < peer.Next || IsThrottled(peer, last))
+                break;
             SendAppend(peer, last, urgent: false);
             peer.Sent(last);
             sent = true;
         }
 
         // Announce the last commit of a burst now instead of with the next burst.
-        if (_state.Options.AnnounceCommits && !sent && peer.Next > _state.Log.LastIndex && peer.SentCommit < _state.CommitIndex) SendAppend(peer, peer.Next - 1, urgent: false);
+        if (
+            _state.Options.AnnounceCommits
+            && !sent
+            && peer.Next > _state.Log.LastIndex
+            && peer.SentCommit < _state.CommitIndex
+        )
+            SendAppend(peer, peer.Next - 1, urgent: false);
     }
 
     /// <summary>
-    /// Throttles learner catch-up. A message that reaches the log end is exempt; otherwise the learner could never keep up with new writes and be
-    /// promoted.
+    /// Throttles learner catch-up. A message that reaches the log end is exempt; otherwise the learner could never keep
+    /// up with new writes and be promoted.
     /// </summary>
     private bool IsThrottled(Progress peer, LogIndex last)
     {
-        if (peer.IsVoter || peer.IsWitness || last >= _state.Log.LastIndex) return false;
-        if (_learnerBudgetBytes <= 0) return true;
+        if (peer.IsVoter || peer.IsWitness || last >= _state.Log.LastIndex)
+            return false;
+        if (_learnerBudgetBytes <= 0)
+            return true;
         _learnerBudgetBytes -= _state.Options.MaxAppendBytes;
         return false;
     }
 
     /// <summary>
-    /// Returns the last index of the next message, or <c>peer.Next - 1</c> if it is empty. Witnesses get no payloads, so no byte limit applies.
+    /// Returns the last index of the next message, or <c>peer.Next - 1</c> if it is empty. Witnesses get no payloads,
+    /// so no byte limit applies.
     /// </summary>
     private LogIndex Limit(Progress peer)
     {
-        if (peer.IsWitness) return LogIndex.Min(LogIndex.Max(_witnesses.EndFor(peer), peer.Next - 1), peer.Next + WitnessReplication.IndexesMax);
-        return peer.Next > _state.Log.LastIndex ? peer.Next - 1 : _state.Log.LimitBytes(peer.Next, _state.Options.MaxAppendBytes);
+        if (peer.IsWitness)
+            return LogIndex.Min(
+                LogIndex.Max(_witnesses.EndFor(peer), peer.Next - 1),
+                peer.Next + WitnessReplication.IndexesMax
+            );
+        return peer.Next > _state.Log.LastIndex
+            ? peer.Next - 1
+            : _state.Log.LimitBytes(peer.Next, _state.Options.MaxAppendBytes);
     }
 
     private void SendAppend(Progress peer, LogIndex last, bool urgent)
     {
         peer.SentCommit = _state.CommitIndex;
-        _state.Send(_state.To(peer.Member, RaftMessageKind.AppendEntries) with
-        {
-            PrevIndex = peer.Next - 1,
-            PrevTerm = _state.Log.TermAt(peer.Next - 1),
-            LastIndex = last,
-            CommitIndex = _state.CommitIndex,
-            Sequence = Clock.NextSequence(),
-            Urgent = urgent,
-            Suspect = peer.HasLostTail,
-            SuspectNonce = peer.ClearedNonce,
-        });
+        _state.Send(
+            _state.To(peer.Member, RaftMessageKind.AppendEntries) with
+            {
+                PrevIndex = peer.Next - 1,
+                PrevTerm = _state.Log.TermAt(peer.Next - 1),
+                LastIndex = last,
+                CommitIndex = _state.CommitIndex,
+                Sequence = Clock.NextSequence(),
+                Urgent = urgent,
+                Suspect = peer.HasLostTail,
+                SuspectNonce = peer.ClearedNonce,
+            }
+        );
     }
 
     private void OnCommitted()
     {
         var membership = _state.Membership;
-        if (membership.CurrentIndex > _state.CommitIndex) return;
+        if (membership.CurrentIndex > _state.CommitIndex)
+            return;
         if (membership.Current.IsJoint)
         {
             // Trap 14: C_old,new is committed by both majorities. C_new follows automatically, even under a new leader.
@@ -386,14 +502,16 @@ internal sealed class LeaderRules
     }
 
     /// <summary>
-    /// Steps down once this leader's removal is committed (Raft §6). Sends TimeoutNow to the best successor to avoid an election timeout.
+    /// Steps down once this leader's removal is committed (Raft §6). Sends TimeoutNow to the best successor to avoid an
+    /// election timeout.
     /// </summary>
     private void LeaveLeadership()
     {
         Progress? best = null;
         foreach (var peer in Peers.All)
         {
-            if (peer.IsVoter && !peer.IsSelf && !peer.IsWitness && (best is null || peer.Match > best.Match)) best = peer;
+            if (peer.IsVoter && !peer.IsSelf && !peer.IsWitness && (best is null || peer.Match > best.Match))
+                best = peer;
         }
 
         if (best is not null)
@@ -407,7 +525,8 @@ internal sealed class LeaderRules
 
     private void AppendConfiguration(RaftConfiguration configuration, long appendTimeMs)
     {
-        // Configuration entries are rare, so use a throwaway pool. It then does not matter whether the payload is released.
+        // Configuration entries are rare, so use a throwaway pool. It then does not matter whether the payload is
+        // released.
         var payload = new PayloadPool(retainedBytesMax: 0).Copy(configuration.ToBytes());
         Append(EntryKind.Configuration, 0, appendTimeMs, payload, out var entry);
         _state.Membership.Append(entry.Index, configuration);

@@ -7,6 +7,8 @@ namespace RaftLog.Raft;
 /// <param name="Index">The index, which is compared if the terms are equal.</param>
 public readonly record struct LogPosition(Term Term, LogIndex Index)
 {
-    /// <summary>True when a log that ends here is at least as up to date as one that ends at <paramref name="other"/>.</summary>
+    /// <summary>
+    /// True when a log that ends here is at least as up to date as one that ends at <paramref name="other"/>.
+    /// </summary>
     public bool Reaches(LogPosition other) => Term > other.Term || (Term == other.Term && Index >= other.Index);
 }

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The core's view of the log: the entries that the driver has stored, plus pending entries and any pending truncation. The log end is tracked here
-/// because <c>ILogView</c> catches up only when a <see cref="Ready"/> has been advanced.
+/// The core's view of the log: the entries that the driver has stored, plus pending entries and any pending truncation.
+/// The log end is tracked here because <c>ILogView</c> catches up only when a <see cref="Ready"/> has been advanced.
 /// </summary>
 internal sealed class LogTail
 {
@@ -38,7 +38,10 @@ internal sealed class LogTail
     /// <summary>The highest index that this replica may acknowledge.</summary>
     public LogIndex AckableIndex { get; private set; }
 
-    /// <summary>The number of truncations and resets. Used to ignore flush completions for entries that have since been overwritten.</summary>
+    /// <summary>
+    /// The number of truncations and resets. Used to ignore flush completions for entries that have since been
+    /// overwritten.
+    /// </summary>
     public long Generation { get; private set; }
 
     /// <summary>The first index kept in the log.</summary>
@@ -47,7 +50,9 @@ internal sealed class LogTail
     /// <summary>The index before <c>FirstIndex</c>. Its term is still known.</summary>
     public LogIndex Boundary => _view.FirstIndex - 1;
 
-    /// <summary>False after stored entries are truncated, until the driver executes the truncation or a new entry is appended.</summary>
+    /// <summary>
+    /// False after stored entries are truncated, until the driver executes the truncation or a new entry is appended.
+    /// </summary>
     public bool IsEndOffsetKnown => _endOffsetKnown;
 
     /// <summary>The offset the next record gets.</summary>
@@ -72,16 +77,19 @@ internal sealed class LogTail
     /// <summary>The term at an index from the boundary to the last (both inclusive).</summary>
     public Term TermAt(LogIndex index)
     {
-        if (index == LastIndex) return LastTerm;
+        if (index == LastIndex)
+            return LastTerm;
         Invariant.Check(index < LastIndex);
         return index <= _storedLast ? _view.TermAt(index) : _pending[PendingSlot(index)].Term;
     }
 
     /// <summary>True when the entry at <paramref name="index"/> is known to have <paramref name="term"/>.</summary>
-    public bool Matches(LogIndex index, Term term) =>
-        index <= LastIndex && index >= Boundary && TermAt(index) == term;
+    public bool Matches(LogIndex index, Term term) => index <= LastIndex && index >= Boundary && TermAt(index) == term;
 
-    /// <summary>The last index up to <paramref name="notAfter"/> whose term is at most <paramref name="term"/>; the boundary if none.</summary>
+    /// <summary>
+    /// The last index up to <paramref name="notAfter"/> whose term is at most <paramref name="term"/>; the boundary if
+    /// none.
+    /// </summary>
     public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter)
     {
         var from = LogIndex.Min(notAfter, LastIndex);
@@ -89,7 +97,8 @@ internal sealed class LogTail
         {
             for (var slot = PendingSlot(from); slot >= 0; slot--)
             {
-                if (_pending[slot].Term <= term) return LogIndex.Min(from, _pending[slot].LastIndex);
+                if (_pending[slot].Term <= term)
+                    return LogIndex.Min(from, _pending[slot].LastIndex);
             }
 
             from = _storedLast;
@@ -99,19 +108,21 @@ internal sealed class LogTail
     }
 
     /// <summary>
-    /// Returns the last index of a message that starts at <paramref name="from"/> and holds about <paramref name="bytesMax"/> bytes, but at least one
-    /// entry.
+    /// Returns the last index of a message that starts at <paramref name="from"/> and holds about
+    /// <paramref name="bytesMax"/> bytes, but at least one entry.
     /// </summary>
     public LogIndex LimitBytes(LogIndex from, long bytesMax)
     {
         Invariant.Check(from <= LastIndex);
-        if (from <= _storedLast) return _view.LimitBytes(from, _storedLast, bytesMax);
+        if (from <= _storedLast)
+            return _view.LimitBytes(from, _storedLast, bytesMax);
         var slot = PendingSlot(from);
         var bytes = 0L;
         for (var next = slot; next < _pending.Count; next++)
         {
             bytes += _pending[next].PayloadLength + EntryOverheadBytes;
-            if (next > slot && bytes > bytesMax) return _pending[next].Index - 1;
+            if (next > slot && bytes > bytesMax)
+                return _pending[next].Index - 1;
         }
 
         return LastIndex;
@@ -129,7 +140,8 @@ internal sealed class LogTail
         LastTerm = entry.Term;
         _endOffset = entry.EndOffset;
         _endOffsetKnown = true;
-        if (entry.AppendTimeMs > LastAppendTimeMs) LastAppendTimeMs = entry.AppendTimeMs;
+        if (entry.AppendTimeMs > LastAppendTimeMs)
+            LastAppendTimeMs = entry.AppendTimeMs;
     }
 
     /// <summary>Drops everything from <paramref name="from"/> (inclusive).</summary>
@@ -158,12 +170,15 @@ internal sealed class LogTail
     }
 
     /// <summary>
-    /// Advances <c>AckableIndex</c> to <paramref name="index"/>. Does nothing unless the generation and the entry's term still match (trap 31).
+    /// Advances <c>AckableIndex</c> to <paramref name="index"/>. Does nothing unless the generation and the entry's
+    /// term still match (trap 31).
     /// </summary>
     public bool Ackable(LogIndex index, Term term, long generation)
     {
-        if (generation != Generation || index <= AckableIndex || index > LastIndex) return false;
-        if (index < Boundary || TermAt(index) != term) return false;
+        if (generation != Generation || index <= AckableIndex || index > LastIndex)
+            return false;
+        if (index < Boundary || TermAt(index) != term)
+            return false;
         AckableIndex = index;
         return true;
     }
@@ -192,7 +207,8 @@ internal sealed class LogTail
     /// <summary>Records that the driver has applied the entries and truncation that were handed out.</summary>
     public void Advance()
     {
-        if (_truncationHandedOut) _truncateFrom = null;
+        if (_truncationHandedOut)
+            _truncateFrom = null;
         _truncationHandedOut = false;
         _pending.Advance();
         _storedLast = _pending.Count > 0 ? _pending[0].Index - 1 : LastIndex;
@@ -221,17 +237,23 @@ internal sealed class LogTail
         Invariant.Check(index == LastIndex && term == LastTerm);
     }
 
-    /// <summary>Finds the pending entry that covers <paramref name="index"/>. Falls back to binary search if there are gap entries.</summary>
+    /// <summary>
+    /// Finds the pending entry that covers <paramref name="index"/>. Falls back to binary search if there are gap
+    /// entries.
+    /// </summary>
     private int PendingSlot(LogIndex index)
     {
         var guess = index - _pending[0].Index;
-        if (guess < _pending.Count && _pending[(int)guess].Index == index) return (int)guess;
+        if (guess < _pending.Count && _pending[(int)guess].Index == index)
+            return (int)guess;
         var (low, high) = (0, _pending.Count - 1);
         while (low < high)
         {
             var middle = (low + high + 1) / 2;
-            if (_pending[middle].Index <= index) low = middle;
-            else high = middle - 1;
+            if (_pending[middle].Index <= index)
+                low = middle;
+            else
+                high = middle - 1;
         }
 
         Invariant.Check(_pending[low].Index <= index && _pending[low].LastIndex >= index);

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The leader's progress records for all members, including itself, grouped by voter set. Rebuilt when the configuration changes; remaining members
-/// keep their records.
+/// The leader's progress records for all members, including itself, grouped by voter set. Rebuilt when the
+/// configuration changes; remaining members keep their records.
 /// </summary>
 internal sealed class PeerSet(ReplicaState state)
 {
@@ -24,8 +24,14 @@ internal sealed class PeerSet(ReplicaState state)
         var all = new List<Progress>(members.Count);
         foreach (var member in members)
         {
-            var progress = Find(member) ?? new Progress(
-                member, member == state.Self, isVoter: false, state.Log.LastIndex + 1, state.Options.MaxInflightMessages);
+            var progress = Find(member)
+                ?? new Progress(
+                    member,
+                    member == state.Self,
+                    isVoter: false,
+                    state.Log.LastIndex + 1,
+                    state.Options.MaxInflightMessages
+                );
             progress.IsVoter = configuration.IsVoter(member);
             all.Add(progress);
         }
@@ -41,7 +47,8 @@ internal sealed class PeerSet(ReplicaState state)
     {
         foreach (var progress in _all)
         {
-            if (progress.Member == member) return progress;
+            if (progress.Member == member)
+                return progress;
         }
 
         return null;
@@ -51,7 +58,8 @@ internal sealed class PeerSet(ReplicaState state)
     {
         foreach (var progress in _all)
         {
-            if (progress.Member.Node == node) return progress;
+            if (progress.Member.Node == node)
+                return progress;
         }
 
         return null;
@@ -67,11 +75,12 @@ internal sealed class PeerSet(ReplicaState state)
     public LogIndex AckableWithWitnesses() => AckableByQuorum(fromWitnesses: long.MaxValue);
 
     /// <summary>True if the reachable non-witness voters form a majority (of both sets in a joint phase).</summary>
-    public bool HasEnoughCopies() => HasEnoughCopies(_incoming) && (_outgoing.Length == 0 || HasEnoughCopies(_outgoing));
+    public bool HasEnoughCopies() =>
+        HasEnoughCopies(_incoming) && (_outgoing.Length == 0 || HasEnoughCopies(_outgoing));
 
     /// <summary>
-    /// Returns the highest sequence number that a majority (of both sets) has responded to. That majority still recognized this leader after the
-    /// message was sent.
+    /// Returns the highest sequence number that a majority (of both sets) has responded to. That majority still
+    /// recognized this leader after the message was sent.
     /// </summary>
     public long SequenceAckedByQuorum()
     {
@@ -84,13 +93,16 @@ internal sealed class PeerSet(ReplicaState state)
         var copies = 0;
         foreach (var voter in voters)
         {
-            if (!voter.IsWitness && !voter.IsLost) copies++;
+            if (!voter.IsWitness && !voter.IsLost)
+                copies++;
         }
 
         return copies >= Quorum.MajorityOf(voters.Length);
     }
 
-    /// <param name="fromWitnesses">The index to assume for every witness, or null to use the acknowledged index.</param>
+    /// <param name="fromWitnesses">
+    /// The index to assume for every witness, or null to use the acknowledged index.
+    /// </param>
     private LogIndex AckableByQuorum(long? fromWitnesses)
     {
         var index = AckableBy(_incoming, fromWitnesses);
@@ -104,7 +116,8 @@ internal sealed class PeerSet(ReplicaState state)
         {
             // Trap 4: like any voter, the leader counts only the entries that are durable on its disk.
             values[i] = (voters[i].IsSelf ? state.Log.AckableIndex : voters[i].Ackable).Value;
-            if (fromWitnesses is { } word && voters[i].IsWitness) values[i] = word;
+            if (fromWitnesses is { } word && voters[i].IsWitness)
+                values[i] = word;
         }
 
         return Quorum.ReachedByMajority(values);
@@ -113,14 +126,16 @@ internal sealed class PeerSet(ReplicaState state)
     private long SequenceAckedBy(Progress[] voters)
     {
         var values = _scratch.AsSpan(0, voters.Length);
-        for (var i = 0; i < voters.Length; i++) values[i] = voters[i].IsSelf ? long.MaxValue : voters[i].AckedSequence;
+        for (var i = 0; i < voters.Length; i++)
+            values[i] = voters[i].IsSelf ? long.MaxValue : voters[i].AckedSequence;
         return Quorum.ReachedByMajority(values);
     }
 
     private Progress[] Select(IReadOnlyList<Member> members)
     {
         var selected = new Progress[members.Count];
-        for (var i = 0; i < selected.Length; i++) selected[i] = Find(members[i])!;
+        for (var i = 0; i < selected.Length; i++)
+            selected[i] = Find(members[i])!;
         return selected;
     }
 }

@@ -15,7 +15,9 @@ internal enum ProgressState
     Snapshot,
 }
 
-/// <summary>The leader's replication state and in-flight messages for one member (Raft figure 2: nextIndex and matchIndex).</summary>
+/// <summary>
+/// The leader's replication state and in-flight messages for one member (Raft figure 2: nextIndex and matchIndex).
+/// </summary>
 internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogIndex next, int windowMessages)
 {
     // Ring buffer of the last index of each in-flight message, oldest first.
@@ -42,7 +44,9 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// <summary>The next index to send.</summary>
     public LogIndex Next { get; private set; } = next;
 
-    /// <summary>True while a probe is in flight. The next probe waits for a probe response or a heartbeat response.</summary>
+    /// <summary>
+    /// True while a probe is in flight. The next probe waits for a probe response or a heartbeat response.
+    /// </summary>
     public bool IsProbing { get; set; }
 
     /// <summary>The highest commit index sent to the member.</summary>
@@ -55,17 +59,26 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     public bool HasLostTail { get; private set; }
 
     /// <summary>
-    /// The nonce of the lifted suspicion, or 0. Set once the member durably holds the log that the leader had on learning of the suspicion.
+    /// The nonce of the lifted suspicion, or 0. Set once the member durably holds the log that the leader had on
+    /// learning of the suspicion.
     /// </summary>
     public long ClearedNonce { get; private set; }
 
-    /// <summary>True if the member's latest response has the suspect flag, so it has not yet learned that the suspicion is lifted.</summary>
+    /// <summary>
+    /// True if the member's latest response has the suspect flag, so it has not yet learned that the suspicion is
+    /// lifted.
+    /// </summary>
     public bool ReportsSuspect { get; private set; }
 
-    /// <summary>True if the member may have lost entries that it acknowledged to any leader, and has not been refilled.</summary>
+    /// <summary>
+    /// True if the member may have lost entries that it acknowledged to any leader, and has not been refilled.
+    /// </summary>
     public bool IsUnderSuspicion => SuspicionNonce != 0 && ClearedNonce != SuspicionNonce;
 
-    /// <summary>True if the member timed out or its broker went down, and it has not responded since. Its progress is then stale.</summary>
+    /// <summary>
+    /// True if the member timed out or its broker went down, and it has not responded since. Its progress is then
+    /// stale.
+    /// </summary>
     public bool IsLost { get; private set; }
 
     /// <summary>True if the member was lost or lagged too far, and has not caught up since.</summary>
@@ -110,7 +123,8 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     }
 
     /// <summary>
-    /// Updates <c>CaughtUpAt</c>. Under steady load a follower never reaches the current log end, so lag is measured against an earlier sample.
+    /// Updates <c>CaughtUpAt</c>. Under steady load a follower never reaches the current log end, so lag is measured
+    /// against an earlier sample.
     /// </summary>
     public void UpdateCaughtUpAt(LogIndex end, long now)
     {
@@ -121,15 +135,20 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
             return;
         }
 
-        if (Ackable >= CatchUpTarget.End) CaughtUpAt = CatchUpTarget.Tick;
-        if (Ackable >= end) CaughtUpAt = now;
-        if (Ackable >= CatchUpTarget.End || CatchUpTarget.End > end) CatchUpTarget = (end, now);
+        if (Ackable >= CatchUpTarget.End)
+            CaughtUpAt = CatchUpTarget.Tick;
+        if (Ackable >= end)
+            CaughtUpAt = now;
+        if (Ackable >= CatchUpTarget.End || CatchUpTarget.End > end)
+            CatchUpTarget = (end, now);
     }
 
     /// <summary>
-    /// Sets <c>IsBehind</c> when the lag exceeds <paramref name="ticksMax"/>, and clears it when the lag falls to <paramref name="ticksToReturn"/>.
+    /// Sets <c>IsBehind</c> when the lag exceeds <paramref name="ticksMax"/>, and clears it when the lag falls to
+    /// <paramref name="ticksToReturn"/>.
     /// </summary>
-    public void UpdateIsBehind(long now, int ticksMax, int ticksToReturn) => IsBehind = now - CaughtUpAt > (IsBehind ? ticksToReturn : ticksMax);
+    public void UpdateIsBehind(long now, int ticksMax, int ticksToReturn) =>
+        IsBehind = now - CaughtUpAt > (IsBehind ? ticksToReturn : ticksMax);
 
     /// <summary>Marks the member as lost until it responds to a message sent after this call.</summary>
     /// <param name="sentSequence">The last sequence sent.</param>
@@ -164,15 +183,18 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     }
 
     /// <summary>
-    /// Records an acknowledgement and detects lost entries. If the member was known to hold an index and its response to a later message shows a
-    /// shorter log, it lost the entry. Either it crashed before the flush or, if the entry was acknowledged as durable, its disk did not honor the
-    /// fsync (traps 20, 31). A longer log that rejects the index lost both the entry and the preceding truncation, so the old entries are back.
+    /// Records an acknowledgement and detects lost entries. If the member was known to hold an index and its response
+    /// to a later message shows a shorter log, it lost the entry. Either it crashed before the flush or, if the entry
+    /// was acknowledged as durable, its disk did not honor the fsync (traps 20, 31). A longer log that rejects the
+    /// index lost both the entry and the preceding truncation, so the old entries are back.
     /// </summary>
     /// <returns>True when <see cref="Ackable"/> rose.</returns>
     public bool Acknowledge(in RaftMessage response, long sentSequence)
     {
-        if (response.Sequence > LostAtSequence) IsLost = false;
-        if (response.Sequence >= AckedSequence) (AckedSequence, ReportsSuspect) = (response.Sequence, response.Suspect);
+        if (response.Sequence > LostAtSequence)
+            IsLost = false;
+        if (response.Sequence >= AckedSequence)
+            (AckedSequence, ReportsSuspect) = (response.Sequence, response.Suspect);
         var refuses = response.Rejected && response.PrevIndex > LogIndex.Zero; // a declined transfer has no PrevIndex
         var end = refuses ? LogIndex.Min(response.LastIndex, response.PrevIndex - 1) : response.LastIndex;
         if (end < Ackable && response.Sequence > AckableKnownSince)
@@ -195,33 +217,42 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
         }
 
         var ackable = LogIndex.Min(response.AckableIndex, response.MatchIndex);
-        if (ackable <= Ackable) return false;
+        if (ackable <= Ackable)
+            return false;
         Ackable = ackable;
         AckableKnownSince = sentSequence;
         return true;
     }
 
     /// <summary>
-    /// Tracks a suspect replica's refill. When the leader learns of the suspicion, its log contains every entry that was committed with that
-    /// replica's acknowledgement, under any leader. The suspicion is lifted once the replica holds that log durably.
+    /// Tracks a suspect replica's refill. When the leader learns of the suspicion, its log contains every entry that
+    /// was committed with that replica's acknowledgement, under any leader. The suspicion is lifted once the replica
+    /// holds that log durably.
     /// </summary>
     public void TrackSuspectState(in RaftMessage response, LogIndex lastIndex, long sentSequence)
     {
         if (!response.Suspect)
         {
-            // A delayed response may have reported a suspicion that had already ended. Only a response to a later message proves that it has.
-            if (response.Sequence > SuspectedAtSequence) SuspicionNonce = ClearedNonce;
+            // A delayed response may have reported a suspicion that had already ended. Only a response to a later
+            // message proves that it has.
+            if (response.Sequence > SuspectedAtSequence)
+                SuspicionNonce = ClearedNonce;
             return;
         }
 
-        if (response.SuspectNonce == 0) return;
-        if (response.SuspectNonce != SuspicionNonce) (SuspicionNonce, RefillTarget, SuspectedAtSequence) = (response.SuspectNonce, lastIndex, sentSequence);
-        if (response.MatchIndex < RefillTarget || response.AckableIndex < RefillTarget) return;
+        if (response.SuspectNonce == 0)
+            return;
+        if (response.SuspectNonce != SuspicionNonce)
+            (SuspicionNonce, RefillTarget, SuspectedAtSequence) = (response.SuspectNonce, lastIndex, sentSequence);
+        if (response.MatchIndex < RefillTarget || response.AckableIndex < RefillTarget)
+            return;
         ClearedNonce = SuspicionNonce;
         HasLostTail = false;
     }
 
-    /// <summary>Removes matched messages from the in-flight window, and advances <see cref="Next"/> past the match index.</summary>
+    /// <summary>
+    /// Removes matched messages from the in-flight window, and advances <see cref="Next"/> past the match index.
+    /// </summary>
     public void FreeWindow()
     {
         while (_windowCount > 0 && _window[_windowStart] <= Match)
@@ -230,12 +261,14 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
             _windowCount--;
         }
 
-        if (Next <= Match) Next = Match + 1;
+        if (Next <= Match)
+            Next = Match + 1;
     }
 
     public void Validate(LogIndex lastIndex)
     {
-        if (IsSelf) return;
+        if (IsSelf)
+            return;
         Invariant.Check(Ackable <= Match);
         Invariant.Check(Match < Next);
         Invariant.Check(Match <= lastIndex);

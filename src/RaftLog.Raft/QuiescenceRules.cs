@@ -3,24 +3,29 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Decides when a replica may quiesce. A quiesced replica gets no ticks and exchanges no messages; <see cref="Dormancy"/> monitors broker liveness on
-/// its behalf.
+/// Decides when a replica may quiesce. A quiesced replica gets no ticks and exchanges no messages;
+/// <see cref="Dormancy"/> monitors broker liveness on its behalf.
 /// </summary>
 internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
 {
     public bool IsQuiesced { get; private set; }
 
     /// <summary>
-    /// A dead follower does not prevent quiescing if a live quorum has the whole log. The follower is probed when its broker returns.
+    /// A dead follower does not prevent quiescing if a live quorum has the whole log. The follower is probed when its
+    /// broker returns.
     /// </summary>
     public bool LeaderMayQuiesce(bool hasPendingEffects)
     {
-        if (hasPendingEffects || !state.HasCommittedOwnTerm || !IsComplete(state.Log.LastIndex)) return false;
-        if (state.Membership.Current.IsJoint || leader.Peers.AckableByQuorum() < state.Log.LastIndex) return false;
+        if (hasPendingEffects || !state.HasCommittedOwnTerm || !IsComplete(state.Log.LastIndex))
+            return false;
+        if (state.Membership.Current.IsJoint || leader.Peers.AckableByQuorum() < state.Log.LastIndex)
+            return false;
         foreach (var peer in leader.Peers.All)
         {
-            if (peer.IsSelf || !leader.IsActive(peer)) continue;
-            if (peer.Ackable < state.Log.LastIndex || peer.SentCommit < state.CommitIndex || peer.HasLostTail) return false;
+            if (peer.IsSelf || !leader.IsActive(peer))
+                continue;
+            if (peer.Ackable < state.Log.LastIndex || peer.SentCommit < state.CommitIndex || peer.HasLostTail)
+                return false;
         }
 
         return state.Now - leader.Clock.StartedAt >= state.Options.ElectionTimeoutTicks;
@@ -28,16 +33,26 @@ internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
 
     public bool TryQuiesce(NodeId leaderNode, Term term, LogIndex lastIndex, bool hasPendingEffects)
     {
-        if (hasPendingEffects || term != state.Term || leaderNode != state.Leader.Node || !state.IsTermDurable || !IsComplete(lastIndex)) return false;
-        if (state.Role == RaftRole.Leader && !LeaderMayQuiesce(hasPendingEffects)) return false;
-        if (state.Role is not (RaftRole.Leader or RaftRole.Follower) || state.IsSuspect || state.Installing is not null) return false;
+        if (
+            hasPendingEffects
+            || term != state.Term
+            || leaderNode != state.Leader.Node
+            || !state.IsTermDurable
+            || !IsComplete(lastIndex)
+        )
+            return false;
+        if (state.Role == RaftRole.Leader && !LeaderMayQuiesce(hasPendingEffects))
+            return false;
+        if (state.Role is not (RaftRole.Leader or RaftRole.Follower) || state.IsSuspect || state.Installing is not null)
+            return false;
         IsQuiesced = true;
         return true;
     }
 
     public void Wake()
     {
-        if (!IsQuiesced) return;
+        if (!IsQuiesced)
+            return;
         IsQuiesced = false;
         if (state.Role == RaftRole.Leader)
         {
@@ -50,6 +65,6 @@ internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
         }
     }
 
-    private bool IsComplete(LogIndex lastIndex) => state.Log.LastIndex == lastIndex
-        && state.CommitIndex == lastIndex && state.Log.AckableIndex == lastIndex;
+    private bool IsComplete(LogIndex lastIndex) =>
+        state.Log.LastIndex == lastIndex && state.CommitIndex == lastIndex && state.Log.AckableIndex == lastIndex;
 }

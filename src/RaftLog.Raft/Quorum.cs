@@ -17,7 +17,8 @@ internal static class Quorum
         {
             var value = values[i];
             var slot = i - 1;
-            for (; slot >= 0 && values[slot] > value; slot--) values[slot + 1] = values[slot];
+            for (; slot >= 0 && values[slot] > value; slot--)
+                values[slot + 1] = values[slot];
             values[slot + 1] = value;
         }
 

@@ -10,7 +10,8 @@ public enum QuorumResult
     Complete,
 
     /// <summary>
-    /// The votes elect the replica with the best remaining log. It lacks a committed entry only if every voter has lost that entry.
+    /// The votes elect the replica with the best remaining log. It lacks a committed entry only if every voter has lost
+    /// that entry.
     /// </summary>
     BestRemaining,
 }

@@ -26,7 +26,8 @@ public sealed partial record RaftConfiguration
     /// <exception cref="ArgumentException">The destination is too short.</exception>
     public void WriteTo(Span<byte> destination)
     {
-        if (destination.Length < EncodedLength) throw new ArgumentException("The destination is shorter than EncodedLength.", nameof(destination));
+        if (destination.Length < EncodedLength)
+            throw new ArgumentException("The destination is shorter than EncodedLength.", nameof(destination));
         Invariant.Check(FindValidationError() is null);
         destination[0] = FormatVersion;
         BinaryPrimitives.WriteUInt16BigEndian(destination[1..], (ushort)Voters.Count);
@@ -52,24 +53,29 @@ public sealed partial record RaftConfiguration
         return bytes;
     }
 
-    /// <summary>Reads what <see cref="WriteTo"/> wrote; the whole of <paramref name="source"/> must be one configuration.</summary>
+    /// <summary>
+    /// Reads what <see cref="WriteTo"/> wrote; the whole of <paramref name="source"/> must be one configuration.
+    /// </summary>
     /// <returns>False for an unknown version, a wrong length or invalid member lists.</returns>
     public static bool TryRead(ReadOnlySpan<byte> source, out RaftConfiguration? configuration)
     {
         configuration = null;
-        if (source.Length < HeaderBytes || source[0] != FormatVersion) return false;
+        if (source.Length < HeaderBytes || source[0] != FormatVersion)
+            return false;
         var voters = BinaryPrimitives.ReadUInt16BigEndian(source[1..]);
         var outgoing = BinaryPrimitives.ReadUInt16BigEndian(source[3..]);
         var learners = BinaryPrimitives.ReadUInt16BigEndian(source[5..]);
         var rest = source[HeaderBytes..];
-        if (voters + outgoing + learners > MembersMax || rest.Length != MemberBytes * (voters + outgoing + learners)) return false;
+        if (voters + outgoing + learners > MembersMax || rest.Length != MemberBytes * (voters + outgoing + learners))
+            return false;
         var read = new RaftConfiguration
         {
             Voters = ReadMembers(ref rest, voters),
             OutgoingVoters = ReadMembers(ref rest, outgoing),
             Learners = ReadMembers(ref rest, learners),
         };
-        if (read.FindValidationError() is not null) return false;
+        if (read.FindValidationError() is not null)
+            return false;
         configuration = read;
         return true;
     }
@@ -80,7 +86,9 @@ public sealed partial record RaftConfiguration
         for (var i = 0; i < count; i++)
         {
             members[i] = new Member(
-                new NodeId(BinaryPrimitives.ReadInt32BigEndian(rest)), new Guid(rest.Slice(4, 16), bigEndian: true));
+                new NodeId(BinaryPrimitives.ReadInt32BigEndian(rest)),
+                new Guid(rest.Slice(4, 16), bigEndian: true)
+            );
             rest = rest[MemberBytes..];
         }
 

@@ -10,10 +10,14 @@ public sealed partial record RaftConfiguration
 
     /// <summary>A configuration with each list sorted by node, so that equal configurations have equal bytes.</summary>
     /// <exception cref="ArgumentException">
-    /// No voter, too many members, a node twice in one list, a node under two replica uuids, or a voter that is also a learner.
+    /// No voter, too many members, a node twice in one list, a node under two replica uuids, or a voter that is also a
+    /// learner.
     /// </exception>
     public static RaftConfiguration Create(
-        IEnumerable<Member> voters, IEnumerable<Member>? outgoing = null, IEnumerable<Member>? learners = null)
+        IEnumerable<Member> voters,
+        IEnumerable<Member>? outgoing = null,
+        IEnumerable<Member>? learners = null
+    )
     {
         var configuration = new RaftConfiguration
         {
@@ -21,7 +25,8 @@ public sealed partial record RaftConfiguration
             OutgoingVoters = Sorted(outgoing ?? []),
             Learners = Sorted(learners ?? []),
         };
-        if (configuration.FindValidationError() is { } error) throw new ArgumentException(error, nameof(voters));
+        if (configuration.FindValidationError() is { } error)
+            throw new ArgumentException(error, nameof(voters));
         return configuration;
     }
 
@@ -42,7 +47,8 @@ public sealed partial record RaftConfiguration
         {
             foreach (var member in list)
             {
-                if (!all.Contains(member)) all.Add(member);
+                if (!all.Contains(member))
+                    all.Add(member);
             }
         }
 
@@ -51,7 +57,8 @@ public sealed partial record RaftConfiguration
     }
 
     /// <summary>
-    /// Returns C_old,new, with the current voters and those of <paramref name="target"/>. A demoted voter is also listed as a learner.
+    /// Returns C_old,new, with the current voters and those of <paramref name="target"/>. A demoted voter is also
+    /// listed as a learner.
     /// </summary>
     public RaftConfiguration EnterJoint(RaftConfiguration target)
     {
@@ -82,16 +89,21 @@ public sealed partial record RaftConfiguration
     public override int GetHashCode()
     {
         var code = Voters.Count;
-        foreach (var member in Voters) code += member.GetHashCode();
-        foreach (var member in Learners) code ^= member.GetHashCode() * 31;
+        foreach (var member in Voters)
+            code += member.GetHashCode();
+        foreach (var member in Learners)
+            code ^= member.GetHashCode() * 31;
         return code;
     }
 
-    /// <summary>Formats the configuration for display: <c>voters(1,2,3)&amp;&amp;outgoing(1,2) learners(4)</c>.</summary>
+    /// <summary>
+    /// Formats the configuration for display: <c>voters(1,2,3)&amp;&amp;outgoing(1,2) learners(4)</c>.
+    /// </summary>
     public override string ToString()
     {
         var text = $"voters({Nodes(Voters)})";
-        if (IsJoint) text += $"&&outgoing({Nodes(OutgoingVoters)})";
+        if (IsJoint)
+            text += $"&&outgoing({Nodes(OutgoingVoters)})";
         return Learners.Count > 0 ? $"{text} learners({Nodes(Learners)})" : text;
     }
 
@@ -99,7 +111,8 @@ public sealed partial record RaftConfiguration
     {
         for (var i = 0; i < members.Count; i++)
         {
-            if (members[i].Node == node) return members[i];
+            if (members[i].Node == node)
+                return members[i];
         }
 
         return null;
@@ -109,7 +122,8 @@ public sealed partial record RaftConfiguration
     {
         for (var i = 0; i < members.Count; i++)
         {
-            if (members[i] == wanted) return true;
+            if (members[i] == wanted)
+                return true;
         }
 
         return false;
@@ -118,21 +132,27 @@ public sealed partial record RaftConfiguration
     /// <summary>Returns a validation error, or null if the member lists are valid.</summary>
     internal string? FindValidationError()
     {
-        if (CountCopies(Voters) == 0 || (IsJoint && CountCopies(OutgoingVoters) == 0)) return "A configuration needs at least one voter that is not a witness.";
-        if (Voters.Count + OutgoingVoters.Count + Learners.Count > MembersMax) return "A configuration has too many members.";
+        if (CountCopies(Voters) == 0 || (IsJoint && CountCopies(OutgoingVoters) == 0))
+            return "A configuration needs at least one voter that is not a witness.";
+        if (Voters.Count + OutgoingVoters.Count + Learners.Count > MembersMax)
+            return "A configuration has too many members.";
         foreach (var list in (ReadOnlySpan<IReadOnlyList<Member>>)[Voters, OutgoingVoters, Learners])
         {
             for (var i = 0; i < list.Count; i++)
             {
-                if (list[i].Node.IsNone) return "A member has no node id.";
-                if (Find(list, list[i].Node) != list[i] || CountOf(list, list[i].Node) > 1) return "A node is listed twice.";
-                if (Find(list[i].Node) != list[i]) return "A node has two replica uuids.";
+                if (list[i].Node.IsNone)
+                    return "A member has no node id.";
+                if (Find(list, list[i].Node) != list[i] || CountOf(list, list[i].Node) > 1)
+                    return "A node is listed twice.";
+                if (Find(list[i].Node) != list[i])
+                    return "A node has two replica uuids.";
             }
         }
 
         foreach (var learner in Learners)
         {
-            if (Contains(Voters, learner)) return "A voter is also a learner.";
+            if (Contains(Voters, learner))
+                return "A voter is also a learner.";
         }
 
         return null;
@@ -143,7 +163,8 @@ public sealed partial record RaftConfiguration
         var count = 0;
         for (var i = 0; i < members.Count; i++)
         {
-            if (members[i].Node == node) count++;
+            if (members[i].Node == node)
+                count++;
         }
 
         return count;
@@ -151,10 +172,12 @@ public sealed partial record RaftConfiguration
 
     private static bool SameMembers(IReadOnlyList<Member> left, IReadOnlyList<Member> right)
     {
-        if (left.Count != right.Count) return false;
+        if (left.Count != right.Count)
+            return false;
         for (var i = 0; i < left.Count; i++)
         {
-            if (!Contains(right, left[i])) return false;
+            if (!Contains(right, left[i]))
+                return false;
         }
 
         return true;
@@ -172,7 +195,8 @@ public sealed partial record RaftConfiguration
     private static string Nodes(IReadOnlyList<Member> members)
     {
         var names = new List<string>(members.Count);
-        foreach (var member in members) names.Add(member.Node.ToString());
+        foreach (var member in members)
+            names.Add(member.Node.ToString());
         return string.Join(',', names);
     }
 }

@@ -1,8 +1,8 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The voters and learners of a group (Raft §6). During a joint phase <see cref="OutgoingVoters"/> is not empty, and elections and commits need a
-/// majority of both sets. Immutable.
+/// The voters and learners of a group (Raft §6). During a joint phase <see cref="OutgoingVoters"/> is not empty, and
+/// elections and commits need a majority of both sets. Immutable.
 /// </summary>
 public sealed partial record RaftConfiguration
 {
@@ -16,10 +16,11 @@ public sealed partial record RaftConfiguration
     public IReadOnlyList<Member> Learners { get; init; } = [];
 
     /// <summary>
-    /// The number of non-witness voters. During a joint phase this is the smaller of the two sets' counts, because a commit needs a majority of each
-    /// set.
+    /// The number of non-witness voters. During a joint phase this is the smaller of the two sets' counts, because a
+    /// commit needs a majority of each set.
     /// </summary>
-    public int SmallestVoterSet => IsJoint ? Math.Min(CountCopies(Voters), CountCopies(OutgoingVoters)) : CountCopies(Voters);
+    public int SmallestVoterSet =>
+        IsJoint ? Math.Min(CountCopies(Voters), CountCopies(OutgoingVoters)) : CountCopies(Voters);
 
     /// <summary>True between C_old,new and C_new.</summary>
     public bool IsJoint => OutgoingVoters.Count > 0;
@@ -29,7 +30,8 @@ public sealed partial record RaftConfiguration
         var count = 0;
         for (var i = 0; i < voters.Count; i++)
         {
-            if (!voters[i].IsWitness) count++;
+            if (!voters[i].IsWitness)
+                count++;
         }
 
         return count;

@@ -3,14 +3,14 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A message between two replicas of a group. <see cref="Kind"/> determines which fields are used; the rest keep their defaults. The core treats
-/// received messages as untrusted and validates them.
+/// A message between two replicas of a group. <see cref="Kind"/> determines which fields are used; the rest keep their
+/// defaults. The core treats received messages as untrusted and validates them.
 /// </summary>
 /// <remarks>
-/// An <see cref="RaftMessageKind.AppendEntries"/> specifies a range of the leader's log, from <see cref="PrevIndex"/> (exclusive) to
-/// <see cref="LastIndex"/> (inclusive). The driver reads the entries when it sends, and may split the message into several contiguous messages. It
-/// may send fewer entries than specified, but never different entries: it reads a range only while the node is still the leader of
-/// <see cref="Term"/>, and otherwise drops the message.
+/// An <see cref="RaftMessageKind.AppendEntries"/> specifies a range of the leader's log, from <see cref="PrevIndex"/>
+/// (exclusive) to <see cref="LastIndex"/> (inclusive). The driver reads the entries when it sends, and may split the
+/// message into several contiguous messages. It may send fewer entries than specified, but never different entries: it
+/// reads a range only while the node is still the leader of <see cref="Term"/>, and otherwise drops the message.
 /// </remarks>
 public readonly record struct RaftMessage
 {
@@ -23,10 +23,14 @@ public readonly record struct RaftMessage
     /// <summary>The receiver.</summary>
     public required NodeId To { get; init; }
 
-    /// <summary>The sender's replica UUID. Votes and acknowledgements count only if it matches the configuration.</summary>
+    /// <summary>
+    /// The sender's replica UUID. Votes and acknowledgements count only if it matches the configuration.
+    /// </summary>
     public required Guid FromReplica { get; init; }
 
-    /// <summary>The target replica's UUID, or empty if unknown. A replica with a different UUID ignores the message.</summary>
+    /// <summary>
+    /// The target replica's UUID, or empty if unknown. A replica with a different UUID ignores the message.
+    /// </summary>
     public required Guid ToReplica { get; init; }
 
     /// <summary>The sender's term, which is durable before the message is sent.</summary>
@@ -35,26 +39,32 @@ public readonly record struct RaftMessage
     /// <summary>The term a pre-candidate would campaign in; in votes, the term the vote is for.</summary>
     public Term CampaignTerm { get; init; }
 
-    /// <summary>AppendEntries: the index before the range. In a rejection: the rejected <see cref="PrevIndex"/>.</summary>
+    /// <summary>
+    /// AppendEntries: the index before the range. In a rejection: the rejected <see cref="PrevIndex"/>.
+    /// </summary>
     public LogIndex PrevIndex { get; init; }
 
     /// <summary>AppendEntries: the term of the entry at <see cref="PrevIndex"/>.</summary>
     public Term PrevTerm { get; init; }
 
     /// <summary>
-    /// AppendEntries: the end of the range (inclusive). Everywhere else: the last index of the sender's log, acknowledgeable or not.
+    /// AppendEntries: the end of the range (inclusive). Everywhere else: the last index of the sender's log,
+    /// acknowledgeable or not.
     /// </summary>
     public LogIndex LastIndex { get; init; }
 
     /// <summary>
-    /// Votes: the term of the sender's last entry. Other responses from a witness: its term at <see cref="MatchIndex"/> (version 0.1.0 sends 0).
+    /// Votes: the term of the sender's last entry. Other responses from a witness: its term at <see cref="MatchIndex"/>
+    /// (version 0.1.0 sends 0).
     /// </summary>
     public Term LastTerm { get; init; }
 
     /// <summary>From a leader: its commit index. ReadIndexResponse: the index to read at.</summary>
     public LogIndex CommitIndex { get; init; }
 
-    /// <summary>Responses: the highest index at which the sender's log is known to match the current leader's log.</summary>
+    /// <summary>
+    /// Responses: the highest index at which the sender's log is known to match the current leader's log.
+    /// </summary>
     public LogIndex MatchIndex { get; init; }
 
     /// <summary>
@@ -78,8 +88,8 @@ public readonly record struct RaftMessage
     public Term HintTerm { get; init; }
 
     /// <summary>
-    /// From a leader: a number that increases with each message in the term. Responses: the highest number processed. It shows whether a response
-    /// predates an event, even if the network reorders messages.
+    /// From a leader: a number that increases with each message in the term. Responses: the highest number processed.
+    /// It shows whether a response predates an event, even if the network reorders messages.
     /// </summary>
     public long Sequence { get; init; }
 
@@ -87,8 +97,9 @@ public readonly record struct RaftMessage
     public long ReadId { get; init; }
 
     /// <summary>
-    /// CleanedRequest: the offset up to which the leader's log is compacted. CleanedResponse: how much of that range the sender has compacted.
-    /// AppendEntries: the offset up to which all members have compacted. Shares its field with <see cref="ReadId"/>.
+    /// CleanedRequest: the offset up to which the leader's log is compacted. CleanedResponse: how much of that range
+    /// the sender has compacted. AppendEntries: the offset up to which all members have compacted. Shares its field
+    /// with <see cref="ReadId"/>.
     /// </summary>
     public Offset CleanedEnd
     {
@@ -102,9 +113,10 @@ public readonly record struct RaftMessage
     /// <summary>
     /// Vote request: the leader requested this campaign, so leader stickiness does not apply.
     /// AppendEntries: respond immediately, without waiting for the flush.
-    /// Rejected AppendEntriesResponse: the sender declines a leadership transfer or, if there is none, requests a new entry.
-    /// Rejected vote or pre-vote: the sender is refilling, and grants the vote as <see cref="VoterState.Refilling"/>, or as
-    /// <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/> is not set.
+    /// Rejected AppendEntriesResponse: the sender declines a leadership transfer or, if there is none, requests a new
+    /// entry. Rejected vote or pre-vote: the sender is refilling, and grants the vote as
+    /// <see cref="VoterState.Refilling"/>, or as <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/>
+    /// is not set.
     /// A suspect's granted vote or pre-vote: the sender is not <see cref="VoterState.Outdated"/>.
     /// </summary>
     public bool Urgent { get; init; }
@@ -116,8 +128,8 @@ public readonly record struct RaftMessage
     public bool Suspect { get; init; }
 
     /// <summary>
-    /// Responses from a suspect replica: a nonce that identifies the suspicion and changes on every restart. From a leader: the nonce of the
-    /// suspicion to lift, so that a delayed message cannot lift a newer suspicion. 0 for none.
+    /// Responses from a suspect replica: a nonce that identifies the suspicion and changes on every restart. From a
+    /// leader: the nonce of the suspicion to lift, so that a delayed message cannot lift a newer suspicion. 0 for none.
     /// </summary>
     public long SuspectNonce { get; init; }
 
@@ -130,18 +142,32 @@ public readonly record struct RaftMessage
     /// <summary>InstallSnapshot: the chunk's length in bytes.</summary>
     public int SnapshotLength { get; init; }
 
-    /// <summary>InstallSnapshot: this is the last chunk. In the response: the sender has installed the snapshot or already has its entries.</summary>
+    /// <summary>
+    /// InstallSnapshot: this is the last chunk. In the response: the sender has installed the snapshot or already has
+    /// its entries.
+    /// </summary>
     public bool SnapshotDone { get; init; }
 
-    /// <summary>Received InstallSnapshot: the chunk's bytes, borrowed for the call. The core leaves it null when it sends.</summary>
+    /// <summary>
+    /// Received InstallSnapshot: the chunk's bytes, borrowed for the call. The core leaves it null when it sends.
+    /// </summary>
     public Payload? Chunk { get; init; }
 
     /// <summary>True for responses, which count only if they come from a member of the configuration.</summary>
-    public bool IsResponse => Kind is RaftMessageKind.PreVoteResponse or RaftMessageKind.VoteResponse
-        or RaftMessageKind.AppendEntriesResponse or RaftMessageKind.HeartbeatResponse
-        or RaftMessageKind.InstallSnapshotResponse or RaftMessageKind.ReadIndexResponse;
+    public bool IsResponse =>
+        Kind
+            is RaftMessageKind.PreVoteResponse
+                or RaftMessageKind.VoteResponse
+                or RaftMessageKind.AppendEntriesResponse
+                or RaftMessageKind.HeartbeatResponse
+                or RaftMessageKind.InstallSnapshotResponse
+                or RaftMessageKind.ReadIndexResponse;
 
     /// <summary>True for message types that only a leader sends.</summary>
-    public bool IsFromLeader => Kind is RaftMessageKind.AppendEntries or RaftMessageKind.Heartbeat
-        or RaftMessageKind.InstallSnapshot or RaftMessageKind.TimeoutNow;
+    public bool IsFromLeader =>
+        Kind
+            is RaftMessageKind.AppendEntries
+                or RaftMessageKind.Heartbeat
+                or RaftMessageKind.InstallSnapshot
+                or RaftMessageKind.TimeoutNow;
 }

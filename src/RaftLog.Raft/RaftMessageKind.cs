@@ -1,13 +1,16 @@
 namespace RaftLog.Raft;
 
-/// <summary>The type of a <see cref="RaftMessage"/>. The numbers are part of the peer protocol and must never be reused.</summary>
+/// <summary>
+/// The type of a <see cref="RaftMessage"/>. The numbers are part of the peer protocol and must never be reused.
+/// </summary>
 public enum RaftMessageKind : byte
 {
     /// <summary>Invalid, so that a zeroed frame is never mistaken for a message.</summary>
     None = 0,
 
     /// <summary>
-    /// Asks whether the receiver would grant a vote in <see cref="RaftMessage.CampaignTerm"/>. Changes no state at the receiver (thesis §9.6).
+    /// Asks whether the receiver would grant a vote in <see cref="RaftMessage.CampaignTerm"/>. Changes no state at the
+    /// receiver (thesis §9.6).
     /// </summary>
     PreVoteRequest = 1,
 
@@ -29,7 +32,9 @@ public enum RaftMessageKind : byte
     /// <summary>The leader is alive; many groups' heartbeats between two brokers share a frame.</summary>
     Heartbeat = 7,
 
-    /// <summary>The response to a <see cref="Heartbeat"/>. Carries the same acknowledgement as an append response.</summary>
+    /// <summary>
+    /// The response to a <see cref="Heartbeat"/>. Carries the same acknowledgement as an append response.
+    /// </summary>
     HeartbeatResponse = 8,
 
     /// <summary>One chunk of a snapshot (Raft §7).</summary>
@@ -53,7 +58,9 @@ public enum RaftMessageKind : byte
     /// <summary>The response to a <see cref="CleanedRequest"/>.</summary>
     CleanedResponse = 15,
 
-    /// <summary>Requests entries that are corrupt in the sender's log from another replica. Handled by the driver, not the core.</summary>
+    /// <summary>
+    /// Requests entries that are corrupt in the sender's log from another replica. Handled by the driver, not the core.
+    /// </summary>
     RepairRequest = 16,
 
     /// <summary>The response to a <see cref="RepairRequest"/>.</summary>

@@ -3,8 +3,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The Raft state machine of one replica. It emits effects and performs no I/O. Not thread-safe: only the group's pump calls it. Deterministic: the
-/// same calls and random numbers give the same effects. README.md lists the caller's duties.
+/// The Raft state machine of one replica. It emits effects and performs no I/O. Not thread-safe: only the group's pump
+/// calls it. Deterministic: the same calls and random numbers give the same effects. README.md lists the caller's
+/// duties.
 /// </summary>
 public sealed class RaftNode
 {
@@ -22,7 +23,9 @@ public sealed class RaftNode
 
     /// <summary>Starts as a follower from the restored state, without emitting effects.</summary>
     /// <exception cref="ArgumentException">The options are invalid.</exception>
-    /// <exception cref="InvalidHardStateException">The log is ahead of the hard state: the replica must not start.</exception>
+    /// <exception cref="InvalidHardStateException">
+    /// The log is ahead of the hard state: the replica must not start.
+    /// </exception>
     /// <exception cref="InvariantBrokenException">The restored state is inconsistent.</exception>
     public RaftNode(RaftOptions options, RestoredState restored, ILogView log, IRandom random)
     {
@@ -50,10 +53,14 @@ public sealed class RaftNode
     /// <summary>The current role.</summary>
     public RaftRole Role => _state.Role;
 
-    /// <summary>True if this replica is the leader. Serving reads also requires <see cref="HasCommittedOwnTerm"/>.</summary>
+    /// <summary>
+    /// True if this replica is the leader. Serving reads also requires <see cref="HasCommittedOwnTerm"/>.
+    /// </summary>
     public bool IsLeader => _state.Role == RaftRole.Leader;
 
-    /// <summary>True for a leader that has committed an entry in its term, so its commit index covers all acknowledged writes.</summary>
+    /// <summary>
+    /// True for a leader that has committed an entry in its term, so its commit index covers all acknowledged writes.
+    /// </summary>
     public bool HasCommittedOwnTerm => _state.HasCommittedOwnTerm;
 
     /// <summary>The current term. It becomes durable with the hard state.</summary>
@@ -68,7 +75,9 @@ public sealed class RaftNode
     /// <summary>The last index of the log, including entries not yet handed out.</summary>
     public LogIndex LastIndex => _state.Log.LastIndex;
 
-    /// <summary>The highest index this replica may acknowledge, as set by <see cref="EntriesAckable(LogIndex, Term, long)"/>.</summary>
+    /// <summary>
+    /// The highest index this replica may acknowledge, as set by <see cref="EntriesAckable(LogIndex, Term, long)"/>.
+    /// </summary>
     public LogIndex AckableIndex => _state.Log.AckableIndex;
 
     /// <summary>The same as <see cref="AckableIndex"/>.</summary>
@@ -81,7 +90,9 @@ public sealed class RaftNode
     /// <summary>The active configuration: the newest in the log, committed or not.</summary>
     public RaftConfiguration Configuration => _state.Membership.Current;
 
-    /// <summary>The log index of <see cref="Configuration"/>, which is committed once <see cref="CommitIndex"/> reaches it.</summary>
+    /// <summary>
+    /// The log index of <see cref="Configuration"/>, which is committed once <see cref="CommitIndex"/> reaches it.
+    /// </summary>
     public LogIndex ConfigurationIndex => _state.Membership.CurrentIndex;
 
     /// <summary>The newest configuration known to be committed, and therefore safe to publish.</summary>
@@ -94,8 +105,8 @@ public sealed class RaftNode
     public bool IsVoter => _state.IsVoter;
 
     /// <summary>
-    /// True while this replica may have lost acknowledged entries; its vote then counts only in a unanimous election. The driver must persist this
-    /// flag across restarts.
+    /// True while this replica may have lost acknowledged entries; its vote then counts only in a unanimous election.
+    /// The driver must persist this flag across restarts.
     /// </summary>
     public bool IsSuspect => _state.IsSuspect;
 
@@ -109,8 +120,8 @@ public sealed class RaftNode
     public LogPosition? ElectionFloor => _state.ElectionFloor;
 
     /// <summary>
-    /// True for a leader that won by a unanimous vote without a majority of non-suspect voters. Acknowledged entries may be missing, which is
-    /// reported to the operator (ADR 0006).
+    /// True for a leader that won by a unanimous vote without a majority of non-suspect voters. Acknowledged entries
+    /// may be missing, which is reported to the operator (ADR 0006).
     /// </summary>
     public bool ElectedBySuspects => _state.ElectedBySuspects;
 
@@ -122,8 +133,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// The leader's catch-up budget in bytes per tick, shared by the group's lagging learners; at least 0. Traffic needed to keep up with new writes
-    /// is not counted.
+    /// The leader's catch-up budget in bytes per tick, shared by the group's lagging learners; at least 0. Traffic
+    /// needed to keep up with new writes is not counted.
     /// </summary>
     public long LearnerBytesPerTick
     {
@@ -134,19 +145,24 @@ public sealed class RaftNode
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
     public bool IsTransferring => _leader.IsTransferring && IsLeader;
 
-    /// <summary>Payload bytes appended by this leader that are not yet both committed and locally durable; 0 on a non-leader.</summary>
+    /// <summary>
+    /// Payload bytes appended by this leader that are not yet both committed and locally durable; 0 on a non-leader.
+    /// </summary>
     public long UncommittedBytes => IsLeader ? _leader.UncommittedTotal : 0;
 
     /// <summary>True while quiesced. The replica then needs no ticks, and new input wakes it.</summary>
     public bool IsAsleep => _quiescence.IsQuiesced;
 
     /// <summary>
-    /// True for an idle leader that may quiesce: every responsive member holds the whole log durably and has been sent the final commit index. See
-    /// <see cref="Dormancy"/> for the protocol.
+    /// True for an idle leader that may quiesce: every responsive member holds the whole log durably and has been sent
+    /// the final commit index. See <see cref="Dormancy"/> for the protocol.
     /// </summary>
     public bool MaySleep => _reads.IsIdle && !IsTransferring && _quiescence.LeaderMayQuiesce(HasEffects());
 
-    /// <summary>Quiesces a leader whose followers have agreed, or a follower whose leader requests it with the given term and last index.</summary>
+    /// <summary>
+    /// Quiesces a leader whose followers have agreed, or a follower whose leader requests it with the given term and
+    /// last index.
+    /// </summary>
     /// <returns>False if this replica's state does not match; it then stays awake.</returns>
     public bool TryFallAsleep(NodeId leader, Term term, LogIndex lastIndex)
     {
@@ -155,22 +171,30 @@ public sealed class RaftNode
     }
 
     /// <summary>Wakes a quiesced replica. Leases and liveness tracking are reset.</summary>
-    /// <param name="leaderLost">True if the leader's broker is down or has restarted; the replica campaigns after the jitter.</param>
+    /// <param name="leaderLost">
+    /// True if the leader's broker is down or has restarted; the replica campaigns after the jitter.
+    /// </param>
     /// <param name="jitterTicks">Spreads the campaigns of many groups; at least 0.</param>
     public void Wake(bool leaderLost = false, int jitterTicks = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(jitterTicks);
         _quiescence.Wake();
-        if (leaderLost && !IsLeader) _state.LoseLeader(jitterTicks);
+        if (leaderLost && !IsLeader)
+            _state.LoseLeader(jitterTicks);
     }
 
-    /// <summary>Sets <see cref="IsSuspect"/>, because the data on disk may be older than what this replica has acknowledged.</summary>
+    /// <summary>
+    /// Sets <see cref="IsSuspect"/>, because the data on disk may be older than what this replica has acknowledged.
+    /// </summary>
     public void Distrust()
     {
         Enter();
         _quiescence.Wake();
-        if (_state.HasCommittedOwnTerm) return; // this leader has every committed entry
-        if (_state.Role != RaftRole.Follower) _state.BecomeFollower(_state.Term, new Member(NodeId.None, Guid.Empty)); // discard the self-vote
+        if (_state.HasCommittedOwnTerm)
+            return; // this leader has every committed entry
+        // discard the self-vote
+        if (_state.Role != RaftRole.Follower)
+            _state.BecomeFollower(_state.Term, new Member(NodeId.None, Guid.Empty));
         _state.MarkSuspect();
         ApplyRoleChange();
     }
@@ -196,8 +220,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Starts an election immediately, for the first replica of a new group or a restarted single-replica group. Does nothing if this replica is
-    /// already the leader or is not a voter.
+    /// Starts an election immediately, for the first replica of a new group or a restarted single-replica group. Does
+    /// nothing if this replica is already the leader or is not a voter.
     /// </summary>
     public void Campaign()
     {
@@ -207,26 +231,44 @@ public sealed class RaftNode
         ApplyRoleChange();
     }
 
-    /// <summary>Handles a message from a peer. Malformed and stale messages, and responses from non-members, are ignored.</summary>
+    /// <summary>
+    /// Handles a message from a peer. Malformed and stale messages, and responses from non-members, are ignored.
+    /// </summary>
     /// <param name="message">The message.</param>
-    /// <param name="entries">The entries of an AppendEntries, contiguous from its <see cref="RaftMessage.PrevIndex"/>; payloads are borrowed.</param>
+    /// <param name="entries">
+    /// The entries of an AppendEntries, contiguous from its <see cref="RaftMessage.PrevIndex"/>; payloads are borrowed.
+    /// </param>
     public void Step(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         Enter();
         _quiescence.Wake();
-        if (IsForThisReplica(message) && CheckTerm(message)) Dispatch(message, entries);
+        if (IsForThisReplica(message) && CheckTerm(message))
+            Dispatch(message, entries);
         ApplyRoleChange();
     }
 
     /// <summary>Appends an entry if this replica is the leader.</summary>
     /// <param name="kind">Data or command. Only the core creates no-op and configuration entries.</param>
-    /// <param name="recordSpan">The number of offsets the entry occupies: last offset delta + 1 for data, otherwise 0.</param>
-    /// <param name="appendTimeMs">The leader's wall clock in ms since the Unix epoch. Stored, but not used for Raft decisions.</param>
-    /// <param name="payload">The bytes, borrowed until the Ready that holds the entry is advanced; null for none.</param>
+    /// <param name="recordSpan">
+    /// The number of offsets the entry occupies: last offset delta + 1 for data, otherwise 0.
+    /// </param>
+    /// <param name="appendTimeMs">
+    /// The leader's wall clock in ms since the Unix epoch. Stored, but not used for Raft decisions.
+    /// </param>
+    /// <param name="payload">
+    /// The bytes, borrowed until the Ready that holds the entry is advanced; null for none.
+    /// </param>
     /// <param name="entry">The entry as it will be in the next Ready: index, term and base offset are final.</param>
-    public ProposeResult Propose(EntryKind kind, long recordSpan, long appendTimeMs, Payload? payload, out LogEntry entry)
+    public ProposeResult Propose(
+        EntryKind kind,
+        long recordSpan,
+        long appendTimeMs,
+        Payload? payload,
+        out LogEntry entry
+    )
     {
-        if (kind is not (EntryKind.Data or EntryKind.Command)) throw new ArgumentOutOfRangeException(nameof(kind));
+        if (kind is not (EntryKind.Data or EntryKind.Command))
+            throw new ArgumentOutOfRangeException(nameof(kind));
         ArgumentOutOfRangeException.ThrowIfNegative(recordSpan);
         Enter();
         _quiescence.Wake();
@@ -234,8 +276,9 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Proposes a membership change on the leader. A voter change goes through a joint phase that ends automatically; a learner change does not. The
-    /// change applies on append, and completes when <see cref="ConfigurationIndex"/> is committed and the configuration is not joint.
+    /// Proposes a membership change on the leader. A voter change goes through a joint phase that ends automatically; a
+    /// learner change does not. The change applies on append, and completes when <see cref="ConfigurationIndex"/> is
+    /// committed and the configuration is not joint.
     /// </summary>
     public ProposeResult ProposeConfiguration(RaftConfigurationChange change, long appendTimeMs)
     {
@@ -246,8 +289,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Requests a read index that covers all writes acknowledged before this call. A follower forwards the request to the leader. Produces one
-    /// <see cref="ReadState"/> within two election timeouts.
+    /// Requests a read index that covers all writes acknowledged before this call. A follower forwards the request to
+    /// the leader. Produces one <see cref="ReadState"/> within two election timeouts.
     /// </summary>
     /// <returns>The id of this attempt, unique within this incarnation.</returns>
     public long RequestRead()
@@ -258,8 +301,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Asks the leader to append a no-op, for a caught-up follower that is waiting for a commit. Does nothing in other roles. Older leaders ignore
-    /// the request, so the follower then waits for the next proposal.
+    /// Asks the leader to append a no-op, for a caught-up follower that is waiting for a commit. Does nothing in other
+    /// roles. Older leaders ignore the request, so the follower then waits for the next proposal.
     /// </summary>
     public void RequestEntry()
     {
@@ -269,12 +312,13 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Gets a read index without a round trip if the lease is valid. A sole voter always holds the lease once it has committed in its term.
+    /// Gets a read index without a round trip if the lease is valid. A sole voter always holds the lease once it has
+    /// committed in its term.
     /// </summary>
     /// <param name="index">The index the read must see.</param>
     /// <param name="overdueTicks">
-    /// The ticks (rounded up) that have elapsed on the monotonic clock but were not yet delivered. The driver reads the clock right before the call,
-    /// so that a paused process does not read under an expired lease (trap 18).
+    /// The ticks (rounded up) that have elapsed on the monotonic clock but were not yet delivered. The driver reads the
+    /// clock right before the call, so that a paused process does not read under an expired lease (trap 18).
     /// </param>
     public bool TryLeaseRead(out LogIndex index, int overdueTicks = 0)
     {
@@ -283,8 +327,12 @@ public sealed class RaftNode
         return !IsAsleep && _reads.TryLease(overdueTicks, _transfer.IsLeaseReleased, out index);
     }
 
-    /// <summary>Starts a leadership transfer. Proposals are rejected until the leader changes or an election timeout passes.</summary>
-    /// <returns><see cref="ProposeResult.ConfigurationChangeRefused"/> if the target is not an eligible voter.</returns>
+    /// <summary>
+    /// Starts a leadership transfer. Proposals are rejected until the leader changes or an election timeout passes.
+    /// </summary>
+    /// <returns>
+    /// <see cref="ProposeResult.ConfigurationChangeRefused"/> if the target is not an eligible voter.
+    /// </returns>
     public ProposeResult TransferLeadership(NodeId target)
     {
         Enter();
@@ -292,11 +340,14 @@ public sealed class RaftNode
         return _transfer.Transfer(target);
     }
 
-    /// <summary>Gives up leadership without a successor, provided that the other voters can elect a leader without this replica.</summary>
+    /// <summary>
+    /// Gives up leadership without a successor, provided that the other voters can elect a leader without this replica.
+    /// </summary>
     public void StepDownIfDispensable()
     {
         Enter();
-        if (IsLeader && !IsTransferring && !IsAsleep && _transfer.CanOthersElect()) _leader.StepDown();
+        if (IsLeader && !IsTransferring && !IsAsleep && _transfer.CanOthersElect())
+            _leader.StepDown();
     }
 
     /// <summary>Reports that a hard state is durable. Reports may be delayed, but must be in order.</summary>
@@ -308,19 +359,21 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Reports that entries up to <paramref name="lastIndex"/>, which has the given term, may be acknowledged. Use this overload only if the log
-    /// drops in-flight completions on truncation; otherwise also pass the generation.
+    /// Reports that entries up to <paramref name="lastIndex"/>, which has the given term, may be acknowledged. Use this
+    /// overload only if the log drops in-flight completions on truncation; otherwise also pass the generation.
     /// </summary>
     public void EntriesAckable(LogIndex lastIndex, Term term) => EntriesAckable(lastIndex, term, _state.Log.Generation);
 
     /// <summary>
-    /// Reports that entries up to <paramref name="lastIndex"/> may be acknowledged: they are durable, or written in a group that requires no fsync. A
-    /// replica that later loses them must restart with <see cref="RestoredState.IsSuspect"/>. Ignored if the log has since been truncated or reset
+    /// Reports that entries up to <paramref name="lastIndex"/> may be acknowledged: they are durable, or written in a
+    /// group that requires no fsync. A replica that later loses them must restart with
+    /// <see cref="RestoredState.IsSuspect"/>. Ignored if the log has since been truncated or reset
     /// (<see cref="Ready.LogGeneration"/>), or if the entry has a different term.
     /// </summary>
     public void EntriesAckable(LogIndex lastIndex, Term term, long logGeneration)
     {
-        if (!_state.Log.Ackable(lastIndex, term, logGeneration)) return;
+        if (!_state.Log.Ackable(lastIndex, term, logGeneration))
+            return;
         if (IsLeader)
         {
             _leader.MaybeCommit();
@@ -334,10 +387,15 @@ public sealed class RaftNode
         ApplyRoleChange();
     }
 
-    /// <summary>Reports that a chunk from <see cref="Ready.SnapshotChunks"/> is written (not necessarily durable).</summary>
+    /// <summary>
+    /// Reports that a chunk from <see cref="Ready.SnapshotChunks"/> is written (not necessarily durable).
+    /// </summary>
     public void SnapshotChunkWritten(in SnapshotChunk chunk) => _snapshots.OnChunkWritten(chunk);
 
-    /// <summary>Reports that <see cref="Ready.InstallSnapshot"/> is durable, and the log and state machine have been reset to it.</summary>
+    /// <summary>
+    /// Reports that <see cref="Ready.InstallSnapshot"/> is durable, and the log and state machine have been reset to
+    /// it.
+    /// </summary>
     public void SnapshotInstalled(SnapshotDescriptor snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -346,7 +404,9 @@ public sealed class RaftNode
         _handedOutCommit = LogIndex.Max(_handedOutCommit, _state.CommitIndex);
     }
 
-    /// <summary>Reports a failed chunk write or snapshot install (CRC mismatch). The leader resends the snapshot from the start.</summary>
+    /// <summary>
+    /// Reports a failed chunk write or snapshot install (CRC mismatch). The leader resends the snapshot from the start.
+    /// </summary>
     public void SnapshotInstallFailed(SnapshotDescriptor snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -358,28 +418,37 @@ public sealed class RaftNode
     {
         ArgumentNullException.ThrowIfNull(snapshot);
         Invariant.Check(snapshot.LastIndex <= CommitIndex);
-        if (_state.Snapshot is null || snapshot.LastIndex > _state.Snapshot.LastIndex) _state.Snapshot = snapshot;
-    }
-
-    /// <summary>Reports that the snapshot being sent to a follower no longer exists. The follower gets the newest snapshot instead.</summary>
-    public void SnapshotUnavailable(NodeId follower)
-    {
-        if (IsLeader) _leader.OnSnapshotUnavailable(follower);
-    }
-
-    /// <summary>Reports dropped messages or a broken connection to a peer. In-flight data is resent when the peer responds.</summary>
-    public void PeerUnreachable(NodeId peer)
-    {
-        if (IsLeader) _leader.OnUnreachable(peer);
+        if (_state.Snapshot is null || snapshot.LastIndex > _state.Snapshot.LastIndex)
+            _state.Snapshot = snapshot;
     }
 
     /// <summary>
-    /// Reports that a broker is down or has restarted. Its replica is neither active nor in sync until it responds and catches up. Does not wake the
-    /// group.
+    /// Reports that the snapshot being sent to a follower no longer exists. The follower gets the newest snapshot
+    /// instead.
+    /// </summary>
+    public void SnapshotUnavailable(NodeId follower)
+    {
+        if (IsLeader)
+            _leader.OnSnapshotUnavailable(follower);
+    }
+
+    /// <summary>
+    /// Reports dropped messages or a broken connection to a peer. In-flight data is resent when the peer responds.
+    /// </summary>
+    public void PeerUnreachable(NodeId peer)
+    {
+        if (IsLeader)
+            _leader.OnUnreachable(peer);
+    }
+
+    /// <summary>
+    /// Reports that a broker is down or has restarted. Its replica is neither active nor in sync until it responds and
+    /// catches up. Does not wake the group.
     /// </summary>
     public void BrokerLost(NodeId broker)
     {
-        if (IsLeader) _leader.OnBrokerLost(broker);
+        if (IsLeader)
+            _leader.OnBrokerLost(broker);
     }
 
     /// <summary>Collects the pending effects. Returns false if there are none.</summary>
@@ -429,35 +498,44 @@ public sealed class RaftNode
         _state.SnapshotChunks.Advance();
     }
 
-    /// <summary>Gets the progress of a member, possibly the leader itself. Returns false on a non-leader and for non-members.</summary>
+    /// <summary>
+    /// Gets the progress of a member, possibly the leader itself. Returns false on a non-leader and for non-members.
+    /// </summary>
     public bool TryGetProgress(NodeId node, out PeerProgress progress)
     {
         progress = default;
-        if (!IsLeader || _leader.Peers.Find(node) is not { } peer) return false;
+        if (!IsLeader || _leader.Peers.Find(node) is not { } peer)
+            return false;
         progress = _leader.Describe(peer);
         return true;
     }
 
-    /// <summary>Fills <paramref name="destination"/> with the members' progress, by node; returns how many there are.</summary>
+    /// <summary>
+    /// Fills <paramref name="destination"/> with the members' progress, by node; returns how many there are.
+    /// </summary>
     public int CopyProgress(Span<PeerProgress> destination)
     {
-        if (!IsLeader) return 0;
+        if (!IsLeader)
+            return 0;
         var peers = _leader.Peers.All;
-        for (var i = 0; i < peers.Length && i < destination.Length; i++) destination[i] = _leader.Describe(peers[i]);
+        for (var i = 0; i < peers.Length && i < destination.Length; i++)
+            destination[i] = _leader.Describe(peers[i]);
         return peers.Length;
     }
 
     /// <summary>
-    /// Counts the non-witness voters, including the leader, that have acknowledged <paramref name="index"/>. A write may require more replicas than
-    /// the majority that commits it. Returns 0 on a non-leader.
+    /// Counts the non-witness voters, including the leader, that have acknowledged <paramref name="index"/>. A write
+    /// may require more replicas than the majority that commits it. Returns 0 on a non-leader.
     /// </summary>
     public int CountVotersHolding(LogIndex index)
     {
-        if (!IsLeader) return 0;
+        if (!IsLeader)
+            return 0;
         var count = 0;
         foreach (var peer in _leader.Peers.All)
         {
-            if (peer.IsVoter && !peer.IsWitness && (peer.IsSelf ? AckableIndex : peer.Ackable) >= index) count++;
+            if (peer.IsVoter && !peer.IsWitness && (peer.IsSelf ? AckableIndex : peer.Ackable) >= index)
+                count++;
         }
 
         return count;
@@ -469,7 +547,8 @@ public sealed class RaftNode
 
     /// <summary>The same as <see cref="EntriesAckable(LogIndex, Term, long)"/>.</summary>
     [Obsolete("Use EntriesAckable")]
-    public void EntriesFlushed(LogIndex lastIndex, Term term, long logGeneration) => EntriesAckable(lastIndex, term, logGeneration);
+    public void EntriesFlushed(LogIndex lastIndex, Term term, long logGeneration) =>
+        EntriesAckable(lastIndex, term, logGeneration);
 
     /// <summary>The same as <see cref="CountVotersHolding"/>.</summary>
     [Obsolete("Use CountVotersHolding")]
@@ -480,15 +559,19 @@ public sealed class RaftNode
     public void Validate()
     {
         // During a snapshot install, the driver's log is ahead of the core's state.
-        if (_state.Installing is not null) return;
+        if (_state.Installing is not null)
+            return;
         _state.Validate();
-        if (IsLeader) _leader.Validate();
+        if (IsLeader)
+            _leader.Validate();
     }
 
     private void Enter() => Invariant.Check(!_isReadyOut);
 
     private bool IsForThisReplica(in RaftMessage message) =>
-        message.To == SelfId && message.From != SelfId && !message.From.IsNone
+        message.To == SelfId
+        && message.From != SelfId
+        && !message.From.IsNone
         && (message.ToReplica == Guid.Empty || message.ToReplica == ReplicaUuid)
         && (!message.IsResponse || IsFromCounterpart(message));
 
@@ -499,37 +582,49 @@ public sealed class RaftNode
         return Configuration.IsMember(sender) || sender == _state.Leader;
     }
 
-    /// <summary>The common term check (Raft figure 2, rules for all servers). Returns false if the message must not be dispatched.</summary>
+    /// <summary>
+    /// The common term check (Raft figure 2, rules for all servers). Returns false if the message must not be
+    /// dispatched.
+    /// </summary>
     private bool CheckTerm(in RaftMessage message)
     {
         if (message.Term > Term)
         {
             // The term must not be raised by a pre-vote, or by a vote request that arrives while the leader is alive.
-            if (message.Kind == RaftMessageKind.PreVoteRequest) return true;
-            if (message.Kind == RaftMessageKind.VoteRequest && _state.IsInLeaderLease && !message.Urgent) return false;
+            if (message.Kind == RaftMessageKind.PreVoteRequest)
+                return true;
+            if (message.Kind == RaftMessageKind.VoteRequest && _state.IsInLeaderLease && !message.Urgent)
+                return false;
             _state.BecomeFollower(message.Term, LeaderIn(message));
             return true;
         }
 
         if (message.Term < Term)
         {
-            if (message.IsFromLeader && message.Kind != RaftMessageKind.TimeoutNow) _follower.RespondToStaleLeader(message);
+            if (message.IsFromLeader && message.Kind != RaftMessageKind.TimeoutNow)
+                _follower.RespondToStaleLeader(message);
 
             // A lagging voter grants a pre-vote with its own, lower term. CampaignTerm identifies the round.
-            return message.Kind is RaftMessageKind.PreVoteRequest or RaftMessageKind.VoteRequest or RaftMessageKind.PreVoteResponse;
+            return message.Kind
+                is RaftMessageKind.PreVoteRequest
+                    or RaftMessageKind.VoteRequest
+                    or RaftMessageKind.PreVoteResponse;
         }
 
         // Election safety: there is at most one leader per term.
-        if (!message.IsFromLeader || message.Kind == RaftMessageKind.TimeoutNow) return true;
+        if (!message.IsFromLeader || message.Kind == RaftMessageKind.TimeoutNow)
+            return true;
         Invariant.Check(Role != RaftRole.Leader);
-        if (Role != RaftRole.Follower || LeaderId.IsNone) _state.BecomeFollower(Term, LeaderIn(message));
+        if (Role != RaftRole.Follower || LeaderId.IsNone)
+            _state.BecomeFollower(Term, LeaderIn(message));
         Invariant.Check(_state.Leader.Node == message.From);
         return true;
     }
 
-    private static Member LeaderIn(in RaftMessage message) => message.IsFromLeader && message.Kind != RaftMessageKind.TimeoutNow
-        ? new Member(message.From, message.FromReplica)
-        : new Member(NodeId.None, Guid.Empty);
+    private static Member LeaderIn(in RaftMessage message) =>
+        message.IsFromLeader && message.Kind != RaftMessageKind.TimeoutNow
+            ? new Member(message.From, message.FromReplica)
+            : new Member(NodeId.None, Guid.Empty);
 
     private void Dispatch(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
@@ -543,25 +638,54 @@ public sealed class RaftNode
         var peer = IsLeader && message.IsResponse ? _leader.Peers.Find(sender) : null;
         switch (message.Kind)
         {
-            case RaftMessageKind.PreVoteRequest: _election.OnPreVoteRequest(message); break;
-            case RaftMessageKind.VoteRequest: _election.OnVoteRequest(message); break;
-            case RaftMessageKind.PreVoteResponse or RaftMessageKind.VoteResponse: _election.OnVote(message, sender); break;
-            case RaftMessageKind.AppendEntries: _follower.OnAppend(message, entries); break;
-            case RaftMessageKind.Heartbeat: _follower.OnHeartbeat(message); break;
-            case RaftMessageKind.InstallSnapshot: _snapshots.OnChunk(message); break;
-            case RaftMessageKind.TimeoutNow: _election.OnTimeoutNow(message); break;
-            case RaftMessageKind.ReadIndexRequest: _reads.OnRequest(message); break;
-            case RaftMessageKind.ReadIndexResponse when sender == _state.Leader: _reads.OnResponse(message); break;
+            case RaftMessageKind.PreVoteRequest:
+                _election.OnPreVoteRequest(message);
+                break;
+            case RaftMessageKind.VoteRequest:
+                _election.OnVoteRequest(message);
+                break;
+            case RaftMessageKind.PreVoteResponse or RaftMessageKind.VoteResponse:
+                _election.OnVote(message, sender);
+                break;
+            case RaftMessageKind.AppendEntries:
+                _follower.OnAppend(message, entries);
+                break;
+            case RaftMessageKind.Heartbeat:
+                _follower.OnHeartbeat(message);
+                break;
+            case RaftMessageKind.InstallSnapshot:
+                _snapshots.OnChunk(message);
+                break;
+            case RaftMessageKind.TimeoutNow:
+                _election.OnTimeoutNow(message);
+                break;
+            case RaftMessageKind.ReadIndexRequest:
+                _reads.OnRequest(message);
+                break;
+            case RaftMessageKind.ReadIndexResponse when sender == _state.Leader:
+                _reads.OnResponse(message);
+                break;
             case RaftMessageKind.AppendEntriesResponse when peer is not null:
-                if (message is { Rejected: true, Urgent: true } && !_transfer.Declined(sender)) _leader.OnEntryRequest(message);
+                if (message is { Rejected: true, Urgent: true } && !_transfer.Declined(sender))
+                    _leader.OnEntryRequest(message);
                 _leader.OnAppendResponse(message, peer);
                 break;
-            case RaftMessageKind.HeartbeatResponse when peer is not null: _leader.OnHeartbeatResponse(message, peer); break;
-            case RaftMessageKind.InstallSnapshotResponse when peer is not null: _leader.OnSnapshotResponse(message, peer); break;
-            default: break;
+            case RaftMessageKind.HeartbeatResponse when peer is not null:
+                _leader.OnHeartbeatResponse(message, peer);
+                break;
+            case RaftMessageKind.InstallSnapshotResponse when peer is not null:
+                _leader.OnSnapshotResponse(message, peer);
+                break;
+            default:
+                break;
         }
 
-        if (message.IsFromLeader) _state.CheckObsoleteConfiguration(_state.Membership.Current, _state.Membership.CurrentIndex, message.CommitIndex);
+        if (message.IsFromLeader)
+            _state.CheckObsoleteConfiguration(
+                _state.Membership.Current,
+                _state.Membership.CurrentIndex,
+                message.CommitIndex
+            );
     }
 
     /// <summary>Sets up or tears down leader state after a role change.</summary>
@@ -593,7 +717,15 @@ public sealed class RaftNode
         }
     }
 
-    private bool HasEffects() => _state.HardState != _state.HandedOut || _state.Log.HasEffects || _snapshots.ToInstall is not null
-        || _state.Messages.HasNew || _state.ReadStates.HasNew || _state.SnapshotChunks.HasNew
-        || _state.CommitIndex > _handedOutCommit || _state.RoleChanged || _state.ConfigurationChanged || _state.SnapshotWanted;
+    private bool HasEffects() =>
+        _state.HardState != _state.HandedOut
+        || _state.Log.HasEffects
+        || _snapshots.ToInstall is not null
+        || _state.Messages.HasNew
+        || _state.ReadStates.HasNew
+        || _state.SnapshotChunks.HasNew
+        || _state.CommitIndex > _handedOutCommit
+        || _state.RoleChanged
+        || _state.ConfigurationChanged
+        || _state.SnapshotWanted;
 }

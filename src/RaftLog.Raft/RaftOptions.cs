@@ -2,7 +2,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>The settings of one replica. Times are in ticks; the driver defines the tick length and calls <see cref="RaftNode.Tick"/>.</summary>
+/// <summary>
+/// The settings of one replica. Times are in ticks; the driver defines the tick length and calls
+/// <see cref="RaftNode.Tick"/>.
+/// </summary>
 public sealed record RaftOptions
 {
     /// <summary>The highest <see cref="Priority"/>, which adds no election delay.</summary>
@@ -12,8 +15,9 @@ public sealed record RaftOptions
     public required NodeId SelfId { get; init; }
 
     /// <summary>
-    /// A follower campaigns after one to two times this long without leader contact, chosen at random. It also withholds votes for this long after
-    /// leader contact. 2 to 10,000 ticks, and more than <see cref="HeartbeatTicks"/>.
+    /// A follower campaigns after one to two times this long without leader contact, chosen at random. It also
+    /// withholds votes for this long after leader contact. 2 to 10,000 ticks, and more than
+    /// <see cref="HeartbeatTicks"/>.
     /// </summary>
     public int ElectionTimeoutTicks { get; init; } = 12;
 
@@ -21,14 +25,14 @@ public sealed record RaftOptions
     public int HeartbeatTicks { get; init; } = 2;
 
     /// <summary>
-    /// The margin by which a lease expires before the followers may vote again. Covers clock drift and tick granularity. At least 1 tick, and less
-    /// than <see cref="ElectionTimeoutTicks"/>.
+    /// The margin by which a lease expires before the followers may vote again. Covers clock drift and tick
+    /// granularity. At least 1 tick, and less than <see cref="ElectionTimeoutTicks"/>.
     /// </summary>
     public int LeaseMarginTicks { get; init; } = 2;
 
     /// <summary>
-    /// Lets <see cref="RaftNode.TryLeaseRead"/> succeed without a round trip. A restarted replica then withholds votes for one election timeout,
-    /// because a leader's lease may still depend on it.
+    /// Lets <see cref="RaftNode.TryLeaseRead"/> succeed without a round trip. A restarted replica then withholds votes
+    /// for one election timeout, because a leader's lease may still depend on it.
     /// </summary>
     public bool LeaseReads { get; init; } = true;
 
@@ -36,31 +40,36 @@ public sealed record RaftOptions
     public bool PreVote { get; init; } = true;
 
     /// <summary>
-    /// Makes a leader step down after an election timeout without responses from a quorum, and makes replicas withhold votes while their leader is
-    /// alive (thesis §6.2, §4.2.3).
+    /// Makes a leader step down after an election timeout without responses from a quorum, and makes replicas withhold
+    /// votes while their leader is alive (thesis §6.2, §4.2.3).
     /// </summary>
     public bool CheckQuorum { get; init; } = true;
 
     /// <summary>
-    /// The election priority, 0 to <see cref="PriorityMax"/>. Each step below the maximum delays campaigns by a tenth of an election timeout.
+    /// The election priority, 0 to <see cref="PriorityMax"/>. Each step below the maximum delays campaigns by a tenth
+    /// of an election timeout.
     /// </summary>
     public int Priority { get; init; } = PriorityMax;
 
     /// <summary>The maximum number of in-flight AppendEntries per follower, 1 to 4,096.</summary>
     public int MaxInflightMessages { get; init; } = 64;
 
-    /// <summary>The approximate maximum size of the entries in one AppendEntries; at least 1. A larger entry is sent alone.</summary>
+    /// <summary>
+    /// The approximate maximum size of the entries in one AppendEntries; at least 1. A larger entry is sent alone.
+    /// </summary>
     public long MaxAppendBytes { get; init; } = 1 << 20;
 
     /// <summary>
-    /// The limit on a leader's payload bytes that are not yet both committed and locally durable. Above it, <see cref="RaftNode.Propose"/> rejects
-    /// proposals, unless nothing is outstanding. A follower with a larger disk backlog applies backpressure to the leader.
+    /// The limit on a leader's payload bytes that are not yet both committed and locally durable. Above it,
+    /// <see cref="RaftNode.Propose"/> rejects proposals, unless nothing is outstanding. A follower with a larger disk
+    /// backlog applies backpressure to the leader.
     /// </summary>
     public long MaxUncommittedBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Sends a new commit index immediately if there are no entries to carry it. Intended for state machines that are read on every replica. If
-    /// false, the next append or heartbeat carries the index, which saves a message and a wake-up per commit under light load.
+    /// Sends a new commit index immediately if there are no entries to carry it. Intended for state machines that are
+    /// read on every replica. If false, the next append or heartbeat carries the index, which saves a message and a
+    /// wake-up per commit under light load.
     /// </summary>
     public bool AnnounceCommits { get; init; } = true;
 
@@ -74,8 +83,8 @@ public sealed record RaftOptions
     public long SnapshotBytesPerTick { get; init; } = 8 << 20;
 
     /// <summary>
-    /// The maximum lag of an in-sync follower; at least 1 tick. Rejoining requires a smaller lag (<see cref="PeerProgress.IsInSync"/>). The core only
-    /// reports this state and never uses it to commit.
+    /// The maximum lag of an in-sync follower; at least 1 tick. Rejoining requires a smaller lag
+    /// (<see cref="PeerProgress.IsInSync"/>). The core only reports this state and never uses it to commit.
     /// </summary>
     public int InSyncTicks { get; init; } = 120;
 
@@ -100,6 +109,7 @@ public sealed record RaftOptions
 
     private static void Require(bool holds, string name)
     {
-        if (!holds) throw new ArgumentException($"{name} is outside its documented range.", name);
+        if (!holds)
+            throw new ArgumentException($"{name} is outside its documented range.", name);
     }
 }

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The state shared by a replica's rule classes: the state of Raft figure 2, the timers, and the effects for the next <see cref="Ready"/>. Only this
-/// class changes the term, vote, role, leader and commit index.
+/// The state shared by a replica's rule classes: the state of Raft figure 2, the timers, and the effects for the next
+/// <see cref="Ready"/>. Only this class changes the term, vote, role, leader and commit index.
 /// </summary>
 internal sealed class ReplicaState
 {
@@ -25,18 +25,27 @@ internal sealed class ReplicaState
         Vote = restored.HardState.Vote;
         Durable = HandedOut = restored.HardState;
         CommitIndex = ValidatedIndex = restored.CommitIndex;
-        if (restored.IsSuspect || restored.IsRefilling) MarkSuspect();
+        if (restored.IsSuspect || restored.IsRefilling)
+            MarkSuspect();
         IsRefilling = restored.IsRefilling;
         Snapshot = restored.Snapshot;
         ElectionFloor = restored.ElectionFloor;
         _missedConfiguration = restored.MissedConfiguration;
 
-        // Even if the voters are the same again, the log lacks the configurations in between, and a candidate may have one of those.
-        if (IsSuspect && !IsRefilling && ElectionFloor is { } floor && Membership.CurrentIndex < floor.Index && !LastPosition.Reaches(floor))
+        // Even if the voters are the same again, the log lacks the configurations in between, and a candidate may have
+        // one of those.
+        if (
+            IsSuspect
+            && !IsRefilling
+            && ElectionFloor is { } floor
+            && Membership.CurrentIndex < floor.Index
+            && !LastPosition.Reaches(floor)
+        )
             _missedConfiguration ??= floor.Index;
 
         // Trap 9: if the log's term exceeds the persisted term, the hard state was lost, including the vote.
-        if (Term < Log.LastTerm) throw new InvalidHardStateException(Term, Log.LastTerm);
+        if (Term < Log.LastTerm)
+            throw new InvalidHardStateException(Term, Log.LastTerm);
         Invariant.Check(CommitIndex >= Log.Boundary && CommitIndex <= Log.LastIndex);
         Invariant.Check(restored.AckableIndex <= Log.LastIndex);
 
@@ -61,7 +70,9 @@ internal sealed class ReplicaState
 
     public NodeId Vote { get; private set; }
 
-    /// <summary>The UUID of the replica voted for. Empty after a restart, because the hard state stores only the node id.</summary>
+    /// <summary>
+    /// The UUID of the replica voted for. Empty after a restart, because the hard state stores only the node id.
+    /// </summary>
     public Guid VoteReplica { get; private set; }
 
     public Member Leader { get; private set; } = new(NodeId.None, Guid.Empty);
@@ -73,10 +84,14 @@ internal sealed class ReplicaState
 
     public LogIndex CommitIndex { get; private set; }
 
-    /// <summary>The highest index known to match the current leader's log. Later entries are never acknowledged or committed.</summary>
+    /// <summary>
+    /// The highest index known to match the current leader's log. Later entries are never acknowledged or committed.
+    /// </summary>
     public LogIndex ValidatedIndex { get; private set; }
 
-    /// <summary>The term at <see cref="ValidatedIndex"/>, which a witness reports to its leader; 0 for other replicas.</summary>
+    /// <summary>
+    /// The term at <see cref="ValidatedIndex"/>, which a witness reports to its leader; 0 for other replicas.
+    /// </summary>
     public Term WitnessedTerm => IsWitness && Installing is null ? Log.TermAt(ValidatedIndex) : Term.Zero;
 
     /// <summary>The highest <see cref="RaftMessage.Sequence"/> processed from the current leader.</summary>
@@ -90,18 +105,30 @@ internal sealed class ReplicaState
 
     public bool HasMissedConfiguration => _missedConfiguration is not null;
 
-    /// <summary>See <see cref="RestoredState.ElectionFloor"/>. It rises with the first commit of each term, and with each committed membership change.</summary>
+    /// <summary>
+    /// See <see cref="RestoredState.ElectionFloor"/>. It rises with the first commit of each term, and with each
+    /// committed membership change.
+    /// </summary>
     public LogPosition? ElectionFloor { get; private set; }
 
     public LogPosition LastPosition => new(Log.LastTerm, Log.LastIndex);
 
-    /// <summary>False while this log is known to lack the group's configuration, or is an empty one that is being refilled.</summary>
-    public bool IsEligibleCandidate => Supports(LastPosition) && !(IsRefilling && Log.LastIndex == LogIndex.Zero) && (ElectionFloor is not null || !HasMissedConfiguration);
+    /// <summary>
+    /// False while this log is known to lack the group's configuration, or is an empty one that is being refilled.
+    /// </summary>
+    public bool IsEligibleCandidate =>
+        Supports(LastPosition)
+        && !(IsRefilling && Log.LastIndex == LogIndex.Zero)
+        && (ElectionFloor is not null || !HasMissedConfiguration);
 
-    /// <summary>Identifies the current suspicion, so that only a message with this nonce can lift it; 0 if not suspect.</summary>
+    /// <summary>
+    /// Identifies the current suspicion, so that only a message with this nonce can lift it; 0 if not suspect.
+    /// </summary>
     public long SuspectNonce { get; private set; }
 
-    /// <summary>True if this term was won only by a unanimous vote that included suspects. Acknowledged entries may be missing.</summary>
+    /// <summary>
+    /// True if this term was won only by a unanimous vote that included suspects. Acknowledged entries may be missing.
+    /// </summary>
     public bool ElectedBySuspects { get; set; }
 
     /// <summary>The snapshot that the driver is installing. The log must not change in the meantime.</summary>
@@ -137,37 +164,46 @@ internal sealed class ReplicaState
 
     public HardState HardState => new(Term, Vote, Self.ReplicaUuid);
 
-    /// <summary>True if the current term is persisted, so no entry or vote of this term can survive a crash without it (traps 2 and 9).</summary>
+    /// <summary>
+    /// True if the current term is persisted, so no entry or vote of this term can survive a crash without it (traps 2
+    /// and 9).
+    /// </summary>
     public bool IsTermDurable => Durable.Term == Term;
 
     /// <summary>
-    /// True once this leader has committed an entry in its term. Only then does its commit index cover all earlier commits (Raft §8).
+    /// True once this leader has committed an entry in its term. Only then does its commit index cover all earlier
+    /// commits (Raft §8).
     /// </summary>
     public bool HasCommittedOwnTerm => Role == RaftRole.Leader && Log.TermAt(CommitIndex) == Term;
 
     /// <summary>
-    /// Leader stickiness: true while this replica is the leader or had recent leader contact, and so withholds votes (thesis §4.2.3, §6.4.1).
+    /// Leader stickiness: true while this replica is the leader or had recent leader contact, and so withholds votes
+    /// (thesis §4.2.3, §6.4.1).
     /// </summary>
-    public bool IsInLeaderLease => Options.CheckQuorum && (Role == RaftRole.Leader || Now - LastLeaderContact < Options.ElectionTimeoutTicks);
+    public bool IsInLeaderLease =>
+        Options.CheckQuorum && (Role == RaftRole.Leader || Now - LastLeaderContact < Options.ElectionTimeoutTicks);
 
     public void AdvanceTick() => Now++;
 
-    /// <summary>Handles the loss of the leader's broker: ends leader stickiness and schedules a campaign after the jitter.</summary>
+    /// <summary>
+    /// Handles the loss of the leader's broker: ends leader stickiness and schedules a campaign after the jitter.
+    /// </summary>
     public void LoseLeader(int jitterTicks)
     {
         LastLeaderContact = long.MinValue / 2;
         ElectionDeadline = Now + jitterTicks + (Willingness == Willingness.Willing ? 0 : Options.ElectionTimeoutTicks);
     }
 
-    public RaftMessage To(Member member, RaftMessageKind kind) => new()
-    {
-        Kind = kind,
-        From = Self.Node,
-        To = member.Node,
-        FromReplica = Self.ReplicaUuid,
-        ToReplica = member.ReplicaUuid,
-        Term = Term,
-    };
+    public RaftMessage To(Member member, RaftMessageKind kind) =>
+        new()
+        {
+            Kind = kind,
+            From = Self.Node,
+            To = member.Node,
+            FromReplica = Self.ReplicaUuid,
+            ToReplica = member.ReplicaUuid,
+            Term = Term,
+        };
 
     public RaftMessage Reply(in RaftMessage request, RaftMessageKind kind) =>
         To(new Member(request.From, request.FromReplica), kind);
@@ -187,12 +223,16 @@ internal sealed class ReplicaState
 
         // Drop queued appends: their ranges may soon hold another leader's entries.
         var led = Role == RaftRole.Leader;
-        if (led) Messages.RemoveNew(static message => message.Kind == RaftMessageKind.AppendEntries);
-        if (moved || leader != Leader) ClearLeader(leader);
+        if (led)
+            Messages.RemoveNew(static message => message.Kind == RaftMessageKind.AppendEntries);
+        if (moved || leader != Leader)
+            ClearLeader(leader);
         Become(RaftRole.Follower);
 
-        // Only a granted vote or leader contact restarts a running timer. Otherwise a candidate that cannot win would delay one that can.
-        if (led) RestartElectionTimer(newTimeout: true);
+        // Only a granted vote or leader contact restarts a running timer. Otherwise a candidate that cannot win would
+        // delay one that can.
+        if (led)
+            RestartElectionTimer(newTimeout: true);
     }
 
     /// <summary>Follower or candidate → pre-candidate: the election timeout passed. Term and vote stay.</summary>
@@ -233,78 +273,103 @@ internal sealed class ReplicaState
 
     public void Persisted(in HardState durable)
     {
-        if (durable.Term >= Durable.Term) Durable = durable;
+        if (durable.Term >= Durable.Term)
+            Durable = durable;
     }
 
     /// <summary>Records contact from the current leader. Any message counts, not only a successful append.</summary>
     public void RecordLeaderContact(long sequence)
     {
         LastLeaderContact = Now;
-        if (sequence > LastSequence) LastSequence = sequence;
+        if (sequence > LastSequence)
+            LastSequence = sequence;
         RestartElectionTimer(newTimeout: false);
     }
 
     public void Validated(LogIndex index)
     {
         Invariant.Check(index <= Log.LastIndex);
-        if (index > ValidatedIndex) ValidatedIndex = index;
+        if (index > ValidatedIndex)
+            ValidatedIndex = index;
     }
 
     public void AdvanceCommit(LogIndex index)
     {
         // The log is frozen during a snapshot install, so no entry may be reported as newly committed.
-        if (index <= CommitIndex || Installing is not null) return;
+        if (index <= CommitIndex || Installing is not null)
+            return;
         Invariant.Check(index <= Log.LastIndex);
         CommitIndex = index;
-        if (ValidatedIndex < index) ValidatedIndex = index;
+        if (ValidatedIndex < index)
+            ValidatedIndex = index;
         var settled = Membership.LastCommittedIndex;
         Membership.Committed(index);
-        if (Membership.LastCommittedIndex != settled || ElectionFloor?.Term < Term) RaiseFloor(new LogPosition(Log.TermAt(index), Membership.LastCommittedIndex));
+        if (Membership.LastCommittedIndex != settled || ElectionFloor?.Term < Term)
+            RaiseFloor(new LogPosition(Log.TermAt(index), Membership.LastCommittedIndex));
         ReevaluateSuspect();
     }
 
     /// <summary>Marks this replica as suspect: it may have lost acknowledged entries.</summary>
     public void MarkSuspect()
     {
-        if (IsSuspect) return;
+        if (IsSuspect)
+            return;
         IsSuspect = true;
         SuspectNonce = NewNonce();
     }
 
     /// <summary>
-    /// Marks a suspect replica as refilling if its configuration is obsolete. While catching up, a suspect replays old configurations, under which it
-    /// could win an election alone or with replicas that lost as much data. A committed configuration is obsolete if the current leader is not one of
-    /// its voters, because a leader steps down when its removal commits. Witnesses are exempt: they store no configurations and never campaign.
+    /// Marks a suspect replica as refilling if its configuration is obsolete. While catching up, a suspect replays old
+    /// configurations, under which it could win an election alone or with replicas that lost as much data. A committed
+    /// configuration is obsolete if the current leader is not one of its voters, because a leader steps down when its
+    /// removal commits. Witnesses are exempt: they store no configurations and never campaign.
     /// </summary>
     /// <param name="configuration">The configuration that is active on this replica, or about to be.</param>
     /// <param name="index">The configuration's log index.</param>
     /// <param name="commitIndex">The commit index reported by the leader.</param>
     public void CheckObsoleteConfiguration(RaftConfiguration configuration, LogIndex index, LogIndex commitIndex)
     {
-        if (IsWitness) return;
-        if (!IsSuspect || Role != RaftRole.Follower || Leader.Node.IsNone || commitIndex < index || configuration.IsVoter(Leader)) return;
+        if (IsWitness)
+            return;
+        if (
+            !IsSuspect
+            || Role != RaftRole.Follower
+            || Leader.Node.IsNone
+            || commitIndex < index
+            || configuration.IsVoter(Leader)
+        )
+            return;
         IsRefilling = true;
 
-        // The floor predates the change that made this leader a voter. Every log with an entry of its term has that change.
-        if (ElectionFloor is { } floor && LastPosition.Reaches(floor)) RaiseFloor(new LogPosition(Term, LogIndex.Zero));
+        // The floor predates the change that made this leader a voter. Every log with an entry of its term has that
+        // change.
+        if (ElectionFloor is { } floor && LastPosition.Reaches(floor))
+            RaiseFloor(new LogPosition(Term, LogIndex.Zero));
     }
 
-    /// <summary>Returns a random positive number that is unique across this replica's incarnations and in-flight messages.</summary>
+    /// <summary>
+    /// Returns a random positive number that is unique across this replica's incarnations and in-flight messages.
+    /// </summary>
     public long NewNonce() => ((long)_random.Next(int.MaxValue) << 31) + _random.Next(int.MaxValue) + 1;
 
-    public void ClearSuspect() => (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
-
-    /// <summary>False for a log that lacks a membership change which this replica may have acknowledged and forgotten.</summary>
-    public bool Supports(LogPosition log) =>
-        !(IsRefilling || HasMissedConfiguration) || (ElectionFloor is { } floor ? log.Reaches(floor) : !(log.Index < _missedConfiguration));
+    public void ClearSuspect() =>
+        (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
 
     /// <summary>
-    /// Lifts a leader's suspicion once it has committed in its term and holds the committed entries durably. A leader has every committed entry (Raft
-    /// §5.4.3).
+    /// False for a log that lacks a membership change which this replica may have acknowledged and forgotten.
+    /// </summary>
+    public bool Supports(LogPosition log) =>
+        !(IsRefilling || HasMissedConfiguration)
+        || (ElectionFloor is { } floor ? log.Reaches(floor) : !(log.Index < _missedConfiguration));
+
+    /// <summary>
+    /// Lifts a leader's suspicion once it has committed in its term and holds the committed entries durably. A leader
+    /// has every committed entry (Raft §5.4.3).
     /// </summary>
     public void ReevaluateSuspect()
     {
-        if (IsSuspect && HasCommittedOwnTerm && Log.AckableIndex >= CommitIndex) ClearSuspect();
+        if (IsSuspect && HasCommittedOwnTerm && Log.AckableIndex >= CommitIndex)
+            ClearSuspect();
     }
 
     /// <summary>Replaces the log, and everything derived from it, by a snapshot.</summary>
@@ -326,7 +391,8 @@ internal sealed class ReplicaState
             var timeout = Options.ElectionTimeoutTicks;
             var priority = Willingness == Willingness.Willing ? Options.Priority : 0;
             var handicap = (RaftOptions.PriorityMax - priority) * timeout / RaftOptions.PriorityMax;
-            if (IsSuspect) handicap += timeout;
+            if (IsSuspect)
+                handicap += timeout;
             _electionTimeout = timeout + handicap + _random.Next(timeout);
         }
 
@@ -344,7 +410,8 @@ internal sealed class ReplicaState
         Invariant.Check(Term >= Durable.Term);
         Invariant.Check(Membership.CurrentIndex <= Log.LastIndex);
         Invariant.Check(Role != RaftRole.Candidate || Vote == Self.Node);
-        if (Role != RaftRole.Leader) return;
+        if (Role != RaftRole.Leader)
+            return;
         Invariant.Check(IsTermDurable && Durable.Vote == Self.Node);
         Invariant.Check(Leader == Self);
         Invariant.Check(Log.LastTerm == Term);
@@ -352,7 +419,8 @@ internal sealed class ReplicaState
 
     private void RaiseFloor(LogPosition position)
     {
-        if (ElectionFloor is { } floor && position.Reaches(floor)) ElectionFloor = position;
+        if (ElectionFloor is { } floor && position.Reaches(floor))
+            ElectionFloor = position;
     }
 
     private void ClearLeader(Member leader)
@@ -368,7 +436,8 @@ internal sealed class ReplicaState
     private void Become(RaftRole role)
     {
         RoleChanged |= role != Role || HandedOut.Term != Term;
-        if (role != RaftRole.Leader) ElectedBySuspects = false;
+        if (role != RaftRole.Leader)
+            ElectedBySuspects = false;
         Role = role;
     }
 }

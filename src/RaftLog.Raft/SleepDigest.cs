@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A 12-byte digest of a set of <see cref="SleepTie"/>s, which brokers exchange instead of the set. It is a sum of hashes, so elements can be added
-/// and removed in any order in constant time.
+/// A 12-byte digest of a set of <see cref="SleepTie"/>s, which brokers exchange instead of the set. It is a sum of
+/// hashes, so elements can be added and removed in any order in constant time.
 /// </summary>
 /// <param name="Count">The number of elements.</param>
 /// <param name="Sum">The sum of their hashes modulo 2^64.</param>

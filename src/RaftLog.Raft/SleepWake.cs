@@ -11,7 +11,10 @@ public enum SleepWakeCause : byte
     /// <summary>The leader's broker reports a different set of quiesced groups. Call <c>Wake()</c>.</summary>
     DigestDiffers,
 
-    /// <summary>A follower's broker is back. Call <c>Wake()</c> on the leader, whose next heartbeat checks the follower's progress.</summary>
+    /// <summary>
+    /// A follower's broker is back. Call <c>Wake()</c> on the leader, whose next heartbeat checks the follower's
+    /// progress.
+    /// </summary>
     FollowerReturned,
 }
 

@@ -10,13 +10,17 @@ internal sealed class SnapshotReceiver(ReplicaState state)
     private long _received;
     private bool _isWriting;
 
-    /// <summary>A fully written snapshot to install. It is handed to the driver once no earlier entries are pending.</summary>
+    /// <summary>
+    /// A fully written snapshot to install. It is handed to the driver once no earlier entries are pending.
+    /// </summary>
     public SnapshotDescriptor? ToInstall { get; private set; }
 
     public void OnChunk(in RaftMessage message)
     {
-        if (message.Snapshot is not { } snapshot || !IsWellFormed(message, snapshot)) return;
-        if (state.Installing is not null) return;
+        if (message.Snapshot is not { } snapshot || !IsWellFormed(message, snapshot))
+            return;
+        if (state.Installing is not null)
+            return;
 
         // Check this first: an older snapshot must never replace committed entries (trap 11).
         if (snapshot.LastIndex <= state.CommitIndex)
@@ -25,7 +29,8 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             return;
         }
 
-        // Figure 13, rule 6: the log holds the snapshot's last entry, so it holds everything in the snapshot, and keeps what follows.
+        // Figure 13, rule 6: the log holds the snapshot's last entry, so it holds everything in the snapshot, and keeps
+        // what follows.
         if (state.Log.Matches(snapshot.LastIndex, snapshot.LastTerm))
         {
             state.Validated(snapshot.LastIndex);
@@ -34,11 +39,14 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             return;
         }
 
-        if (!IsSame(snapshot) || _sender != message.FromReplica) Begin(snapshot, message);
-        if (_isWriting) return;
+        if (!IsSame(snapshot) || _sender != message.FromReplica)
+            Begin(snapshot, message);
+        if (_isWriting)
+            return;
         if (message.SnapshotOffset != _received)
         {
-            // The chunk is a duplicate, predates a restart, or comes from a leader that does not know our position. Report where to resume.
+            // The chunk is a duplicate, predates a restart, or comes from a leader that does not know our position.
+            // Report where to resume.
             Respond(message, _received, done: false);
             return;
         }
@@ -49,13 +57,17 @@ internal sealed class SnapshotReceiver(ReplicaState state)
 
     public void OnChunkWritten(in SnapshotChunk chunk)
     {
-        if (!IsSame(chunk.Snapshot) || !_isWriting || chunk.Offset != _received) return;
+        if (!IsSame(chunk.Snapshot) || !_isWriting || chunk.Offset != _received)
+            return;
         _isWriting = false;
         _received = chunk.EndOffset;
         if (_received == chunk.Snapshot.Length)
         {
             // The log may have advanced during the transfer.
-            if (chunk.Snapshot.LastIndex > state.CommitIndex && !state.Log.Matches(chunk.Snapshot.LastIndex, chunk.Snapshot.LastTerm))
+            if (
+                chunk.Snapshot.LastIndex > state.CommitIndex
+                && !state.Log.Matches(chunk.Snapshot.LastIndex, chunk.Snapshot.LastTerm)
+            )
             {
                 state.Installing = ToInstall = chunk.Snapshot;
             }
@@ -63,12 +75,14 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             _receiving = null;
         }
 
-        if (state.Installing is null) ReportProgress(chunk.Snapshot, _received, done: false);
+        if (state.Installing is null)
+            ReportProgress(chunk.Snapshot, _received, done: false);
     }
 
     public void OnFailed(SnapshotDescriptor snapshot)
     {
-        if (!IsSame(snapshot) && (state.Installing is null || state.Installing.LastIndex != snapshot.LastIndex)) return;
+        if (!IsSame(snapshot) && (state.Installing is null || state.Installing.LastIndex != snapshot.LastIndex))
+            return;
         _receiving = null;
         _isWriting = false;
         _received = 0;
@@ -86,16 +100,22 @@ internal sealed class SnapshotReceiver(ReplicaState state)
 
     public SnapshotDescriptor? HandOut()
     {
-        if (ToInstall is null || state.Log.HasEffects) return null;
+        if (ToInstall is null || state.Log.HasEffects)
+            return null;
         var snapshot = ToInstall;
         ToInstall = null;
         return snapshot;
     }
 
-    private bool IsSame(SnapshotDescriptor snapshot) => _receiving is { } receiving
-        && receiving.LastIndex == snapshot.LastIndex && receiving.LastTerm == snapshot.LastTerm && receiving.Length == snapshot.Length;
+    private bool IsSame(SnapshotDescriptor snapshot) =>
+        _receiving is { } receiving
+        && receiving.LastIndex == snapshot.LastIndex
+        && receiving.LastTerm == snapshot.LastTerm
+        && receiving.Length == snapshot.Length;
 
-    /// <summary>Starts a new transfer. The same snapshot from a different sender also starts over, because its bytes may differ.</summary>
+    /// <summary>
+    /// Starts a new transfer. The same snapshot from a different sender also starts over, because its bytes may differ.
+    /// </summary>
     private void Begin(SnapshotDescriptor snapshot, in RaftMessage message)
     {
         _receiving = snapshot;
@@ -108,11 +128,15 @@ internal sealed class SnapshotReceiver(ReplicaState state)
     private static bool IsWellFormed(in RaftMessage message, SnapshotDescriptor snapshot)
     {
         var length = message.Chunk?.Length ?? 0;
-        return message.SnapshotOffset >= 0 && length == message.SnapshotLength && snapshot.Length >= 0
+        return message.SnapshotOffset >= 0
+            && length == message.SnapshotLength
+            && snapshot.Length >= 0
             && message.SnapshotOffset + length <= snapshot.Length
             && message.SnapshotDone == (message.SnapshotOffset + length == snapshot.Length)
             && (length > 0 || message.SnapshotDone)
-            && snapshot.LastIndex > LogIndex.Zero && snapshot.LastTerm <= message.Term && snapshot.Configuration.FindValidationError() is null;
+            && snapshot.LastIndex > LogIndex.Zero
+            && snapshot.LastTerm <= message.Term
+            && snapshot.Configuration.FindValidationError() is null;
     }
 
     private void Respond(in RaftMessage message, long received, bool done) =>
@@ -120,22 +144,25 @@ internal sealed class SnapshotReceiver(ReplicaState state)
 
     private void ReportProgress(SnapshotDescriptor snapshot, long received, bool done)
     {
-        if (state.Role != RaftRole.Follower || state.Leader.Node.IsNone) return;
+        if (state.Role != RaftRole.Follower || state.Leader.Node.IsNone)
+            return;
         Send(state.To(state.Leader, RaftMessageKind.InstallSnapshotResponse), snapshot, received, done);
     }
 
     private void Send(in RaftMessage response, SnapshotDescriptor snapshot, long received, bool done) =>
-        state.Send(response with
-        {
-            Snapshot = snapshot,
-            SnapshotOffset = received,
-            SnapshotDone = done,
-            MatchIndex = state.ValidatedIndex,
-            LastTerm = state.WitnessedTerm,
-            AckableIndex = LogIndex.Min(state.Log.AckableIndex, state.ValidatedIndex),
-            LastIndex = state.Log.LastIndex,
-            Sequence = state.LastSequence,
-            Suspect = state.IsSuspect,
-            SuspectNonce = state.SuspectNonce,
-        });
+        state.Send(
+            response with
+            {
+                Snapshot = snapshot,
+                SnapshotOffset = received,
+                SnapshotDone = done,
+                MatchIndex = state.ValidatedIndex,
+                LastTerm = state.WitnessedTerm,
+                AckableIndex = LogIndex.Min(state.Log.AckableIndex, state.ValidatedIndex),
+                LastIndex = state.Log.LastIndex,
+                Sequence = state.LastSequence,
+                Suspect = state.IsSuspect,
+                SuspectNonce = state.SuspectNonce,
+            }
+        );
 }

@@ -1,6 +1,9 @@
 namespace RaftLog.Raft;
 
-/// <summary>Sends a snapshot to a follower whose next entry has been trimmed (Raft §7). Transfers are chunked, throttled and resumable.</summary>
+/// <summary>
+/// Sends a snapshot to a follower whose next entry has been trimmed (Raft §7). Transfers are chunked, throttled and
+/// resumable.
+/// </summary>
 internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
 {
     private long _budgetBytes = state.Options.SnapshotBytesPerTick;
@@ -11,7 +14,8 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
     /// <summary>Allows a chunk to be resent if no response arrived within an election timeout.</summary>
     public void ExpireLostChunk(Progress peer)
     {
-        if (peer.SnapshotSentAt is { } sentAt && state.Now - sentAt >= state.Options.ElectionTimeoutTicks) peer.SnapshotSentAt = null;
+        if (peer.SnapshotSentAt is { } sentAt && state.Now - sentAt >= state.Options.ElectionTimeoutTicks)
+            peer.SnapshotSentAt = null;
     }
 
     public void Send(Progress peer)
@@ -30,30 +34,36 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
         }
 
         // Send while any budget remains, so that a chunk larger than the budget is not blocked forever.
-        if (peer.SnapshotSentAt is not null || _budgetBytes <= 0) return;
+        if (peer.SnapshotSentAt is not null || _budgetBytes <= 0)
+            return;
         var snapshot = peer.Snapshot!;
         var length = (int)Math.Min(state.Options.SnapshotChunkBytes, snapshot.Length - peer.SnapshotOffset);
         _budgetBytes -= length;
         peer.SnapshotSentAt = state.Now;
-        state.Send(state.To(peer.Member, RaftMessageKind.InstallSnapshot) with
-        {
-            Snapshot = snapshot,
-            SnapshotOffset = peer.SnapshotOffset,
-            SnapshotLength = length,
-            SnapshotDone = peer.SnapshotOffset + length == snapshot.Length,
-            CommitIndex = state.CommitIndex,
-            LastIndex = state.Log.LastIndex,
-            Sequence = clock.NextSequence(),
-            Suspect = peer.HasLostTail,
-            SuspectNonce = peer.ClearedNonce,
-        });
+        state.Send(
+            state.To(peer.Member, RaftMessageKind.InstallSnapshot) with
+            {
+                Snapshot = snapshot,
+                SnapshotOffset = peer.SnapshotOffset,
+                SnapshotLength = length,
+                SnapshotDone = peer.SnapshotOffset + length == snapshot.Length,
+                CommitIndex = state.CommitIndex,
+                LastIndex = state.Log.LastIndex,
+                Sequence = clock.NextSequence(),
+                Suspect = peer.HasLostTail,
+                SuspectNonce = peer.ClearedNonce,
+            }
+        );
     }
 
     public static void OnResponse(in RaftMessage message, Progress peer)
     {
-        if (peer.State != ProgressState.Snapshot) return;
-        if (message.Snapshot is not { } answered || answered.LastIndex != peer.Snapshot!.LastIndex) return;
-        if (message.SnapshotOffset < 0 || message.SnapshotOffset > peer.Snapshot.Length) return;
+        if (peer.State != ProgressState.Snapshot)
+            return;
+        if (message.Snapshot is not { } answered || answered.LastIndex != peer.Snapshot!.LastIndex)
+            return;
+        if (message.SnapshotOffset < 0 || message.SnapshotOffset > peer.Snapshot.Length)
+            return;
 
         // Continue from the follower's position, which may jump ahead after a resume or return to 0 after a restart.
         peer.SnapshotOffset = message.SnapshotOffset;

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Transfers leadership to a given voter (thesis §3.10): stops proposals, brings the target up to date and sends TimeoutNow. The transfer is aborted
-/// after an election timeout.
+/// Transfers leadership to a given voter (thesis §3.10): stops proposals, brings the target up to date and sends
+/// TimeoutNow. The transfer is aborted after an election timeout.
 /// </summary>
 internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
 {
@@ -13,15 +13,21 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     private bool _isTimeoutNowSent;
     private Term _releasedTerm = Term.None;
 
-    /// <summary>True once a TimeoutNow has been sent in this term. Leases are then disabled until the next term.</summary>
+    /// <summary>
+    /// True once a TimeoutNow has been sent in this term. Leases are then disabled until the next term.
+    /// </summary>
     public bool IsLeaseReleased => _releasedTerm == state.Term;
 
     public ProposeResult Transfer(NodeId node)
     {
-        if (state.Role != RaftRole.Leader) return ProposeResult.NotLeader;
-        if (leader.IsTransferring) return ProposeResult.TransferInProgress;
-        if (leader.Peers.Find(node) is not { IsVoter: true, HasLostTail: false, IsWitness: false } peer) return ProposeResult.ConfigurationChangeRefused;
-        if (peer.IsSelf) return ProposeResult.Accepted;
+        if (state.Role != RaftRole.Leader)
+            return ProposeResult.NotLeader;
+        if (leader.IsTransferring)
+            return ProposeResult.TransferInProgress;
+        if (leader.Peers.Find(node) is not { IsVoter: true, HasLostTail: false, IsWitness: false } peer)
+            return ProposeResult.ConfigurationChangeRefused;
+        if (peer.IsSelf)
+            return ProposeResult.Accepted;
         _target = peer.Member;
         _deadline = state.Now + state.Options.ElectionTimeoutTicks;
         _isTimeoutNowSent = false;
@@ -31,31 +37,36 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
 
     public void Tick()
     {
-        if (_target is not null && state.Now >= _deadline) Abort();
+        if (_target is not null && state.Now >= _deadline)
+            Abort();
     }
 
     public void Emit()
     {
-        if (_target is not { } target || _isTimeoutNowSent) return;
+        if (_target is not { } target || _isTimeoutNowSent)
+            return;
         if (state.Role != RaftRole.Leader || leader.Peers.Find(target) is not { IsVoter: true } peer)
         {
             Abort();
             return;
         }
 
-        if (peer.Match < state.Log.LastIndex || !CanElectSuccessor()) return;
+        if (peer.Match < state.Log.LastIndex || !CanElectSuccessor())
+            return;
         _isTimeoutNowSent = true;
         _releasedTerm = state.Term;
         state.Send(state.To(target, RaftMessageKind.TimeoutNow) with { Sequence = leader.Clock.NextSequence() });
     }
 
     /// <summary>
-    /// Aborts a transfer that the target declined. The TimeoutNow was already sent, so leases stay disabled for the rest of the term.
+    /// Aborts a transfer that the target declined. The TimeoutNow was already sent, so leases stay disabled for the
+    /// rest of the term.
     /// </summary>
     /// <returns>False if no TimeoutNow to that member is outstanding.</returns>
     public bool Declined(Member by)
     {
-        if (!_isTimeoutNowSent || _target != by) return false;
+        if (!_isTimeoutNowSent || _target != by)
+            return false;
         Abort();
         return true;
     }
@@ -66,7 +77,8 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
         var longest = LogIndex.Zero;
         foreach (var peer in leader.Peers.All)
         {
-            if (peer is { IsSelf: false, IsVoter: true, IsWitness: false }) longest = LogIndex.Max(longest, peer.Match);
+            if (peer is { IsSelf: false, IsVoter: true, IsWitness: false })
+                longest = LogIndex.Max(longest, peer.Match);
         }
 
         // A witness that is ahead of every other replica votes for none of them.
@@ -82,17 +94,21 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     }
 
     /// <summary>
-    /// The target's campaign deposes this leader even if it fails, and only a leader can clear suspects. A voter therefore counts as clean only after
-    /// it has responded as clean, not as soon as this leader lifts the suspicion. A leader that has not committed in its term serves no requests, so
-    /// it may always try.
+    /// The target's campaign deposes this leader even if it fails, and only a leader can clear suspects. A voter
+    /// therefore counts as clean only after it has responded as clean, not as soon as this leader lifts the suspicion.
+    /// A leader that has not committed in its term serves no requests, so it may always try.
     /// </summary>
-    private bool CanElectSuccessor() => !state.HasCommittedOwnTerm || ElectionQuorum.Evaluate(state.Membership.Current, StateOf) == QuorumResult.Complete;
+    private bool CanElectSuccessor() =>
+        !state.HasCommittedOwnTerm
+        || ElectionQuorum.Evaluate(state.Membership.Current, StateOf) == QuorumResult.Complete;
 
-    private VoterState StateOf(Member voter) => leader.Peers.Find(voter) switch
-    {
-        { IsSelf: true } => state.IsSuspect ? VoterState.Suspect : VoterState.Clean,
-        null or { IsLost: true } or { AckedSequence: 0 } => VoterState.Unavailable,
-        { ReportsSuspect: true } or { HasLostTail: true } => VoterState.Refilling, // may be only suspect; assume the worse
-        _ => VoterState.Clean,
-    };
+    private VoterState StateOf(Member voter) =>
+        leader.Peers.Find(voter) switch
+        {
+            { IsSelf: true } => state.IsSuspect ? VoterState.Suspect : VoterState.Clean,
+            null or { IsLost: true } or { AckedSequence: 0 } => VoterState.Unavailable,
+            // may be only suspect; assume the worse
+            { ReportsSuspect: true } or { HasLostTail: true } => VoterState.Refilling,
+            _ => VoterState.Clean,
+        };
 }

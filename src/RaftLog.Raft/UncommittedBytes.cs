@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Counts the payload bytes that a leader has appended and that are not yet both committed and locally durable. Uses a ring buffer with one slot per
-/// entry, which grows as needed and never shrinks.
+/// Counts the payload bytes that a leader has appended and that are not yet both committed and locally durable. Uses a
+/// ring buffer with one slot per entry, which grows as needed and never shrinks.
 /// </summary>
 internal sealed class UncommittedBytes
 {
@@ -16,8 +16,10 @@ internal sealed class UncommittedBytes
 
     public void Add(LogIndex last, int bytes)
     {
-        if (bytes == 0) return;
-        if (_count == _marks.Length) Grow();
+        if (bytes == 0)
+            return;
+        if (_count == _marks.Length)
+            Grow();
         _marks[(_start + _count++) & (_marks.Length - 1)] = (last, bytes);
         Total += bytes;
     }
@@ -38,7 +40,8 @@ internal sealed class UncommittedBytes
     private void Grow()
     {
         var larger = new (LogIndex, int)[Math.Max(16, _marks.Length * 2)];
-        for (var i = 0; i < _count; i++) larger[i] = _marks[(_start + i) & (_marks.Length - 1)];
+        for (var i = 0; i < _count; i++)
+            larger[i] = _marks[(_start + i) & (_marks.Length - 1)];
         (_marks, _start) = (larger, 0);
     }
 }

@@ -2,17 +2,23 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>Converts received entries to the form that a witness stores: one gap entry, without records, per run of equal terms (ADR 0012).</summary>
+/// <summary>
+/// Converts received entries to the form that a witness stores: one gap entry, without records, per run of equal terms
+/// (ADR 0012).
+/// </summary>
 internal sealed class WitnessGaps
 {
     private LogEntry[] _gaps = [];
 
     /// <param name="entries">Well-formed entries.</param>
-    /// <param name="offset">The witness's log end offset. It equals the start offset, because a witness has no records.</param>
+    /// <param name="offset">
+    /// The witness's log end offset. It equals the start offset, because a witness has no records.
+    /// </param>
     /// <returns>The gap entries, valid until the next call.</returns>
     public ReadOnlySpan<LogEntry> Of(ReadOnlySpan<LogEntry> entries, Offset offset)
     {
-        if (_gaps.Length < entries.Length) _gaps = new LogEntry[entries.Length];
+        if (_gaps.Length < entries.Length)
+            _gaps = new LogEntry[entries.Length];
         var count = 0;
         foreach (ref readonly var entry in entries)
         {

@@ -3,16 +3,19 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Decides which entries a leader sends to its witnesses (ADR 0012). While the full replicas can commit on their own, a witness only gets committed
-/// entries, periodically. When they fall behind, it also gets the entries that need only its acknowledgement to commit.
+/// Decides which entries a leader sends to its witnesses (ADR 0012). While the full replicas can commit on their own, a
+/// witness only gets committed entries, periodically. When they fall behind, it also gets the entries that need only
+/// its acknowledgement to commit.
 /// </summary>
 /// <remarks>
-/// A witness therefore never knows of an entry that no full replica has. Entries after the witness's log end were committed without it, and a full
-/// replica that has them all can win its vote.
+/// A witness therefore never knows of an entry that no full replica has. Entries after the witness's log end were
+/// committed without it, and a full replica that has them all can win its vote.
 /// </remarks>
 internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
 {
-    /// <summary>The maximum number of indexes per message, because a gap entry's index span is a 32-bit value.</summary>
+    /// <summary>
+    /// The maximum number of indexes per message, because a gap entry's index span is a 32-bit value.
+    /// </summary>
     public const int IndexesMax = 1 << 30;
 
     private (LogIndex End, long Tick) _catchUpTarget;
@@ -47,22 +50,27 @@ internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
             _catchUpTarget = (state.Log.LastIndex, state.Now);
         }
 
-        if (_end != state.Log.LastIndex) (_end, _grewAt) = (state.Log.LastIndex, state.Now);
+        if (_end != state.Log.LastIndex)
+            (_end, _grewAt) = (state.Log.LastIndex, state.Now);
 
-        // Update witnesses before the group quiesces. In a busy group, update them often enough that retention does not trim their next entry.
+        // Update witnesses before the group quiesces. In a busy group, update them often enough that retention does not
+        // trim their next entry.
         _isDue = state.Now - _sentAt >= state.Options.InSyncTicks;
-        if (_isDue) _sentAt = state.Now;
+        if (_isDue)
+            _sentAt = state.Now;
         _isDue |= state.Now - _grewAt >= LagTicksMax;
     }
 
     /// <summary>
-    /// True if a full replica lacks entries whose commit relied on a witness. If the other full replicas failed, it could not take over.
+    /// True if a full replica lacks entries whose commit relied on a witness. If the other full replicas failed, it
+    /// could not take over.
     /// </summary>
     public bool IsAheadOf(Progress copy)
     {
         foreach (var peer in peers.All)
         {
-            if (peer.IsWitness && peer.Ackable > copy.Ackable && peer.Ackable > peers.AckableByCopies()) return true;
+            if (peer.IsWitness && peer.Ackable > copy.Ackable && peer.Ackable > peers.AckableByCopies())
+                return true;
         }
 
         return false;
@@ -73,9 +81,11 @@ internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
     {
         if (IsNeeded)
         {
-            // Raft §5.4.2: the witness's acknowledgement commits only entries of this term; earlier entries commit with them.
+            // Raft §5.4.2: the witness's acknowledgement commits only entries of this term; earlier entries commit with
+            // them.
             var wanted = peers.AckableWithWitnesses();
-            if (wanted > state.CommitIndex && state.Log.TermAt(wanted) == state.Term) return wanted;
+            if (wanted > state.CommitIndex && state.Log.TermAt(wanted) == state.Term)
+                return wanted;
             return state.CommitIndex;
         }
 

@@ -5,8 +5,9 @@ using System.Runtime.InteropServices;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Removes records from batches. Retained records are copied byte for byte, so their offsets, timestamps and headers cannot change. The batch keeps
-/// its offset range, producer and sequence numbers. Filtering in two passes gives the same bytes as filtering in one. Not thread-safe.
+/// Removes records from batches. Retained records are copied byte for byte, so their offsets, timestamps and headers
+/// cannot change. The batch keeps its offset range, producer and sequence numbers. Filtering in two passes gives the
+/// same bytes as filtering in one. Not thread-safe.
 /// </summary>
 /// <param name="decompressedBytesMax">The limit on a batch's decompressed size.</param>
 public sealed class BatchFilter(int decompressedBytesMax)
@@ -24,8 +25,13 @@ public sealed class BatchFilter(int decompressedBytesMax)
         ArgumentNullException.ThrowIfNull(selector);
         filtered = default;
         using var reader = new RecordBatchReader(batch, decompressedBytesMax);
-        if (reader.Fault != RecordFault.None) return false;
-        var (codec, baseOffset, baseTimestampMs) = (reader.Header.Codec, reader.Header.BaseOffset, reader.Header.BaseTimestamp);
+        if (reader.Fault != RecordFault.None)
+            return false;
+        var (codec, baseOffset, baseTimestampMs) = (
+            reader.Header.Codec,
+            reader.Header.BaseOffset,
+            reader.Header.BaseTimestamp
+        );
         Begin(batch);
         var kept = codec == CompressionCodec.None ? _batch : _uncompressed;
 
@@ -42,16 +48,19 @@ public sealed class BatchFilter(int decompressedBytesMax)
             }
             else
             {
-                if (runEnd > runStart) kept.Write(reader.Block[runStart..runEnd]);
+                if (runEnd > runStart)
+                    kept.Write(reader.Block[runStart..runEnd]);
                 runStart = records.Position;
             }
 
             runEnd = records.Position;
         }
 
-        if (records.Fault != RecordFault.None || count == reader.Header.RecordsCount) return false;
+        if (records.Fault != RecordFault.None || count == reader.Header.RecordsCount)
+            return false;
         kept.Write(reader.Block[runStart..runEnd]);
-        if (codec != CompressionCodec.None && count > 0) RecordCompression.Compress(codec, kept.WrittenSpan, _batch);
+        if (codec != CompressionCodec.None && count > 0)
+            RecordCompression.Compress(codec, kept.WrittenSpan, _batch);
         filtered = Finish(count, maxTimestampMs);
         return true;
     }
@@ -75,10 +84,15 @@ public sealed class BatchFilter(int decompressedBytesMax)
         var batch = MemoryMarshal.AsMemory(_batch.WrittenMemory).Span;
         var header = new RecordBatchHeader(batch);
         BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchHeader.RecordsCountAt..], count);
-        if (header.TimestampType == TimestampType.CreateTime) BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchHeader.MaxTimestampAt..], maxTimestampMs);
+        if (header.TimestampType == TimestampType.CreateTime)
+            BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchHeader.MaxTimestampAt..], maxTimestampMs);
 
         // Clear the codec bits: clients would try to decompress the empty body, which no codec accepts.
-        if (count == 0) BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchHeader.AttributesAt..], (short)(header.Attributes & ~BatchAttributes.CodecMask));
+        if (count == 0)
+            BinaryPrimitives.WriteInt16BigEndian(
+                batch[RecordBatchHeader.AttributesAt..],
+                (short)(header.Attributes & ~BatchAttributes.CodecMask)
+            );
         RecordBatch.Seal(batch);
         return batch;
     }

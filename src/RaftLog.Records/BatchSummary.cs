@@ -10,15 +10,18 @@ public readonly record struct BatchSummary
     public int LastOffsetDelta { get; init; }
 
     /// <summary>
-    /// Largest timestamp of the records, -1 when none has one; with <see cref="TimestampType.LogAppendTime"/> the time of the
-    /// append.
+    /// Largest timestamp of the records, -1 when none has one; with <see cref="TimestampType.LogAppendTime"/> the time
+    /// of the append.
     /// </summary>
     public long MaxTimestamp { get; init; }
 
     /// <summary>Offset delta of the earliest record that has <see cref="MaxTimestamp"/>.</summary>
     public int MaxTimestampOffsetDelta { get; init; }
 
-    /// <summary>True if the header's max timestamp is wrong. Call <see cref="RecordBatch.RepairMaxTimestamp"/> before the append.</summary>
+    /// <summary>
+    /// True if the header's max timestamp is wrong. Call <see cref="RecordBatch.RepairMaxTimestamp"/> before the
+    /// append.
+    /// </summary>
     public bool MaxTimestampNeedsRepair { get; init; }
 
     /// <summary>-1 when the producer is not idempotent.</summary>

@@ -15,7 +15,9 @@ public enum BatchValidationResult : byte
     /// <summary>Bytes follow the first batch: a request carries one batch for each partition. INVALID_RECORD.</summary>
     MoreThanOneBatch,
 
-    /// <summary>Message format 0 or 1, removed in Kafka 4 (KIP-724). UNSUPPORTED_FOR_MESSAGE_FORMAT or INVALID_RECORD.</summary>
+    /// <summary>
+    /// Message format 0 or 1, removed in Kafka 4 (KIP-724). UNSUPPORTED_FOR_MESSAGE_FORMAT or INVALID_RECORD.
+    /// </summary>
     MagicObsolete,
 
     /// <summary>A message format that does not exist. INVALID_RECORD.</summary>
@@ -66,16 +68,25 @@ public enum BatchValidationResult : byte
     /// <summary>Transactional, but without a producer id. INVALID_RECORD.</summary>
     TransactionalWithoutProducerId,
 
-    /// <summary>A transactional batch where transactions are not allowed. TRANSACTIONAL_ID_AUTHORIZATION_FAILED.</summary>
+    /// <summary>
+    /// A transactional batch where transactions are not allowed. TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
+    /// </summary>
     TransactionalNotAllowed,
 
-    /// <summary>Some or all clients could not decompress the records. UNKNOWN_SERVER_ERROR, as in Kafka, because a retry cannot succeed.</summary>
+    /// <summary>
+    /// Some or all clients could not decompress the records. UNKNOWN_SERVER_ERROR, as in Kafka, because a retry cannot
+    /// succeed.
+    /// </summary>
     CompressionInvalid,
 
-    /// <summary>The records decompress to more than <see cref="BatchValidationRules.DecompressedBytesMax"/>. MESSAGE_TOO_LARGE.</summary>
+    /// <summary>
+    /// The records decompress to more than <see cref="BatchValidationRules.DecompressedBytesMax"/>. MESSAGE_TOO_LARGE.
+    /// </summary>
     DecompressedTooLarge,
 
-    /// <summary>A record's lengths contradict each other, or the records do not fill the batch exactly. INVALID_RECORD.</summary>
+    /// <summary>
+    /// A record's lengths contradict each other, or the records do not fill the batch exactly. INVALID_RECORD.
+    /// </summary>
     RecordMalformed,
 
     /// <summary>Offset deltas are not 0, 1, 2 and so on. INVALID_RECORD.</summary>

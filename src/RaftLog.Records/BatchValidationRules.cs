@@ -1,6 +1,8 @@
 namespace RaftLog.Records;
 
-/// <summary>The constraints that a topic and a request place on a produced batch. Start from <see cref="Default"/>.</summary>
+/// <summary>
+/// The constraints that a topic and a request place on a produced batch. Start from <see cref="Default"/>.
+/// </summary>
 public readonly record struct BatchValidationRules
 {
     /// <summary>Kafka's default of <c>message.timestamp.after.max.ms</c>: one hour.</summary>
@@ -8,17 +10,18 @@ public readonly record struct BatchValidationRules
 
     /// <summary>Kafka's defaults for a topic, at time <paramref name="nowMs"/>.</summary>
     /// <param name="nowMs">The broker's clock in milliseconds since 1970.</param>
-    public static BatchValidationRules Default(long nowMs) => new()
-    {
-        BatchBytesMax = RecordBatch.DefaultBytesMax,
-        DecompressedBytesMax = 64 << 20,
-        TimestampType = TimestampType.CreateTime,
-        NowMs = nowMs,
-        TimestampBeforeMaxMs = long.MaxValue,
-        TimestampAfterMaxMs = DefaultTimestampAfterMaxMs,
-        AllowTransactional = true,
-        AllowZstd = true,
-    };
+    public static BatchValidationRules Default(long nowMs) =>
+        new()
+        {
+            BatchBytesMax = RecordBatch.DefaultBytesMax,
+            DecompressedBytesMax = 64 << 20,
+            TimestampType = TimestampType.CreateTime,
+            NowMs = nowMs,
+            TimestampBeforeMaxMs = long.MaxValue,
+            TimestampAfterMaxMs = DefaultTimestampAfterMaxMs,
+            AllowTransactional = true,
+            AllowZstd = true,
+        };
 
     /// <summary><c>max.message.bytes</c>: the whole batch, as sent.</summary>
     public int BatchBytesMax { get; init; }
@@ -29,23 +32,31 @@ public readonly record struct BatchValidationRules
     /// <summary>The topic is compacted: every record needs a key.</summary>
     public bool RequireKeys { get; init; }
 
-    /// <summary><c>message.timestamp.type</c>. With log append time the records' own timestamps do not matter.</summary>
+    /// <summary>
+    /// <c>message.timestamp.type</c>. With log append time the records' own timestamps do not matter.
+    /// </summary>
     public TimestampType TimestampType { get; init; }
 
     /// <summary>The broker's clock in milliseconds since 1970.</summary>
     public long NowMs { get; init; }
 
-    /// <summary><c>message.timestamp.before.max.ms</c>: how far a timestamp may lie before <see cref="NowMs"/>, inclusive.</summary>
+    /// <summary>
+    /// <c>message.timestamp.before.max.ms</c>: how far a timestamp may lie before <see cref="NowMs"/>, inclusive.
+    /// </summary>
     public long TimestampBeforeMaxMs { get; init; }
 
-    /// <summary><c>message.timestamp.after.max.ms</c>: how far a timestamp may lie after <see cref="NowMs"/>, inclusive.</summary>
+    /// <summary>
+    /// <c>message.timestamp.after.max.ms</c>: how far a timestamp may lie after <see cref="NowMs"/>, inclusive.
+    /// </summary>
     public long TimestampAfterMaxMs { get; init; }
 
     /// <summary>The earliest timestamp a record may have, inclusive.</summary>
-    public long EarliestMs => TimestampType == TimestampType.CreateTime ? SaturatingAdd(NowMs, -TimestampBeforeMaxMs) : long.MinValue;
+    public long EarliestMs =>
+        TimestampType == TimestampType.CreateTime ? SaturatingAdd(NowMs, -TimestampBeforeMaxMs) : long.MinValue;
 
     /// <summary>The latest timestamp a record may have, inclusive.</summary>
-    public long LatestMs => TimestampType == TimestampType.CreateTime ? SaturatingAdd(NowMs, TimestampAfterMaxMs) : long.MaxValue;
+    public long LatestMs =>
+        TimestampType == TimestampType.CreateTime ? SaturatingAdd(NowMs, TimestampAfterMaxMs) : long.MaxValue;
 
     /// <summary>Whether transactional batches are allowed.</summary>
     public bool AllowTransactional { get; init; }
@@ -56,7 +67,8 @@ public readonly record struct BatchValidationRules
     private static long SaturatingAdd(long a, long b)
     {
         var sum = unchecked(a + b);
-        if (((a ^ sum) & (b ^ sum)) >= 0) return sum;
+        if (((a ^ sum) & (b ^ sum)) >= 0)
+            return sum;
         return a < 0 ? long.MinValue : long.MaxValue;
     }
 }

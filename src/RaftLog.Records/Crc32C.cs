@@ -8,9 +8,9 @@ using System.Runtime.Intrinsics.X86;
 namespace RaftLog.Records;
 
 /// <summary>
-/// CRC-32C (Castagnoli, reflected polynomial 0x82F63B78, initial value and final XOR 0xFFFFFFFF): the checksum of record
-/// batches and of everything RaftLog writes to disk or sends between brokers. The CRC of ASCII <c>123456789</c> is
-/// 0xE3069283.
+/// CRC-32C (Castagnoli, reflected polynomial 0x82F63B78, initial value and final XOR 0xFFFFFFFF): the checksum of
+/// record batches and of everything RaftLog writes to disk or sends between brokers. The CRC of ASCII <c>123456789</c>
+/// is 0xE3069283.
 /// </summary>
 /// <remarks>
 /// Three loops, chosen by length and by what the CPU offers, all giving the same value:
@@ -44,15 +44,17 @@ public static class Crc32C
     /// <summary>The CRC of all segments in order.</summary>
     public static uint Compute(in ReadOnlySequence<byte> bytes)
     {
-        if (bytes.IsSingleSegment) return Append(0, bytes.FirstSpan);
+        if (bytes.IsSingleSegment)
+            return Append(0, bytes.FirstSpan);
         var crc = 0u;
-        foreach (var segment in bytes) crc = Append(crc, segment.Span);
+        foreach (var segment in bytes)
+            crc = Append(crc, segment.Span);
         return crc;
     }
 
     /// <summary>
-    /// Continues a CRC: <c>Append(Compute(a), b)</c> is the CRC of a followed by b, so any earlier CRC may seed the next one
-    /// (the log's headers are chained that way). Seed 0 starts afresh.
+    /// Continues a CRC: <c>Append(Compute(a), b)</c> is the CRC of a followed by b, so any earlier CRC may seed the
+    /// next one (the log's headers are chained that way). Seed 0 starts afresh.
     /// </summary>
     public static uint Append(uint crc, ReadOnlySpan<byte> bytes)
     {
@@ -65,16 +67,18 @@ public static class Crc32C
     }
 
     /// <summary>
-    /// Inverts <see cref="Append"/>: returns the unique seed for which appending <paramref name="bytes"/> gives <paramref name="crc"/>. Works bit by
-    /// bit, so use it only for a few bytes.
+    /// Inverts <see cref="Append"/>: returns the unique seed for which appending <paramref name="bytes"/> gives
+    /// <paramref name="crc"/>. Works bit by bit, so use it only for a few bytes.
     /// </summary>
     public static uint SeedOf(uint crc, ReadOnlySpan<byte> bytes)
     {
         var state = ~crc;
         for (var i = bytes.Length - 1; i >= 0; i--)
         {
-            // The polynomial's highest bit is set, so the state's highest bit shows whether the previous step XORed in the polynomial.
-            for (var bit = 0; bit < 8; bit++) state = (state & 0x80000000) == 0 ? state << 1 : ((state ^ Polynomial) << 1) | 1;
+            // The polynomial's highest bit is set, so the state's highest bit shows whether the previous step XORed in
+            // the polynomial.
+            for (var bit = 0; bit < 8; bit++)
+                state = (state & 0x80000000) == 0 ? state << 1 : ((state ^ Polynomial) << 1) | 1;
             state ^= bytes[i];
         }
 
@@ -82,7 +86,8 @@ public static class Crc32C
     }
 
     /// <summary>
-    /// The loop for CPUs without carry-less multiplication, and for the other loops' remainder. A state is a CRC before its final inversion.
+    /// The loop for CPUs without carry-less multiplication, and for the other loops' remainder. A state is a CRC before
+    /// its final inversion.
     /// </summary>
     internal static uint Serial(uint state, ReadOnlySpan<byte> bytes)
     {
@@ -103,7 +108,9 @@ public static class Crc32C
         return state;
     }
 
-    /// <summary>Consumes whole triples of lanes from the front of <paramref name="bytes"/>. Needs SSE4.2 and PCLMULQDQ.</summary>
+    /// <summary>
+    /// Consumes whole triples of lanes from the front of <paramref name="bytes"/>. Needs SSE4.2 and PCLMULQDQ.
+    /// </summary>
     internal static uint Interleave(uint state, ref ReadOnlySpan<byte> bytes)
     {
         ref var at = ref MemoryMarshal.GetReference(bytes);
@@ -120,8 +127,8 @@ public static class Crc32C
     /// Consumes whole strides of 256 bytes. Needs VPCLMULQDQ for 512-bit vectors and at least one stride.
     /// </summary>
     /// <remarks>
-    /// Four accumulators of four 128-bit lanes each hold a message that is congruent, modulo the polynomial, to the bytes read
-    /// so far; what is left after the last stride is 64 such bytes, which the crc32 instruction reduces.
+    /// Four accumulators of four 128-bit lanes each hold a message that is congruent, modulo the polynomial, to the
+    /// bytes read so far; what is left after the last stride is 64 such bytes, which the crc32 instruction reduces.
     /// </remarks>
     internal static uint Fold(uint state, ref ReadOnlySpan<byte> bytes)
     {
@@ -147,7 +154,8 @@ public static class Crc32C
         d = FoldInto(c, FoldBy512Bits, d);
         bytes = bytes[consumed..];
         var rest = 0u;
-        for (var i = 0; i < Vector512<ulong>.Count; i++) rest = BitOperations.Crc32C(rest, d.GetElement(i));
+        for (var i = 0; i < Vector512<ulong>.Count; i++)
+            rest = BitOperations.Crc32C(rest, d.GetElement(i));
         return rest;
     }
 
@@ -163,18 +171,25 @@ public static class Crc32C
             third = Sse42.X64.Crc32(third, Word(ref at, (2 * lane) + i));
         }
 
-        var moved = Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(first), Vector128.CreateScalar(shiftTwice), 0x00)
+        var moved =
+            Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(first), Vector128.CreateScalar(shiftTwice), 0x00)
             ^ Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(second), Vector128.CreateScalar(shift), 0x00);
         return (uint)(Sse42.X64.Crc32(0, moved.ToScalar()) ^ third);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector512<ulong> FoldInto(Vector512<ulong> accumulator, Vector512<ulong> factors, Vector512<ulong> next) =>
+    private static Vector512<ulong> FoldInto(
+        Vector512<ulong> accumulator,
+        Vector512<ulong> factors,
+        Vector512<ulong> next
+    ) =>
         Vector512.Xor(
             Vector512.Xor(
                 Pclmulqdq.V512.CarrylessMultiply(accumulator, factors, 0x00),
-                Pclmulqdq.V512.CarrylessMultiply(accumulator, factors, 0x11)),
-            next);
+                Pclmulqdq.V512.CarrylessMultiply(accumulator, factors, 0x11)
+            ),
+            next
+        );
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Word(ref byte at, int offset) => Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, offset));
@@ -185,14 +200,15 @@ public static class Crc32C
 
     /// <summary>
     /// The factor that advances a 32-bit CRC over <paramref name="bytes"/> zero bytes. The product of two reflected
-    /// 32-bit values, read as a 64-bit message by the crc32 instruction, gains x^1 from its alignment and x^32 from the CRC:
-    /// hence x^(8n - 33).
+    /// 32-bit values, read as a 64-bit message by the crc32 instruction, gains x^1 from its alignment and x^32 from the
+    /// CRC: hence x^(8n - 33).
     /// </summary>
     private static ulong ShiftFactor(int bytes) => PowerOfX((8 * bytes) - 33);
 
     /// <summary>
-    /// The two factors that move a 128-bit lane over <paramref name="bits"/> bits. Its first 64 bits are x^64 above the others,
-    /// and a product of two reflected 64-bit values gains x^1 from its alignment; a 32-bit remainder sits in the upper half.
+    /// The two factors that move a 128-bit lane over <paramref name="bits"/> bits. Its first 64 bits are x^64 above the
+    /// others, and a product of two reflected 64-bit values gains x^1 from its alignment; a 32-bit remainder sits in
+    /// the upper half.
     /// </summary>
     private static Vector512<ulong> FoldFactors(int bits)
     {
@@ -205,7 +221,8 @@ public static class Crc32C
     private static uint PowerOfX(int n)
     {
         var power = 0x80000000u;
-        for (var i = 0; i < n; i++) power = (power & 1) == 0 ? power >> 1 : (power >> 1) ^ Polynomial;
+        for (var i = 0; i < n; i++)
+            power = (power & 1) == 0 ? power >> 1 : (power >> 1) ^ Polynomial;
         return power;
     }
 }

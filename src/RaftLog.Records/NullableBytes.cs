@@ -1,8 +1,9 @@
 namespace RaftLog.Records;
 
 /// <summary>
-/// A nullable record key or value. Null differs from empty: a null value is a tombstone. A span cannot express that difference, and converting a null
-/// array to <see cref="ReadOnlyMemory{T}"/> silently loses it. The default value is null.
+/// A nullable record key or value. Null differs from empty: a null value is a tombstone. A span cannot express that
+/// difference, and converting a null array to <see cref="ReadOnlyMemory{T}"/> silently loses it. The default value is
+/// null.
 /// </summary>
 public readonly ref struct NullableBytes
 {
@@ -28,7 +29,8 @@ public readonly ref struct NullableBytes
     public int Length => _isPresent ? Span.Length : -1;
 
     /// <summary>Converts an array, preserving null.</summary>
-    public static implicit operator NullableBytes(byte[]? bytes) => bytes is null ? default : new NullableBytes(bytes.AsSpan());
+    public static implicit operator NullableBytes(byte[]? bytes) =>
+        bytes is null ? default : new NullableBytes(bytes.AsSpan());
 
     /// <summary>Converts a span. The result is never null.</summary>
     public static implicit operator NullableBytes(ReadOnlySpan<byte> bytes) => new(bytes);

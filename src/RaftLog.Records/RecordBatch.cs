@@ -6,34 +6,43 @@ using RaftLog.Records.Compression;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Operations on a whole record batch v2: framing, CRC checks and stamping of header fields. The batch is modified in place and never rebuilt, except
-/// by <see cref="Recompress(ReadOnlySpan{byte}, CompressionCodec, int?, int, IBufferWriter{byte})"/>.
+/// Operations on a whole record batch v2: framing, CRC checks and stamping of header fields. The batch is modified in
+/// place and never rebuilt, except by
+/// <see cref="Recompress(ReadOnlySpan{byte}, CompressionCodec, int?, int, IBufferWriter{byte})"/>.
 /// </summary>
 /// <remarks>
-/// The <c>Stamp</c> methods assume a batch that <see cref="ReadFrame"/> or <see cref="BatchValidator"/> has accepted. They throw
-/// <see cref="ArgumentException"/> if the input is shorter than a header.
+/// The <c>Stamp</c> methods assume a batch that <see cref="ReadFrame"/> or <see cref="BatchValidator"/> has accepted.
+/// They throw <see cref="ArgumentException"/> if the input is shorter than a header.
 /// </remarks>
 public static class RecordBatch
 {
     /// <summary>Kafka's default of <c>max.message.bytes</c>: one MiB and the length prefix.</summary>
     public const int DefaultBytesMax = (1 << 20) + RecordBatchHeader.LengthPrefixBytes;
 
-    /// <summary>Finds the end of the first batch in <paramref name="source"/>. Checks only the frame: the magic and the length.</summary>
+    /// <summary>
+    /// Finds the end of the first batch in <paramref name="source"/>. Checks only the frame: the magic and the length.
+    /// </summary>
     /// <param name="source">Consecutive batches. The last may be truncated, as in a fetch response.</param>
     /// <param name="length">Length of the first batch in bytes when done, otherwise 0.</param>
     /// <returns>
-    /// <see cref="OperationStatus.Done"/>; <see cref="OperationStatus.NeedMoreData"/> if the source is empty or ends inside the batch;
-    /// <see cref="OperationStatus.InvalidData"/> if the magic is not 2 or the length is smaller than a header. After invalid data, the start of the
-    /// next batch is unknown.
+    /// <see cref="OperationStatus.Done"/>; <see cref="OperationStatus.NeedMoreData"/> if the source is empty or ends
+    /// inside the batch; <see cref="OperationStatus.InvalidData"/> if the magic is not 2 or the length is smaller than
+    /// a header. After invalid data, the start of the next batch is unknown.
     /// </returns>
     public static OperationStatus ReadFrame(ReadOnlySpan<byte> source, out int length)
     {
         length = 0;
-        if (source.Length <= RecordBatchHeader.MagicAt) return OperationStatus.NeedMoreData;
-        if (source[RecordBatchHeader.MagicAt] != RecordBatchHeader.CurrentMagic) return OperationStatus.InvalidData;
-        var total = (long)BinaryPrimitives.ReadInt32BigEndian(source[RecordBatchHeader.BatchLengthAt..]) + RecordBatchHeader.LengthPrefixBytes;
-        if (total < RecordBatchHeader.Bytes) return OperationStatus.InvalidData;
-        if (total > source.Length) return OperationStatus.NeedMoreData;
+        if (source.Length <= RecordBatchHeader.MagicAt)
+            return OperationStatus.NeedMoreData;
+        if (source[RecordBatchHeader.MagicAt] != RecordBatchHeader.CurrentMagic)
+            return OperationStatus.InvalidData;
+        var total =
+            (long)BinaryPrimitives.ReadInt32BigEndian(source[RecordBatchHeader.BatchLengthAt..])
+            + RecordBatchHeader.LengthPrefixBytes;
+        if (total < RecordBatchHeader.Bytes)
+            return OperationStatus.InvalidData;
+        if (total > source.Length)
+            return OperationStatus.NeedMoreData;
         length = (int)total;
         return OperationStatus.Done;
     }
@@ -53,8 +62,9 @@ public static class RecordBatch
         BinaryPrimitives.WriteInt32BigEndian(HeaderOf(batch)[RecordBatchHeader.LeaderEpochAt..], term.Value);
 
     /// <summary>
-    /// Sets the timestamp of all records to <paramref name="nowMs"/> (<c>message.timestamp.type=LogAppendTime</c>): sets attribute bit 3 and the max
-    /// timestamp, and recomputes the CRC. The record bytes and the base timestamp are unchanged.
+    /// Sets the timestamp of all records to <paramref name="nowMs"/> (<c>message.timestamp.type=LogAppendTime</c>):
+    /// sets attribute bit 3 and the max timestamp, and recomputes the CRC. The record bytes and the base timestamp are
+    /// unchanged.
     /// </summary>
     public static void StampLogAppendTime(Span<byte> batch, long nowMs)
     {
@@ -82,8 +92,8 @@ public static class RecordBatch
     }
 
     /// <summary>
-    /// Rewrites a batch with another codec, for topics whose <c>compression.type</c> is not <c>producer</c>. In the header, only the length, the
-    /// codec bits and the CRC change.
+    /// Rewrites a batch with another codec, for topics whose <c>compression.type</c> is not <c>producer</c>. In the
+    /// header, only the length, the codec bits and the CRC change.
     /// </summary>
     /// <param name="batch">One whole batch whose frame has been checked.</param>
     /// <param name="codec">The codec to write with.</param>
@@ -92,12 +102,18 @@ public static class RecordBatch
     /// <param name="destination">Receives the new batch. Nothing is written on failure.</param>
     /// <returns><see cref="RecordFault.None"/>, or why the batch could not be decompressed.</returns>
     public static RecordFault Recompress(
-        ReadOnlySpan<byte> batch, CompressionCodec codec, int? level, int decompressedBytesMax, IBufferWriter<byte> destination)
+        ReadOnlySpan<byte> batch,
+        CompressionCodec codec,
+        int? level,
+        int decompressedBytesMax,
+        IBufferWriter<byte> destination
+    )
     {
         ArgumentNullException.ThrowIfNull(destination);
         using var rewritten = new PooledBuffer(batch.Length);
         var fault = Rewrite(batch, codec, level, decompressedBytesMax, rewritten);
-        if (fault == RecordFault.None) destination.Write(rewritten.Written);
+        if (fault == RecordFault.None)
+            destination.Write(rewritten.Written);
         return fault;
     }
 
@@ -109,8 +125,13 @@ public static class RecordBatch
     /// <param name="pool">The pool for the new batch.</param>
     /// <param name="recompressed">The new batch, which the caller must release; null on failure.</param>
     public static RecordFault Recompress(
-        ReadOnlySpan<byte> batch, CompressionCodec codec, int? level, int decompressedBytesMax, PayloadPool pool,
-        out Payload? recompressed)
+        ReadOnlySpan<byte> batch,
+        CompressionCodec codec,
+        int? level,
+        int decompressedBytesMax,
+        PayloadPool pool,
+        out Payload? recompressed
+    )
     {
         ArgumentNullException.ThrowIfNull(pool);
         using var rewritten = new PooledBuffer(batch.Length);
@@ -123,18 +144,27 @@ public static class RecordBatch
     internal static void Seal(Span<byte> batch)
     {
         BinaryPrimitives.WriteInt32BigEndian(
-            batch[RecordBatchHeader.BatchLengthAt..], batch.Length - RecordBatchHeader.LengthPrefixBytes);
+            batch[RecordBatchHeader.BatchLengthAt..],
+            batch.Length - RecordBatchHeader.LengthPrefixBytes
+        );
         StampCrc(batch);
     }
 
     private static RecordFault Rewrite(
-        ReadOnlySpan<byte> batch, CompressionCodec codec, int? level, int decompressedBytesMax, PooledBuffer rewritten)
+        ReadOnlySpan<byte> batch,
+        CompressionCodec codec,
+        int? level,
+        int decompressedBytesMax,
+        PooledBuffer rewritten
+    )
     {
         using var reader = new RecordBatchReader(batch, decompressedBytesMax);
-        if (reader.Fault != RecordFault.None) return reader.Fault;
+        if (reader.Fault != RecordFault.None)
+            return reader.Fault;
         rewritten.Write(batch[..RecordBatchHeader.Bytes]);
         RecordCompression.Compress(codec, reader.Block, rewritten, level);
-        var attributes = (new RecordBatchHeader(batch).Attributes & ~BatchAttributes.CodecMask) | (BatchAttributes)codec;
+        var attributes =
+            (new RecordBatchHeader(batch).Attributes & ~BatchAttributes.CodecMask) | (BatchAttributes)codec;
         BinaryPrimitives.WriteInt16BigEndian(rewritten.Written[RecordBatchHeader.AttributesAt..], (short)attributes);
         Seal(rewritten.Written);
         return RecordFault.None;
@@ -145,7 +175,8 @@ public static class RecordBatch
 
     private static Span<byte> HeaderOf(Span<byte> batch)
     {
-        if (batch.Length < RecordBatchHeader.Bytes) throw new ArgumentException("A record batch has at least 61 bytes.", nameof(batch));
+        if (batch.Length < RecordBatchHeader.Bytes)
+            throw new ArgumentException("A record batch has at least 61 bytes.", nameof(batch));
         return batch;
     }
 }

@@ -7,13 +7,17 @@ using RaftLog.Records.Compression;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Builds record batches: append records, then take the batch; <see cref="Reset"/> starts the next one in the same buffer. For
-/// producers, internal topics and compaction. Not thread-safe.
+/// Builds record batches: append records, then take the batch; <see cref="Reset"/> starts the next one in the same
+/// buffer. For producers, internal topics and compaction. Not thread-safe.
 /// </summary>
-/// <remarks>See <see cref="RecordBatchHeader"/> for the batch layout and <see cref="RecordView"/> for the record layout.</remarks>
+/// <remarks>
+/// See <see cref="RecordBatchHeader"/> for the batch layout and <see cref="RecordView"/> for the record layout.
+/// </remarks>
 public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
 {
-    /// <summary>The maximum size of a record's length, attributes, two deltas, key and value lengths, and header count.</summary>
+    /// <summary>
+    /// The maximum size of a record's length, attributes, two deltas, key and value lengths, and header count.
+    /// </summary>
     private const int RecordOverheadMax = 1 + VarInt.Int64BytesMax + (5 * VarInt.Int32BytesMax);
 
     private readonly ArrayBufferWriter<byte> _records = new();
@@ -47,7 +51,11 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
     /// <param name="value">The value, or null.</param>
     /// <param name="headers">The record headers, in order.</param>
     public RecordBatchBuilder Append(
-        long timestampMs, NullableBytes key, NullableBytes value, params ReadOnlySpan<RecordHeader> headers)
+        long timestampMs,
+        NullableBytes key,
+        NullableBytes value,
+        params ReadOnlySpan<RecordHeader> headers
+    )
     {
         var headerBytes = HeaderBytes(headers);
         var target = Begin(_lastOffsetDelta + 1, timestampMs, key, value, headers.Length, headerBytes, out var at);
@@ -63,22 +71,37 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
         return this;
     }
 
-    /// <summary>Appends a copy of a record of another batch, at any offset after the last (compaction leaves gaps).</summary>
+    /// <summary>
+    /// Appends a copy of a record of another batch, at any offset after the last (compaction leaves gaps).
+    /// </summary>
     /// <param name="record">The record; its own deltas are ignored.</param>
-    /// <param name="offsetDelta">The offset relative to this batch's base offset. Must exceed the previous record's delta.</param>
+    /// <param name="offsetDelta">
+    /// The offset relative to this batch's base offset. Must exceed the previous record's delta.
+    /// </param>
     /// <param name="timestampMs">Its timestamp.</param>
     /// <exception cref="ArgumentOutOfRangeException">The offset does not come after the last one.</exception>
     public RecordBatchBuilder AppendCopy(in RecordView record, int offsetDelta, long timestampMs)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(offsetDelta, _lastOffsetDelta);
         var headers = record.HeaderBytes;
-        var target = Begin(offsetDelta, timestampMs, record.Key, record.Value, record.HeadersCount, headers.Length, out var at);
+        var target = Begin(
+            offsetDelta,
+            timestampMs,
+            record.Key,
+            record.Value,
+            record.HeadersCount,
+            headers.Length,
+            out var at
+        );
         headers.CopyTo(target[at..]);
         _records.Advance(at + headers.Length);
         return this;
     }
 
-    /// <summary>Sets a last offset delta beyond the last record. Compaction preserves that delta when it removes the last record.</summary>
+    /// <summary>
+    /// Sets a last offset delta beyond the last record. Compaction preserves that delta when it removes the last
+    /// record.
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The delta is smaller than the last record's.</exception>
     public RecordBatchBuilder KeepLastOffsetDelta(int lastOffsetDelta)
     {
@@ -102,7 +125,9 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
         return batch.Written.ToArray();
     }
 
-    /// <summary>Returns the finished batch in a buffer from <paramref name="pool"/>. The caller must release it.</summary>
+    /// <summary>
+    /// Returns the finished batch in a buffer from <paramref name="pool"/>. The caller must release it.
+    /// </summary>
     public Payload ToPayload(PayloadPool pool)
     {
         ArgumentNullException.ThrowIfNull(pool);
@@ -141,16 +166,32 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
         return at + field.Span.Length;
     }
 
-    /// <summary>Writes a record up to its header count and returns the span that also has room for its headers.</summary>
+    /// <summary>
+    /// Writes a record up to its header count and returns the span that also has room for its headers.
+    /// </summary>
     private Span<byte> Begin(
-        int offsetDelta, long timestampMs, NullableBytes key, NullableBytes value, int headersCount, int headerBytes, out int at)
+        int offsetDelta,
+        long timestampMs,
+        NullableBytes key,
+        NullableBytes value,
+        int headersCount,
+        int headerBytes,
+        out int at
+    )
     {
-        if (_count == 0) _baseTimestamp = timestampMs;
+        if (_count == 0)
+            _baseTimestamp = timestampMs;
         var timestampDelta = timestampMs - _baseTimestamp;
-        var bodyBytes = 1 + VarInt.SizeOf(timestampDelta) + VarInt.SizeOf(offsetDelta)
-            + VarInt.SizeOf(key.Length) + key.Span.Length
-            + VarInt.SizeOf(value.Length) + value.Span.Length
-            + VarInt.SizeOf(headersCount) + headerBytes;
+        var bodyBytes =
+            1
+            + VarInt.SizeOf(timestampDelta)
+            + VarInt.SizeOf(offsetDelta)
+            + VarInt.SizeOf(key.Length)
+            + key.Span.Length
+            + VarInt.SizeOf(value.Length)
+            + value.Span.Length
+            + VarInt.SizeOf(headersCount)
+            + headerBytes;
         var target = _records.GetSpan(RecordOverheadMax + key.Span.Length + value.Span.Length + headerBytes);
         at = VarInt.WriteInt32(target, bodyBytes);
         target[at++] = 0;
@@ -179,8 +220,10 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
     private void WriteHeader(Span<byte> header)
     {
         var attributes = (BatchAttributes)_options.Codec;
-        if (_options.IsTransactional) attributes |= BatchAttributes.Transactional;
-        if (_options.IsControl) attributes |= BatchAttributes.Control;
+        if (_options.IsTransactional)
+            attributes |= BatchAttributes.Transactional;
+        if (_options.IsControl)
+            attributes |= BatchAttributes.Control;
         RecordBatch.StampBaseOffset(header, _options.BaseOffset);
         RecordBatch.StampLeaderEpoch(header, _options.LeaderEpoch);
         header[RecordBatchHeader.MagicAt] = RecordBatchHeader.CurrentMagic;

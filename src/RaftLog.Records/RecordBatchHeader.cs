@@ -4,7 +4,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Records;
 
 /// <summary>
-/// A view of the 61-byte header of a record batch v2. Properties return the raw values without validation; only the constructor can fail.
+/// A view of the 61-byte header of a record batch v2. Properties return the raw values without validation; only the
+/// constructor can fail.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -22,12 +23,14 @@ namespace RaftLog.Records;
 ///   |    (8)      |   (8)     |   (2)   |   (4)    |   (4)    | of them
 ///   +-------------+-----------+---------+----------+----------+--------------------
 /// </code>
-/// The CRC does not cover the base offset or the leader epoch, so a broker can set them without recomputing it. The batch length counts the bytes
-/// after that field.
+/// The CRC does not cover the base offset or the leader epoch, so a broker can set them without recomputing it. The
+/// batch length counts the bytes after that field.
 /// </remarks>
 public readonly ref struct RecordBatchHeader
 {
-    /// <summary>Length of the header in bytes; also the length of the smallest batch, one that compaction has emptied.</summary>
+    /// <summary>
+    /// Length of the header in bytes; also the length of the smallest batch, one that compaction has emptied.
+    /// </summary>
     public const int Bytes = 61;
 
     /// <summary>The only message format that is stored or accepted.</summary>
@@ -59,10 +62,13 @@ public readonly ref struct RecordBatchHeader
     private readonly ReadOnlySpan<byte> _header;
 
     /// <summary>A view of the first 61 bytes of <paramref name="batch"/>.</summary>
-    /// <exception cref="ArgumentException">The batch is shorter. Code that reads from a socket or a disk must check the length first.</exception>
+    /// <exception cref="ArgumentException">
+    /// The batch is shorter. Code that reads from a socket or a disk must check the length first.
+    /// </exception>
     public RecordBatchHeader(ReadOnlySpan<byte> batch)
     {
-        if (batch.Length < Bytes) throw new ArgumentException("A record batch has at least 61 bytes.", nameof(batch));
+        if (batch.Length < Bytes)
+            throw new ArgumentException("A record batch has at least 61 bytes.", nameof(batch));
         _header = batch[..Bytes];
     }
 
@@ -72,7 +78,10 @@ public readonly ref struct RecordBatchHeader
     /// <summary>Bytes after this field; see <see cref="TotalBytes"/>.</summary>
     public int BatchLength => BinaryPrimitives.ReadInt32BigEndian(_header[BatchLengthAt..]);
 
-    /// <summary>The size of the whole batch: <see cref="BatchLength"/> + 12. A long, because an untrusted length could overflow an int.</summary>
+    /// <summary>
+    /// The size of the whole batch: <see cref="BatchLength"/> + 12. A long, because an untrusted length could overflow
+    /// an int.
+    /// </summary>
     public long TotalBytes => (long)BatchLength + LengthPrefixBytes;
 
     /// <summary>The term in which the batch was appended; -1 in what a producer sends.</summary>
@@ -103,7 +112,9 @@ public readonly ref struct RecordBatchHeader
     /// <summary>Bit 6 of the attributes.</summary>
     public bool HasDeleteHorizon => (Attributes & BatchAttributes.DeleteHorizon) != 0;
 
-    /// <summary>The last record's offset minus the base offset. Compaction preserves it even if that record is removed.</summary>
+    /// <summary>
+    /// The last record's offset minus the base offset. Compaction preserves it even if that record is removed.
+    /// </summary>
     public int LastOffsetDelta => BinaryPrimitives.ReadInt32BigEndian(_header[LastOffsetDeltaAt..]);
 
     /// <summary>Last offset, inclusive.</summary>
@@ -112,7 +123,9 @@ public readonly ref struct RecordBatchHeader
     /// <summary>Milliseconds since 1970 that the records' timestamp deltas are relative to.</summary>
     public long BaseTimestamp => BinaryPrimitives.ReadInt64BigEndian(_header[BaseTimestampAt..]);
 
-    /// <summary>Largest timestamp of the records, or their append time with <see cref="TimestampType.LogAppendTime"/>.</summary>
+    /// <summary>
+    /// Largest timestamp of the records, or their append time with <see cref="TimestampType.LogAppendTime"/>.
+    /// </summary>
     public long MaxTimestamp => BinaryPrimitives.ReadInt64BigEndian(_header[MaxTimestampAt..]);
 
     /// <summary>-1 when the producer is not idempotent.</summary>

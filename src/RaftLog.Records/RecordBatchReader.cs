@@ -3,8 +3,8 @@ using RaftLog.Records.Compression;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Gives access to all records of a batch, decompressing them into a pooled buffer when needed. Dispose it; records read from it
-/// are not valid afterwards.
+/// Gives access to all records of a batch, decompressing them into a pooled buffer when needed. Dispose it; records
+/// read from it are not valid afterwards.
 /// </summary>
 public readonly ref struct RecordBatchReader : IDisposable
 {
@@ -25,7 +25,8 @@ public readonly ref struct RecordBatchReader : IDisposable
 
         _decompressed = new PooledBuffer((int)Math.Min(4L * block.Length, decompressedBytesMax));
         Fault = RecordCompression.Decompress(Header.Codec, block, _decompressed, decompressedBytesMax);
-        if (Fault == RecordFault.None) Block = _decompressed.Written;
+        if (Fault == RecordFault.None)
+            Block = _decompressed.Written;
     }
 
     /// <summary>The batch's header.</summary>
@@ -37,7 +38,10 @@ public readonly ref struct RecordBatchReader : IDisposable
     /// <summary>The uncompressed records, one after the other.</summary>
     public ReadOnlySpan<byte> Block { get; }
 
-    /// <summary>Enumerates the records; empty if there is a <see cref="Fault"/>. Check <see cref="RecordEnumerator.Fault"/> afterwards.</summary>
+    /// <summary>
+    /// Enumerates the records; empty if there is a <see cref="Fault"/>. Check <see cref="RecordEnumerator.Fault"/>
+    /// afterwards.
+    /// </summary>
     public RecordEnumerator Records => new(Block, Fault == RecordFault.None ? Header.RecordsCount : 0);
 
     /// <summary>Returns the buffer.</summary>

@@ -8,7 +8,9 @@ using Snappier;
 
 namespace RaftLog.Records;
 
-/// <summary>Compresses and decompresses blocks of records with Kafka's four codecs. Thread-safe; keeps nothing between calls.</summary>
+/// <summary>
+/// Compresses and decompresses blocks of records with Kafka's four codecs. Thread-safe; keeps nothing between calls.
+/// </summary>
 public static class RecordCompression
 {
     private const int DecompressChunkBytes = 16 * 1024;
@@ -22,22 +24,38 @@ public static class RecordCompression
     /// <param name="source">The records, one after the other.</param>
     /// <param name="destination">Receives the compressed block.</param>
     /// <param name="level">
-    /// The compression level, clamped to the codec's range; null for the codec's default. gzip: 1 to 9. lz4: 1 to 17 (1 and 2 are fast; higher levels
-    /// select one of ten high-compression levels). zstd: -131072 to 22. Ignored for snappy.
+    /// The compression level, clamped to the codec's range; null for the codec's default. gzip: 1 to 9. lz4: 1 to 17 (1
+    /// and 2 are fast; higher levels select one of ten high-compression levels). zstd: -131072 to 22. Ignored for
+    /// snappy.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">No such codec.</exception>
     public static void Compress(
-        CompressionCodec codec, ReadOnlySpan<byte> source, IBufferWriter<byte> destination, int? level = null)
+        CompressionCodec codec,
+        ReadOnlySpan<byte> source,
+        IBufferWriter<byte> destination,
+        int? level = null
+    )
     {
         ArgumentNullException.ThrowIfNull(destination);
         switch (codec)
         {
-            case CompressionCodec.None: destination.Write(source); break;
-            case CompressionCodec.Gzip: CompressGzip(source, destination, level); break;
-            case CompressionCodec.Snappy: CompressSnappy(source, destination); break;
-            case CompressionCodec.Lz4: CompressLz4(source, destination, level); break;
-            case CompressionCodec.Zstd: CompressZstd(source, destination, level); break;
-            default: throw new ArgumentOutOfRangeException(nameof(codec), codec, "Unknown compression codec.");
+            case CompressionCodec.None:
+                destination.Write(source);
+                break;
+            case CompressionCodec.Gzip:
+                CompressGzip(source, destination, level);
+                break;
+            case CompressionCodec.Snappy:
+                CompressSnappy(source, destination);
+                break;
+            case CompressionCodec.Lz4:
+                CompressLz4(source, destination, level);
+                break;
+            case CompressionCodec.Zstd:
+                CompressZstd(source, destination, level);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(codec), codec, "Unknown compression codec.");
         }
     }
 
@@ -51,22 +69,29 @@ public static class RecordCompression
     /// <see cref="RecordFault.DecompressedTooLarge"/>.
     /// </returns>
     public static RecordFault Decompress(
-        CompressionCodec codec, ReadOnlySpan<byte> source, IBufferWriter<byte> destination, int outputBytesMax)
+        CompressionCodec codec,
+        ReadOnlySpan<byte> source,
+        IBufferWriter<byte> destination,
+        int outputBytesMax
+    )
     {
         ArgumentNullException.ThrowIfNull(destination);
         if (codec == CompressionCodec.None)
         {
-            if (source.Length > outputBytesMax) return RecordFault.DecompressedTooLarge;
+            if (source.Length > outputBytesMax)
+                return RecordFault.DecompressedTooLarge;
             destination.Write(source);
             return RecordFault.None;
         }
 
         using var decompressor = Decompressor.TryCreate(codec, outputBytesMax);
-        if (decompressor is null) return RecordFault.CompressionInvalid;
+        if (decompressor is null)
+            return RecordFault.CompressionInvalid;
         while (true)
         {
             var fault = decompressor.Read(source, destination.GetSpan(DecompressChunkBytes), out var written);
-            if (fault != RecordFault.None || written == 0) return fault;
+            if (fault != RecordFault.None || written == 0)
+                return fault;
             destination.Advance(written);
         }
     }
@@ -98,7 +123,9 @@ public static class RecordCompression
         var settings = new LZ4EncoderSettings
         {
             ChainBlocks = false,
-            CompressionLevel = level is null or < 3 ? LZ4Level.L00_FAST : (LZ4Level)Math.Min(level.Value, (int)LZ4Level.L12_MAX),
+            CompressionLevel = level is null or < 3
+                ? LZ4Level.L00_FAST
+                : (LZ4Level)Math.Min(level.Value, (int)LZ4Level.L12_MAX),
         };
         LZ4Frame.Encode(source, destination, settings);
     }
@@ -108,7 +135,8 @@ public static class RecordCompression
         var clamped = Math.Clamp(
             level ?? ZstdSharp.Compressor.DefaultCompressionLevel,
             ZstdSharp.Compressor.MinCompressionLevel,
-            ZstdSharp.Compressor.MaxCompressionLevel);
+            ZstdSharp.Compressor.MaxCompressionLevel
+        );
         using var compressor = new ZstdSharp.Compressor(clamped);
         var span = destination.GetSpan(ZstdSharp.Compressor.GetCompressBound(source.Length));
         destination.Advance(compressor.Wrap(source, span));

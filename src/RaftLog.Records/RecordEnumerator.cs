@@ -3,8 +3,8 @@ using System.Buffers;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Enumerates an uncompressed block of records. When <c>MoveNext</c> returns false, <see cref="Fault"/> distinguishes the end from a malformed block.
-/// Never allocates or throws, whatever the input.
+/// Enumerates an uncompressed block of records. When <c>MoveNext</c> returns false, <see cref="Fault"/> distinguishes
+/// the end from a malformed block. Never allocates or throws, whatever the input.
 /// </summary>
 public ref struct RecordEnumerator
 {
@@ -13,7 +13,10 @@ public ref struct RecordEnumerator
     private int _at;
     private RecordView _current;
 
-    /// <summary>Creates an enumerator over <paramref name="block"/>, which should hold exactly <paramref name="recordsCount"/> records.</summary>
+    /// <summary>
+    /// Creates an enumerator over <paramref name="block"/>, which should hold exactly <paramref name="recordsCount"/>
+    /// records.
+    /// </summary>
     public RecordEnumerator(ReadOnlySpan<byte> block, int recordsCount)
     {
         _block = block;
@@ -33,20 +36,26 @@ public ref struct RecordEnumerator
     /// <summary>Moves to the next record; false at the end or at the first fault.</summary>
     public bool MoveNext()
     {
-        if (Fault != RecordFault.None) return false;
+        if (Fault != RecordFault.None)
+            return false;
         if (_remaining == 0)
         {
-            if (_at != _block.Length) Fault = RecordFault.TrailingBytes;
+            if (_at != _block.Length)
+                Fault = RecordFault.TrailingBytes;
             return false;
         }
 
         var status = VarInt.ReadInt32(_block[_at..], out var length, out var prefix);
-        if (status != OperationStatus.Done) return Fail(status == OperationStatus.NeedMoreData ? RecordFault.Truncated : RecordFault.FieldInvalid);
-        if (length < 0) return Fail(RecordFault.FieldInvalid);
-        if (length > _block.Length - _at - prefix) return Fail(RecordFault.Truncated);
+        if (status != OperationStatus.Done)
+            return Fail(status == OperationStatus.NeedMoreData ? RecordFault.Truncated : RecordFault.FieldInvalid);
+        if (length < 0)
+            return Fail(RecordFault.FieldInvalid);
+        if (length > _block.Length - _at - prefix)
+            return Fail(RecordFault.Truncated);
         var body = _block.Slice(_at + prefix, length);
         var fault = RecordLayout.Parse(body, out var layout);
-        if (fault != RecordFault.None) return Fail(fault);
+        if (fault != RecordFault.None)
+            return Fail(fault);
         _current = new RecordView(body, layout);
         _at += prefix + length;
         _remaining--;

@@ -1,6 +1,8 @@
 namespace RaftLog.Records;
 
-/// <summary>Walks the headers of a <see cref="RecordView"/>, which has already checked them. A struct for <c>foreach</c>.</summary>
+/// <summary>
+/// Walks the headers of a <see cref="RecordView"/>, which has already checked them. A struct for <c>foreach</c>.
+/// </summary>
 public ref struct RecordHeaderEnumerator
 {
     private readonly ReadOnlySpan<byte> _bytes;
@@ -22,7 +24,8 @@ public ref struct RecordHeaderEnumerator
     /// <summary>Moves to the next header; false after the last.</summary>
     public bool MoveNext()
     {
-        if (_remaining == 0) return false;
+        if (_remaining == 0)
+            return false;
         _remaining--;
         RecordLayout.TryReadInt32(_bytes, ref _at, out var keyLength);
         var key = _bytes.Slice(_at, keyLength);

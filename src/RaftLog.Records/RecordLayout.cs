@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Records;
 
 /// <summary>
-/// The positions of a record's fields within its body, which follows the length prefix (see <see cref="RecordView"/>). This is the only parser for
-/// in-memory records. It is inlined, so a caller pays only for the fields it uses.
+/// The positions of a record's fields within its body, which follows the length prefix (see <see cref="RecordView"/>).
+/// This is the only parser for in-memory records. It is inlined, so a caller pays only for the fields it uses.
 /// </summary>
 internal struct RecordLayout
 {
@@ -24,22 +24,32 @@ internal struct RecordLayout
     {
         Unsafe.SkipInit(out layout);
         var at = 1;
-        if (!TryReadInt64(body, ref at, out layout.TimestampDelta)
+        if (
+            !TryReadInt64(body, ref at, out layout.TimestampDelta)
             || !TryReadInt32(body, ref at, out layout.OffsetDelta)
-            || !TryReadInt32(body, ref at, out layout.KeyLength))
+            || !TryReadInt32(body, ref at, out layout.KeyLength)
+        )
             return RecordFault.FieldInvalid;
 
         layout.KeyAt = at;
-        if (!TrySkip(body, ref at, layout.KeyLength) || !TryReadInt32(body, ref at, out layout.ValueLength)) return RecordFault.FieldInvalid;
+        if (!TrySkip(body, ref at, layout.KeyLength) || !TryReadInt32(body, ref at, out layout.ValueLength))
+            return RecordFault.FieldInvalid;
         layout.ValueAt = at;
-        if (!TrySkip(body, ref at, layout.ValueLength) || !TryReadInt32(body, ref at, out layout.HeadersCount)) return RecordFault.FieldInvalid;
+        if (!TrySkip(body, ref at, layout.ValueLength) || !TryReadInt32(body, ref at, out layout.HeadersCount))
+            return RecordFault.FieldInvalid;
         layout.HeadersAt = at;
-        if (layout.HeadersCount != 0 && !TrySkipHeaders(body, ref at, layout.HeadersCount)) return RecordFault.FieldInvalid;
+        if (layout.HeadersCount != 0 && !TrySkipHeaders(body, ref at, layout.HeadersCount))
+            return RecordFault.FieldInvalid;
         return at == body.Length ? RecordFault.None : RecordFault.LengthMismatch;
     }
 
-    /// <summary>Reads a varint at <paramref name="at"/>; false when it does not end within the body or does not fit.</summary>
-    /// <remarks>One- and two-byte varints are decoded inline. They cover nearly every field, so these branches determine the parsing speed.</remarks>
+    /// <summary>
+    /// Reads a varint at <paramref name="at"/>; false when it does not end within the body or does not fit.
+    /// </summary>
+    /// <remarks>
+    /// One- and two-byte varints are decoded inline. They cover nearly every field, so these branches determine the
+    /// parsing speed.
+    /// </remarks>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryReadInt32(ReadOnlySpan<byte> body, ref int at, out int value)
     {
@@ -108,7 +118,8 @@ internal struct RecordLayout
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TrySkip(ReadOnlySpan<byte> body, ref int at, int length)
     {
-        if (length > body.Length - at || length < -1) return false;
+        if (length > body.Length - at || length < -1)
+            return false;
         at += Math.Max(length, 0);
         return true;
     }
@@ -117,11 +128,14 @@ internal struct RecordLayout
     private static bool TrySkipHeaders(ReadOnlySpan<byte> body, ref int at, int count)
     {
         // Each header takes at least two bytes, so an impossible count is rejected without looping.
-        if (count < 0 || count > (body.Length - at) / 2) return false;
+        if (count < 0 || count > (body.Length - at) / 2)
+            return false;
         for (var i = 0; i < count; i++)
         {
-            if (!TryReadInt32(body, ref at, out var keyLength) || keyLength < 0 || !TrySkip(body, ref at, keyLength)) return false;
-            if (!TryReadInt32(body, ref at, out var valueLength) || !TrySkip(body, ref at, valueLength)) return false;
+            if (!TryReadInt32(body, ref at, out var keyLength) || keyLength < 0 || !TrySkip(body, ref at, keyLength))
+                return false;
+            if (!TryReadInt32(body, ref at, out var valueLength) || !TrySkip(body, ref at, valueLength))
+                return false;
         }
 
         return true;

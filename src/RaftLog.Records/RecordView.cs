@@ -35,13 +35,15 @@ public readonly ref struct RecordView
     public int HeadersCount => _layout.HeadersCount;
 
     /// <summary>The key.</summary>
-    public NullableBytes Key => _layout.KeyLength < 0 ? default : new NullableBytes(_body.Slice(_layout.KeyAt, _layout.KeyLength));
+    public NullableBytes Key =>
+        _layout.KeyLength < 0 ? default : new NullableBytes(_body.Slice(_layout.KeyAt, _layout.KeyLength));
 
     /// <summary>Whether the key is non-null. Avoids creating a span.</summary>
     public bool HasKey => _layout.KeyLength >= 0;
 
     /// <summary>The value; null marks a tombstone on compacted topics.</summary>
-    public NullableBytes Value => _layout.ValueLength < 0 ? default : new NullableBytes(_body.Slice(_layout.ValueAt, _layout.ValueLength));
+    public NullableBytes Value =>
+        _layout.ValueLength < 0 ? default : new NullableBytes(_body.Slice(_layout.ValueAt, _layout.ValueLength));
 
     /// <summary>The headers, in order.</summary>
     public RecordHeaderEnumerator Headers => new(_body[_layout.HeadersAt..], HeadersCount);

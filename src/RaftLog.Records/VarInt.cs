@@ -5,10 +5,14 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Records;
 
 /// <summary>
-/// The record format's variable-length integers: zig-zag mapped, seven bits to a byte, least significant group first, the
-/// high bit saying that another byte follows. At most 5 bytes hold an <see cref="int"/> and 10 a <see cref="long"/>.
+/// The record format's variable-length integers: zig-zag mapped, seven bits to a byte, least significant group first,
+/// the high bit saying that another byte follows. At most 5 bytes hold an <see cref="int"/> and 10 a
+/// <see cref="long"/>.
 /// </summary>
-/// <remarks>Overlong encodings are accepted, as in Kafka. Values that overflow the type are rejected, whereas Kafka drops the extra bits.</remarks>
+/// <remarks>
+/// Overlong encodings are accepted, as in Kafka. Values that overflow the type are rejected, whereas Kafka drops the
+/// extra bits.
+/// </remarks>
 public static class VarInt
 {
     /// <summary>Longest encoding of an <see cref="int"/>, in bytes.</summary>
@@ -19,8 +23,8 @@ public static class VarInt
 
     /// <summary>Reads a zig-zag varint from the front of <paramref name="source"/>.</summary>
     /// <returns>
-    /// <see cref="OperationStatus.Done"/>; <see cref="OperationStatus.NeedMoreData"/> when the source ends inside the number;
-    /// <see cref="OperationStatus.InvalidData"/> when it does not fit. Unless done, both outputs are 0.
+    /// <see cref="OperationStatus.Done"/>; <see cref="OperationStatus.NeedMoreData"/> when the source ends inside the
+    /// number; <see cref="OperationStatus.InvalidData"/> when it does not fit. Unless done, both outputs are 0.
     /// </returns>
     public static OperationStatus ReadInt32(ReadOnlySpan<byte> source, out int value, out int bytesRead)
     {
@@ -37,10 +41,14 @@ public static class VarInt
         return status;
     }
 
-    /// <summary>Writes a zig-zag varint and returns its length; the destination needs <see cref="SizeOf(int)"/> bytes.</summary>
+    /// <summary>
+    /// Writes a zig-zag varint and returns its length; the destination needs <see cref="SizeOf(int)"/> bytes.
+    /// </summary>
     public static int WriteInt32(Span<byte> destination, int value) => WriteUnsigned(destination, Zigzag(value));
 
-    /// <summary>Writes a zig-zag varlong and returns its length; the destination needs <see cref="SizeOf(long)"/> bytes.</summary>
+    /// <summary>
+    /// Writes a zig-zag varlong and returns its length; the destination needs <see cref="SizeOf(long)"/> bytes.
+    /// </summary>
     public static int WriteInt64(Span<byte> destination, long value) => WriteUnsigned(destination, Zigzag(value));
 
     /// <summary>Encoded length in bytes, 1 to 5.</summary>
@@ -62,18 +70,26 @@ public static class VarInt
     private static int SizeOfUnsigned(ulong raw) => Math.Max(1, (BitOperations.Log2(raw) / 7) + 1);
 
     private static OperationStatus ReadUnsigned(
-        ReadOnlySpan<byte> source, int bytesMax, byte lastByteMax, out ulong raw, out int bytesRead)
+        ReadOnlySpan<byte> source,
+        int bytesMax,
+        byte lastByteMax,
+        out ulong raw,
+        out int bytesRead
+    )
     {
         raw = 0;
         bytesRead = 0;
         var result = 0ul;
         for (var i = 0; i < bytesMax; i++)
         {
-            if (i >= source.Length) return OperationStatus.NeedMoreData;
+            if (i >= source.Length)
+                return OperationStatus.NeedMoreData;
             var next = source[i];
-            if (i == bytesMax - 1 && next > lastByteMax) return OperationStatus.InvalidData;
+            if (i == bytesMax - 1 && next > lastByteMax)
+                return OperationStatus.InvalidData;
             result |= (ulong)(next & 0x7F) << (7 * i);
-            if (next >= 0x80) continue;
+            if (next >= 0x80)
+                continue;
             raw = result;
             bytesRead = i + 1;
             return OperationStatus.Done;

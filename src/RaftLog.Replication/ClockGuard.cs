@@ -1,9 +1,10 @@
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Detects wall-clock jumps by comparing with the monotonic clock, so that a wrong clock does not immediately delete data. Age-based deletion is
-/// suspended until the clock jumps back, or has run steadily for the settling time (as after a correction or a system suspend). After a large forward
-/// jump, which could expire all data, the settling time is a day so that an operator can notice. Not thread-safe.
+/// Detects wall-clock jumps by comparing with the monotonic clock, so that a wrong clock does not immediately delete
+/// data. Age-based deletion is suspended until the clock jumps back, or has run steadily for the settling time (as
+/// after a correction or a system suspend). After a large forward jump, which could expire all data, the settling time
+/// is a day so that an operator can notice. Not thread-safe.
 /// </summary>
 internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeSpan settlingTime)
 {
@@ -20,7 +21,9 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
 
     /// <summary>The time for which the clock must run steadily after the last jump.</summary>
     internal TimeSpan SettlingTime =>
-        _jumped is { } jumped && _trusted.Deviation(time, jumped) > LargeJump && settlingTime < LargeJump ? LargeJump : settlingTime;
+        _jumped is { } jumped && _trusted.Deviation(time, jumped) > LargeJump && settlingTime < LargeJump
+            ? LargeJump
+            : settlingTime;
 
     /// <summary>Samples both clocks. Returns true if the wall clock is trusted.</summary>
     internal bool Observe()
@@ -37,7 +40,8 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
             return false;
         }
 
-        if (time.GetElapsedTime(jumped.Timestamp) < SettlingTime) return false;
+        if (time.GetElapsedTime(jumped.Timestamp) < SettlingTime)
+            return false;
         (_trusted, _jumped) = (jumped, null);
         return true;
     }
@@ -51,6 +55,7 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
 
         internal TimeSpan Deviation(TimeProvider time) => Deviation(time, Of(time));
 
-        internal TimeSpan Deviation(TimeProvider time, in Reading later) => later.Date - Date - time.GetElapsedTime(Timestamp, later.Timestamp);
+        internal TimeSpan Deviation(TimeProvider time, in Reading later) =>
+            later.Date - Date - time.GetElapsedTime(Timestamp, later.Timestamp);
     }
 }

@@ -5,14 +5,18 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Closes and removes the files of deleted partitions on an I/O thread. A failed deletion is retried and does not block the others.
+/// Closes and removes the files of deleted partitions on an I/O thread. A failed deletion is retried and does not block
+/// the others.
 /// </summary>
 /// <param name="environment">Provides the data directory and the state journal.</param>
 /// <param name="logger">Logs failures.</param>
 /// <param name="onDeleted">Called on an I/O thread after replicas have been removed.</param>
 internal sealed class Deletions(ReplicationEnvironment environment, ILogger logger, Action onDeleted)
 {
-    /// <summary>The number of partition directories renamed per job. They share fsyncs, and a job occupies the disk for a few milliseconds.</summary>
+    /// <summary>
+    /// The number of partition directories renamed per job. They share fsyncs, and a job occupies the disk for a few
+    /// milliseconds.
+    /// </summary>
     private const int BatchSize = 32;
 
     // A deletion job holds this lock for its whole run.
@@ -29,16 +33,20 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     {
         get
         {
-            lock (_pendingGate) return _pendingIds.Count;
+            lock (_pendingGate)
+                return _pendingIds.Count;
         }
     }
 
-    /// <summary>Stops a replica and queues its files for <see cref="ScheduleBatch"/>. Ignores a replica that is already queued.</summary>
+    /// <summary>
+    /// Stops a replica and queues its files for <see cref="ScheduleBatch"/>. Ignores a replica that is already queued.
+    /// </summary>
     internal void Add(PendingReplicaDeletion replica)
     {
         lock (_pendingGate)
         {
-            if (!_pendingIds.Add(replica.Id)) return;
+            if (!_pendingIds.Add(replica.Id))
+                return;
             _pending.Enqueue(replica);
         }
 
@@ -50,7 +58,8 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     {
         lock (_pendingGate)
         {
-            foreach (var replica in _failed) _pending.Enqueue(replica);
+            foreach (var replica in _failed)
+                _pending.Enqueue(replica);
             _failed.Clear();
         }
 
@@ -62,16 +71,21 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     {
         lock (_pendingGate)
         {
-            if (_isDeleting || _pending.Count == 0) return;
+            if (_isDeleting || _pending.Count == 0)
+                return;
             _isDeleting = true;
         }
 
         // If the I/O queue is full, the next maintenance round retries.
-        if (environment.Io.TryRun(new DelegateIoJob(DeleteBatch))) return;
-        lock (_pendingGate) _isDeleting = false;
+        if (environment.Io.TryRun(new DelegateIoJob(DeleteBatch)))
+            return;
+        lock (_pendingGate)
+            _isDeleting = false;
     }
 
-    /// <summary>Waits for the running job and stops deleting. The remaining deletions resume at the next startup.</summary>
+    /// <summary>
+    /// Waits for the running job and stops deleting. The remaining deletions resume at the next startup.
+    /// </summary>
     internal void Stop()
     {
         lock (_deletingGate)
@@ -85,7 +99,8 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
                 _failed.Clear();
             }
 
-            foreach (var replica in rest) TryStep(replica, [], replica.CloseFiles);
+            foreach (var replica in rest)
+                TryStep(replica, [], replica.CloseFiles);
         }
     }
 
@@ -94,23 +109,27 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         List<PendingReplicaDeletion> deleted;
         lock (_deletingGate)
         {
-            if (_isStopped) return;
+            if (_isStopped)
+                return;
             var batch = new List<PendingReplicaDeletion>(BatchSize);
             lock (_pendingGate)
             {
-                while (batch.Count < BatchSize && _pending.TryDequeue(out var next)) batch.Add(next);
+                while (batch.Count < BatchSize && _pending.TryDequeue(out var next))
+                    batch.Add(next);
             }
 
             deleted = DeleteFiles(batch);
             lock (_pendingGate)
             {
-                foreach (var replica in deleted) _pendingIds.Remove(replica.Id);
+                foreach (var replica in deleted)
+                    _pendingIds.Remove(replica.Id);
                 _failed.AddRange(batch.Except(deleted));
                 _isDeleting = false;
             }
         }
 
-        if (deleted.Count > 0) onDeleted();
+        if (deleted.Count > 0)
+            onDeleted();
         ScheduleBatch();
     }
 
@@ -119,16 +138,25 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     {
         var failures = new List<(PendingReplicaDeletion Replica, Exception Exception)>();
         var closed = replicas.FindAll(replica => TryStep(replica, failures, () =>
-        {
-            replica.CloseFiles();
-            environment.Checkpoint?.Forget(replica.Id, LogIndex.Zero);
-        }));
+            {
+                replica.CloseFiles();
+                environment.Checkpoint?.Forget(replica.Id, LogIndex.Zero);
+            }));
 
         // Move the directories together to share fsyncs. If that fails, move them one by one to isolate the failure.
         var moved = closed;
-        if (closed.Count > 0 && !TryStep(closed[0], [], () => environment.Directory.MoveToTrash([.. closed.Select(static replica => replica.Directory)])))
-            moved = closed.FindAll(replica => TryStep(replica, failures, () => environment.Directory.MoveToTrash(replica.Directory)));
-        var deleted = moved.FindAll(replica => TryStep(replica, failures, () => environment.Journal.Delete(replica.Id)));
+        if (
+            closed.Count > 0
+            && !TryStep(closed[0], [], () =>
+                environment.Directory.MoveToTrash([.. closed.Select(static replica => replica.Directory)])
+            )
+        )
+            moved = closed.FindAll(replica =>
+                TryStep(replica, failures, () => environment.Directory.MoveToTrash(replica.Directory))
+            );
+        var deleted = moved.FindAll(replica =>
+            TryStep(replica, failures, () => environment.Journal.Delete(replica.Id))
+        );
         LogNewFailures(failures);
         return deleted;
     }
@@ -137,12 +165,18 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     private void LogNewFailures(List<(PendingReplicaDeletion Replica, Exception Exception)> failures)
     {
         var unreported = failures.FindAll(static failure => !failure.Replica.IsReported);
-        if (unreported.Count == 0) return;
-        foreach (var (replica, _) in unreported) replica.IsReported = true;
+        if (unreported.Count == 0)
+            return;
+        foreach (var (replica, _) in unreported)
+            replica.IsReported = true;
         Log.DeletionFailed(logger, unreported.Count, unreported[0].Replica.Directory, unreported[0].Exception);
     }
 
-    private static bool TryStep(PendingReplicaDeletion replica, List<(PendingReplicaDeletion Replica, Exception Exception)> failures, Action step)
+    private static bool TryStep(
+        PendingReplicaDeletion replica,
+        List<(PendingReplicaDeletion Replica, Exception Exception)> failures,
+        Action step
+    )
     {
         try
         {

@@ -6,8 +6,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Deletes the logs of replicas that were removed from their groups. Their terms and votes stay in the journal, because members that have not seen
-/// the removal still count them.
+/// Deletes the logs of replicas that were removed from their groups. Their terms and votes stay in the journal, because
+/// members that have not seen the removal still count them.
 /// </summary>
 internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
 {
@@ -26,23 +26,30 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
         RecordLossOfLog(key);
         environment.Checkpoint?.Forget(key, LogIndex.Zero);
         environment.Directory.MoveToTrash(directory);
-        if (environment.Journal.TryGet(key, out var replica)) environment.Journal.Save(key, Emptied(replica, reportedIn));
-        else environment.Journal.Delete(key);
+        if (environment.Journal.TryGet(key, out var replica))
+            environment.Journal.Save(key, Emptied(replica, reportedIn));
+        else
+            environment.Journal.Delete(key);
     }
 
     /// <summary>
-    /// Returns the journal record to keep for a removed replica. Its term is at least the term of the removal, so that it rejects a stale leader that
-    /// would still count its acknowledgements.
+    /// Returns the journal record to keep for a removed replica. Its term is at least the term of the removal, so that
+    /// it rejects a stale leader that would still count its acknowledgements.
     /// </summary>
     internal static JournaledReplica Emptied(in JournaledReplica replica, Term term)
     {
         var flags = (replica.Flags & ReplicaFlags.MemoryDurability) | ReplicaFlags.Suspect | ReplicaFlags.Refilling;
-        return term > replica.Term ? new JournaledReplica(term, NodeId.None, replica.ReplicaUuid, flags) : replica with { Flags = flags };
+        return term > replica.Term
+            ? new JournaledReplica(term, NodeId.None, replica.ReplicaUuid, flags)
+            : replica with
+            {
+                Flags = flags,
+            };
     }
 
     /// <summary>
-    /// Durably marks the replica as refilling, so that crash recovery does not report the missing log as corruption. The <c>HasLog</c> flag stays
-    /// set, so that recovery finds a directory that was not moved yet.
+    /// Durably marks the replica as refilling, so that crash recovery does not report the missing log as corruption.
+    /// The <c>HasLog</c> flag stays set, so that recovery finds a directory that was not moved yet.
     /// </summary>
     private void RecordLossOfLog(RaftGroupId key)
     {
@@ -53,7 +60,8 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Full)
         {
-            // Continue, since deleting frees space. A crash before the journal is written causes a false corruption report, but no data loss.
+            // Continue, since deleting frees space. A crash before the journal is written causes a false corruption
+            // report, but no data loss.
         }
     }
 }

@@ -36,9 +36,9 @@ public static class HostWitnessExtensions
     }
 
     /// <summary>
-    /// Deletes a witness that is absent from a reported configuration. The witness is kept if the reporting leader or a later leader has sent it
-    /// entries after that configuration. A witness stores no configurations, but those entries show that it belongs to a newer, unreported one.
-    /// Blocks.
+    /// Deletes a witness that is absent from a reported configuration. The witness is kept if the reporting leader or a
+    /// later leader has sent it entries after that configuration. A witness stores no configurations, but those entries
+    /// show that it belongs to a newer, unreported one. Blocks.
     /// </summary>
     /// <param name="host">The broker.</param>
     /// <param name="id">The partition.</param>
@@ -46,11 +46,18 @@ public static class HostWitnessExtensions
     /// <param name="reportedIn">The term of the leader that reported the configuration.</param>
     /// <param name="excludedAt">The index of the reported configuration; null to delete the witness regardless.</param>
     /// <returns>False if the witness is kept or does not exist.</returns>
-    public static bool DeleteExcludedWitness(this ReplicationHost host, RaftGroupId id, TopicPartition name, Term reportedIn, LogIndex? excludedAt)
+    public static bool DeleteExcludedWitness(
+        this ReplicationHost host,
+        RaftGroupId id,
+        TopicPartition name,
+        Term reportedIn,
+        LogIndex? excludedAt
+    )
     {
         ArgumentNullException.ThrowIfNull(host);
         var log = excludedAt is null ? null : host.FindWitness(id)?.Members.DescribeLogAsync().GetAwaiter().GetResult();
-        if (log is not null && log.LastTerm >= reportedIn && log.LastIndex > excludedAt) return false;
+        if (log is not null && log.LastTerm >= reportedIn && log.LastIndex > excludedAt)
+            return false;
         return host.DeleteExcludedWitness(id, name, reportedIn);
     }
 }

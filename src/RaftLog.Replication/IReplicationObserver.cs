@@ -12,7 +12,9 @@ public interface IReplicationObserver
     /// <summary>An election with a local candidate has ended.</summary>
     void ElectionEnded(RaftGroupId group, bool isWon);
 
-    /// <summary>A batch that waited for its commit is committed. The latency runs from the leader's append to the response.</summary>
+    /// <summary>
+    /// A batch that waited for its commit is committed. The latency runs from the leader's append to the response.
+    /// </summary>
     void Committed(TimeSpan latency);
 
     /// <summary>The last chunk of a snapshot was sent to a follower.</summary>
@@ -22,12 +24,8 @@ public interface IReplicationObserver
     void SnapshotReceived();
 
     /// <summary>A compaction pass has completed.</summary>
-    void Compacted(in CompactionReport report)
-    {
-    }
+    void Compacted(in CompactionReport report) { }
 
     /// <summary>A compaction pass failed and will be retried.</summary>
-    void CompactionFailed()
-    {
-    }
+    void CompactionFailed() { }
 }

@@ -10,64 +10,150 @@ internal static partial class Log
     [LoggerMessage(2000, LogLevel.Debug, "{Replica}: this broker is {Role} in term {Term}, the leader is {Leader}")]
     internal static partial void RoleChanged(ILogger logger, string replica, RaftRole role, Term term, NodeId leader);
 
-    [LoggerMessage(2001, LogLevel.Critical, "Replica {Replica} stopped after an unexpected error or a violated invariant. Its data is kept. Restart the broker to reopen it, and please report this")]
+    [LoggerMessage(
+        2001,
+        LogLevel.Critical,
+        "Replica {Replica} stopped after an unexpected error or a violated invariant. Its data is kept. Restart the broker to reopen it, and please report this"
+    )]
     internal static partial void GroupFailed(ILogger logger, string replica, Exception exception);
 
-    [LoggerMessage(2002, LogLevel.Error, "I/O error: {Replica} is offline on this broker because a write or fsync failed. Check the disk; the broker retries opening the replica automatically")]
+    [LoggerMessage(
+        2002,
+        LogLevel.Error,
+        "I/O error: {Replica} is offline on this broker because a write or fsync failed. Check the disk; the broker retries opening the replica automatically"
+    )]
     internal static partial void StorageFailed(ILogger logger, string replica, Exception exception);
 
-    [LoggerMessage(2003, LogLevel.Warning, "Writes to {Replica} are rejected because the disk is full. Reads continue, and writes resume automatically when space is available")]
+    [LoggerMessage(
+        2003,
+        LogLevel.Warning,
+        "Writes to {Replica} are rejected because the disk is full. Reads continue, and writes resume automatically when space is available"
+    )]
     internal static partial void DiskFull(ILogger logger, string replica);
 
-    [LoggerMessage(2025, LogLevel.Warning, "Writes to {Replica} are stalled and will be retried: {Cause}. Check the limits on open files (ulimit -n, fs.file-max) and the free memory")]
+    [LoggerMessage(
+        2025,
+        LogLevel.Warning,
+        "Writes to {Replica} are stalled and will be retried: {Cause}. Check the limits on open files (ulimit -n, fs.file-max) and the free memory"
+    )]
     internal static partial void OutOfResources(ILogger logger, string replica, string cause);
 
     [LoggerMessage(2004, LogLevel.Information, "Writes to {Replica} have resumed")]
     internal static partial void WritesResumed(ILogger logger, string replica);
 
-    [LoggerMessage(2005, LogLevel.Error, "{Replica} is corrupt and offline on this broker, and its files are left unchanged: {Reason}")]
+    [LoggerMessage(
+        2005,
+        LogLevel.Error,
+        "{Replica} is corrupt and offline on this broker, and its files are left unchanged: {Reason}"
+    )]
     internal static partial void ReplicaDamaged(ILogger logger, string replica, string reason);
 
-    [LoggerMessage(2006, LogLevel.Warning, "Truncated the torn tail of {Replica}: removed {Bytes} bytes of a write that was incomplete and not fsynced when the broker stopped")]
+    [LoggerMessage(
+        2006,
+        LogLevel.Warning,
+        "Truncated the torn tail of {Replica}: removed {Bytes} bytes of a write that was incomplete and not fsynced when the broker stopped"
+    )]
     internal static partial void TornTail(ILogger logger, string replica, long bytes);
 
-    [LoggerMessage(2007, LogLevel.Warning, "Disk full: {Free} bytes are free, and produces are rejected below {Reserve} (storage.minFreeDisk). Trim or delete a topic, or enlarge the volume")]
+    [LoggerMessage(
+        2007,
+        LogLevel.Warning,
+        "Disk full: {Free} bytes are free, and produces are rejected below {Reserve} (storage.minFreeDisk). Trim or delete a topic, or enlarge the volume"
+    )]
     internal static partial void DiskReserveReached(ILogger logger, long free, long reserve);
 
-    [LoggerMessage(2008, LogLevel.Information, "Disk space recovered: {Free} bytes are free, and produces are accepted")]
+    [LoggerMessage(
+        2008,
+        LogLevel.Information,
+        "Disk space recovered: {Free} bytes are free, and produces are accepted"
+    )]
     internal static partial void DiskReserveRestored(ILogger logger, long free);
 
-    [LoggerMessage(2009, LogLevel.Warning, "The wall clock jumped by {Deviation}, or the machine was suspended. Time-based retention is paused until the clock is corrected or has been stable for {SettlingTime}")]
+    [LoggerMessage(
+        2009,
+        LogLevel.Warning,
+        "The wall clock jumped by {Deviation}, or the machine was suspended. Time-based retention is paused until the clock is corrected or has been stable for {SettlingTime}"
+    )]
     internal static partial void ClockJumped(ILogger logger, TimeSpan deviation, TimeSpan settlingTime);
 
-    [LoggerMessage(2011, LogLevel.Error, "Failed to read {Partition} at offset {Offset}; returned a retriable error to the client")]
-    internal static partial void ReadFailed(ILogger logger, TopicPartition partition, Offset offset, Exception exception);
+    [LoggerMessage(
+        2011,
+        LogLevel.Error,
+        "Failed to read {Partition} at offset {Offset}; returned a retriable error to the client"
+    )]
+    internal static partial void ReadFailed(
+        ILogger logger,
+        TopicPartition partition,
+        Offset offset,
+        Exception exception
+    );
 
-    [LoggerMessage(2015, LogLevel.Warning, "Time-based retention of {Partition} is blocked at offset {Offset}: a record in that segment has the timestamp {TimestampMs} ms, which is in the future")]
-    internal static partial void RecordsOfTheFuture(ILogger logger, TopicPartition partition, Offset offset, long timestampMs);
+    [LoggerMessage(
+        2015,
+        LogLevel.Warning,
+        "Time-based retention of {Partition} is blocked at offset {Offset}: a record in that segment has the timestamp {TimestampMs} ms, which is in the future"
+    )]
+    internal static partial void RecordsOfTheFuture(
+        ILogger logger,
+        TopicPartition partition,
+        Offset offset,
+        long timestampMs
+    );
 
-    [LoggerMessage(2114, LogLevel.Error, "Missing segments in {Partition}: this leader's log starts at offset {First}, but the partition starts at {Start}. Consumers skip the offsets between. If another replica still has them, that replica takes over and refills this one. Otherwise restore the files from a backup")]
+    [LoggerMessage(
+        2114,
+        LogLevel.Error,
+        "Missing segments in {Partition}: this leader's log starts at offset {First}, but the partition starts at {Start}. Consumers skip the offsets between. If another replica still has them, that replica takes over and refills this one. Otherwise restore the files from a backup"
+    )]
     internal static partial void OldestSegmentsMissing(ILogger logger, string partition, Offset first, Offset start);
 
-    [LoggerMessage(2012, LogLevel.Error, "Possible data loss in {Replica}: acknowledged records may be missing starting at offset {EndOffset}. No majority of replicas is known to have every acknowledged record, after a power failure (with raftlog.durability=quorum-memory) or a rollback of data directories")]
+    [LoggerMessage(
+        2012,
+        LogLevel.Error,
+        "Possible data loss in {Replica}: acknowledged records may be missing starting at offset {EndOffset}. No majority of replicas is known to have every acknowledged record, after a power failure (with raftlog.durability=quorum-memory) or a rollback of data directories"
+    )]
     internal static partial void MayHaveLostAcknowledged(ILogger logger, string replica, Offset endOffset);
 
-    [LoggerMessage(2023, LogLevel.Error, "{Replica} has lost the end of its log on this broker: {Reason}. The replica keeps the rest and gets the missing entries from the leader")]
+    [LoggerMessage(
+        2023,
+        LogLevel.Error,
+        "{Replica} has lost the end of its log on this broker: {Reason}. The replica keeps the rest and gets the missing entries from the leader"
+    )]
     internal static partial void EndLost(ILogger logger, string replica, string reason);
 
-    [LoggerMessage(2024, LogLevel.Warning, "The log of {Replica} has diverged: an unclean election without this broker led to epoch {Epoch}, but the local replica is at epoch {OldEpoch}. The local replica is left unchanged, and will be quarantined once this broker has applied the election's metadata")]
+    [LoggerMessage(
+        2024,
+        LogLevel.Warning,
+        "The log of {Replica} has diverged: an unclean election without this broker led to epoch {Epoch}, but the local replica is at epoch {OldEpoch}. The local replica is left unchanged, and will be quarantined once this broker has applied the election's metadata"
+    )]
     internal static partial void LeftBehind(ILogger logger, string replica, Term epoch, Term oldEpoch);
 
-    [LoggerMessage(2022, LogLevel.Warning, "Possible data loss in {Replica}: records may be missing starting at offset {EndOffset}. The leader was elected with votes from suspect replicas, which may have lost acknowledged records through corruption or a rollback of the data directory. The logs of the partition's brokers identify those replicas")]
+    [LoggerMessage(
+        2022,
+        LogLevel.Warning,
+        "Possible data loss in {Replica}: records may be missing starting at offset {EndOffset}. The leader was elected with votes from suspect replicas, which may have lost acknowledged records through corruption or a rollback of the data directory. The logs of the partition's brokers identify those replicas"
+    )]
     internal static partial void MayHaveLostWithEnd(ILogger logger, string replica, Offset endOffset);
 
-    [LoggerMessage(2013, LogLevel.Error, "{Replica} is corrupt on this broker: {Reason}. Its files are moved to the folder 'quarantine' and stay there until you delete them. The replica is refilled from the leader")]
+    [LoggerMessage(
+        2013,
+        LogLevel.Error,
+        "{Replica} is corrupt on this broker: {Reason}. Its files are moved to the folder 'quarantine' and stay there until you delete them. The replica is refilled from the leader"
+    )]
     internal static partial void ReplicaQuarantined(ILogger logger, string replica, string reason);
 
-    [LoggerMessage(2014, LogLevel.Error, "Failed to reopen {Replica}, which stays offline on this broker; will retry automatically")]
+    [LoggerMessage(
+        2014,
+        LogLevel.Error,
+        "Failed to reopen {Replica}, which stays offline on this broker; will retry automatically"
+    )]
     internal static partial void ReopenFailed(ILogger logger, string replica, Exception exception);
 
-    [LoggerMessage(2021, LogLevel.Warning, "The witness of {Replica} on this broker is corrupt: {Reason}. Recreating the witness")]
+    [LoggerMessage(
+        2021,
+        LogLevel.Warning,
+        "The witness of {Replica} on this broker is corrupt: {Reason}. Recreating the witness"
+    )]
     internal static partial void WitnessBeginsAnew(ILogger logger, string replica, string reason);
 
     [LoggerMessage(2020, LogLevel.Error, "Corruption detected in {Replica} on this broker: {Reason}. {Consequence}")]
@@ -82,27 +168,71 @@ internal static partial class Log
     [LoggerMessage(2112, LogLevel.Warning, "Discarding corrupt entries of {Replica} at an operator's request: {Range}")]
     internal static partial void DiscardingCorruptRange(ILogger logger, string replica, string range);
 
-    [LoggerMessage(2113, LogLevel.Critical, "Repair of {Replica} failed with an unexpected exception, and will be retried. Please report this")]
+    [LoggerMessage(
+        2113,
+        LogLevel.Critical,
+        "Repair of {Replica} failed with an unexpected exception, and will be retried. Please report this"
+    )]
     internal static partial void RepairFailedUnexpectedly(ILogger logger, string replica, Exception exception);
 
-    [LoggerMessage(2016, LogLevel.Error, "Failed to remove the files of {Count} deleted replicas, including {Directory}. They still use disk space; retrying every second")]
+    [LoggerMessage(
+        2016,
+        LogLevel.Error,
+        "Failed to remove the files of {Count} deleted replicas, including {Directory}. They still use disk space; retrying every second"
+    )]
     internal static partial void DeletionFailed(ILogger logger, long count, string directory, Exception exception);
 
-    [LoggerMessage(2017, LogLevel.Warning, "Unclean election: {Partition} has permanently lost its majority and continues from this broker's replica alone, in term {Term}. Records may be missing starting at offset {EndOffset}")]
+    [LoggerMessage(
+        2017,
+        LogLevel.Warning,
+        "Unclean election: {Partition} has permanently lost its majority and continues from this broker's replica alone, in term {Term}. Records may be missing starting at offset {EndOffset}"
+    )]
     internal static partial void GoesOnAlone(ILogger logger, TopicPartition partition, Term term, Offset endOffset);
 
-    [LoggerMessage(2018, LogLevel.Warning, "Quarantining the diverged replica of {Partition}: another broker's replica won an unclean election. The local files are moved to the folder 'quarantine', and the replica is refilled from the leader. Look there for missing records. When you no longer need them, delete only this partition's folder there")]
+    [LoggerMessage(
+        2018,
+        LogLevel.Warning,
+        "Quarantining the diverged replica of {Partition}: another broker's replica won an unclean election. The local files are moved to the folder 'quarantine', and the replica is refilled from the leader. Look there for missing records. When you no longer need them, delete only this partition's folder there"
+    )]
     internal static partial void HistorySetAside(ILogger logger, TopicPartition partition);
 
-    [LoggerMessage(2100, LogLevel.Information, "Compacted {Partition} up to offset {End} on this broker: removed {Records} records and {Bytes} bytes in {DurationMs} ms")]
-    internal static partial void Compacted(ILogger logger, TopicPartition partition, Offset end, long records, long bytes, long durationMs);
+    [LoggerMessage(
+        2100,
+        LogLevel.Information,
+        "Compacted {Partition} up to offset {End} on this broker: removed {Records} records and {Bytes} bytes in {DurationMs} ms"
+    )]
+    internal static partial void Compacted(
+        ILogger logger,
+        TopicPartition partition,
+        Offset end,
+        long records,
+        long bytes,
+        long durationMs
+    );
 
-    [LoggerMessage(2101, LogLevel.Warning, "Compaction of {Partition} failed on this broker. No records are lost; retrying in {Pause}: {Reason}")]
-    internal static partial void CompactionFailed(ILogger logger, TopicPartition partition, TimeSpan pause, string reason);
+    [LoggerMessage(
+        2101,
+        LogLevel.Warning,
+        "Compaction of {Partition} failed on this broker. No records are lost; retrying in {Pause}: {Reason}"
+    )]
+    internal static partial void CompactionFailed(
+        ILogger logger,
+        TopicPartition partition,
+        TimeSpan pause,
+        string reason
+    );
 
-    [LoggerMessage(2102, LogLevel.Critical, "Compaction of {Partition} failed with an unexpected exception. Please report this")]
+    [LoggerMessage(
+        2102,
+        LogLevel.Critical,
+        "Compaction of {Partition} failed with an unexpected exception. Please report this"
+    )]
     internal static partial void CompactionBroke(ILogger logger, TopicPartition partition, Exception exception);
 
-    [LoggerMessage(2010, LogLevel.Information, "The wall clock is trusted again: it is {Now}, and retention by age resumes")]
+    [LoggerMessage(
+        2010,
+        LogLevel.Information,
+        "The wall clock is trusted again: it is {Now}, and retention by age resumes"
+    )]
     internal static partial void ClockIsTrusted(ILogger logger, DateTimeOffset now);
 }

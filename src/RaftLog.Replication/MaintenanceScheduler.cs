@@ -6,12 +6,14 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Runs the broker's periodic maintenance: disk space and clock checks, retention, compaction and reopening replicas. A timer starts each round on an
-/// I/O thread, because rounds may block. Rounds never overlap.
+/// Runs the broker's periodic maintenance: disk space and clock checks, retention, compaction and reopening replicas. A
+/// timer starts each round on an I/O thread, because rounds may block. Rounds never overlap.
 /// </summary>
 internal sealed class MaintenanceScheduler : IIoJob, IDisposable
 {
-    /// <summary>The retention interval while the disk is full, so that lowering retention frees space promptly.</summary>
+    /// <summary>
+    /// The retention interval while the disk is full, so that lowering retention frees space promptly.
+    /// </summary>
     private static readonly TimeSpan FullDiskRetentionInterval = TimeSpan.FromSeconds(5);
 
     private readonly ReplicationHost _host;
@@ -26,15 +28,29 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     private long _lastCheckpoint;
     private int _isRunning;
 
-    internal MaintenanceScheduler(ReplicationHost host, ReplicationEnvironment environment, ReplicationServices services, ILogger logger)
+    internal MaintenanceScheduler(
+        ReplicationHost host,
+        ReplicationEnvironment environment,
+        ReplicationServices services,
+        ILogger logger
+    )
     {
         (_host, _environment, _services, _logger) = (host, environment, services, logger);
         _space = new DiskSpaceMonitor(environment.Options.FreeDiskBytesMin);
-        _clock = new ClockGuard(services.Calendar, environment.Options.ClockDeviationMax, environment.Options.ClockSettlingTime);
+        _clock = new ClockGuard(
+            services.Calendar,
+            environment.Options.ClockDeviationMax,
+            environment.Options.ClockSettlingTime
+        );
         _lastRetention = services.Calendar.GetTimestamp();
         _lastCheckpoint = environment.Time.GetTimestamp();
         var interval = environment.Options.MaintenanceInterval;
-        _timer = environment.Time.CreateTimer(static scheduler => ((MaintenanceScheduler)scheduler!).StartRound(), this, interval, interval);
+        _timer = environment.Time.CreateTimer(
+            static scheduler => ((MaintenanceScheduler)scheduler!).StartRound(),
+            this,
+            interval,
+            interval
+        );
     }
 
     public void Dispose() => _timer.Dispose();
@@ -52,27 +68,32 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         }
     }
 
-    /// <summary>Runs a round immediately, for tests. Completes when the round has ended and its retention trims are committed.</summary>
+    /// <summary>
+    /// Runs a round immediately, for tests. Completes when the round has ended and its retention trims are committed.
+    /// </summary>
     internal Task RunAsync()
     {
         var done = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var isQueued = _environment.Io.TryRun(new DelegateIoJob(() =>
-        {
-            var retention = Task.CompletedTask;
-            try
+        var isQueued = _environment.Io.TryRun(
+            new DelegateIoJob(() =>
             {
-                retention = DoRound();
-            }
-            finally
-            {
-                done.TrySetResult(retention);
-            }
-        }));
+                var retention = Task.CompletedTask;
+                try
+                {
+                    retention = DoRound();
+                }
+                finally
+                {
+                    done.TrySetResult(retention);
+                }
+            })
+        );
         return isQueued ? done.Task.Unwrap() : Task.CompletedTask;
     }
 
     /// <summary>Runs retention on all partitions. Completes when the trims are committed.</summary>
-    internal Task EnforceRetentionAsync() => Task.WhenAll(_host.Partitions.Select(static partition => partition.EnforceRetentionAsync()));
+    internal Task EnforceRetentionAsync() =>
+        Task.WhenAll(_host.Partitions.Select(static partition => partition.EnforceRetentionAsync()));
 
     private Task DoRound()
     {
@@ -87,7 +108,11 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
             _host.RetryDeletions();
             _host.Cleaner.RunMaintenance();
             var sinceRetention = _services.Calendar.GetElapsedTime(_lastRetention);
-            if (sinceRetention < _host.RetentionInterval && (_space.AcceptsProduces || sinceRetention < FullDiskRetentionInterval)) return Task.CompletedTask;
+            if (
+                sinceRetention < _host.RetentionInterval
+                && (_space.AcceptsProduces || sinceRetention < FullDiskRetentionInterval)
+            )
+                return Task.CompletedTask;
             _lastRetention = _services.Calendar.GetTimestamp();
             return EnforceRetentionAsync();
         }
@@ -95,17 +120,24 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
 
     private void StartRound()
     {
-        if (Interlocked.Exchange(ref _isRunning, 1) != 0) return;
-        if (!_environment.Io.TryRun(this)) Volatile.Write(ref _isRunning, 0);
+        if (Interlocked.Exchange(ref _isRunning, 1) != 0)
+            return;
+        if (!_environment.Io.TryRun(this))
+            Volatile.Write(ref _isRunning, 0);
     }
 
-    /// <summary>Writes the recovery checkpoint, which records the flushed positions where recovery starts. Best effort.</summary>
+    /// <summary>
+    /// Writes the recovery checkpoint, which records the flushed positions where recovery starts. Best effort.
+    /// </summary>
     private void WriteCheckpointWhenDue()
     {
-        if (_environment.Checkpoint is not { } checkpoint) return;
-        if (_environment.Time.GetElapsedTime(_lastCheckpoint) < _environment.Options.CheckpointInterval) return;
+        if (_environment.Checkpoint is not { } checkpoint)
+            return;
+        if (_environment.Time.GetElapsedTime(_lastCheckpoint) < _environment.Options.CheckpointInterval)
+            return;
         _lastCheckpoint = _environment.Time.GetTimestamp();
-        if (!_host.HaveLogsGrown(checkpoint)) return;
+        if (!_host.HaveLogsGrown(checkpoint))
+            return;
         try
         {
             checkpoint.Write(_host.TakeCheckpoints(), clean: false);
@@ -137,22 +169,30 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         if (_space.Observe(space))
         {
             _services.RejectsWrites = !_space.AcceptsProduces;
-            if (_services.RejectsWrites) _host.ReconsiderLeading();
-            if (_space.AcceptsProduces) Log.DiskReserveRestored(_logger, space.Free);
-            else Log.DiskReserveReached(_logger, space.Free, freeMin);
+            if (_services.RejectsWrites)
+                _host.ReconsiderLeading();
+            if (_space.AcceptsProduces)
+                Log.DiskReserveRestored(_logger, space.Free);
+            else
+                Log.DiskReserveReached(_logger, space.Free, freeMin);
         }
 
-        // Retry even while produces are rejected: a stalled follower must catch up before it can apply the trim that frees more space.
-        if (space.Free >= freeMin / 4) _host.RetryAfterDiskFull();
+        // Retry even while produces are rejected: a stalled follower must catch up before it can apply the trim that
+        // frees more space.
+        if (space.Free >= freeMin / 4)
+            _host.RetryAfterDiskFull();
     }
 
     private void CheckClock()
     {
         var deviation = _clock.Deviation;
         var isTrusted = _clock.Observe();
-        if (isTrusted == _services.IsClockTrusted) return;
+        if (isTrusted == _services.IsClockTrusted)
+            return;
         _services.IsClockTrusted = isTrusted;
-        if (isTrusted) Log.ClockIsTrusted(_logger, _services.Calendar.GetUtcNow());
-        else Log.ClockJumped(_logger, deviation, _clock.SettlingTime);
+        if (isTrusted)
+            Log.ClockIsTrusted(_logger, _services.Calendar.GetUtcNow());
+        else
+            Log.ClockJumped(_logger, deviation, _clock.SettlingTime);
     }
 }

@@ -6,7 +6,10 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
 
-/// <summary>A state machine's replica in the data directory of a stopped broker, opened without Raft (ADR 0030). Members block; not thread-safe.</summary>
+/// <summary>
+/// A state machine's replica in the data directory of a stopped broker, opened without Raft (ADR 0030). Members block;
+/// not thread-safe.
+/// </summary>
 public sealed class OfflineReplica : IDisposable
 {
     private readonly DataDirectory _directory;
@@ -27,8 +30,15 @@ public sealed class OfflineReplica : IDisposable
         try
         {
             var checkpoint = RecoveryCheckpoint.Load(directory.Disk);
-            var services = new LogServices(flusher, _payloads, new TailCacheBudget(1 << 20), checkpoint, directory.Folders);
-            LogCheckpoint? synced = (Journaled.Flags & ReplicaFlags.Refilling) == 0 && checkpoint.TryGet(id, out var known) ? known : null;
+            var services = new LogServices(
+                flusher,
+                _payloads,
+                new TailCacheBudget(1 << 20),
+                checkpoint,
+                directory.Folders
+            );
+            LogCheckpoint? synced =
+                (Journaled.Flags & ReplicaFlags.Refilling) == 0 && checkpoint.TryGet(id, out var known) ? known : null;
             _recovered = PartitionLog.Open(directory.Disk, folder, id, new LogOptions(), synced, services);
         }
         catch
@@ -49,7 +59,9 @@ public sealed class OfflineReplica : IDisposable
 
     /// <summary>The latest configuration in the log; null while the group has its first configuration.</summary>
     public RaftConfiguration? Configuration =>
-        _recovered.Configurations is [.., var last] && RaftConfiguration.TryRead(last.Bytes.Span, out var configuration) ? configuration : null;
+        _recovered.Configurations is [.., var last] && RaftConfiguration.TryRead(last.Bytes.Span, out var configuration)
+            ? configuration
+            : null;
 
     /// <summary>Replays the whole log, committed or not, into <paramref name="state"/>.</summary>
     /// <returns>The append time of the last entry; null if the log is empty or holds only a snapshot.</returns>
@@ -58,16 +70,18 @@ public sealed class OfflineReplica : IDisposable
     {
         ArgumentNullException.ThrowIfNull(state);
         var log = _recovered.Log;
-        if (log.Corruption is { } corruption) throw new LogCorruptException(corruption);
+        if (log.Corruption is { } corruption)
+            throw new LogCorruptException(corruption);
         new StateReplay(log, state).RestoreAtOpen(_recovered.LatestSnapshot, corrupt: []);
         var appendedMs = 0L;
-        if (log.LastIndex >= log.FirstIndex) log.Replay(log.LastIndex, (in entry, _) => appendedMs = entry.AppendTimeMs);
+        if (log.LastIndex >= log.FirstIndex)
+            log.Replay(log.LastIndex, (in entry, _) => appendedMs = entry.AppendTimeMs);
         return appendedMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(appendedMs) : null;
     }
 
     /// <summary>
-    /// Makes this replica the only voter in <paramref name="term"/>, appends <paramref name="command"/> and closes the log. The state journal gets the
-    /// term last. After a crash before that, repeat the call with the same term.
+    /// Makes this replica the only voter in <paramref name="term"/>, appends <paramref name="command"/> and closes the
+    /// log. The state journal gets the term last. After a crash before that, repeat the call with the same term.
     /// </summary>
     /// <exception cref="StorageFailedException">The log cannot be written.</exception>
     /// <exception cref="StateJournalFailedException">The state journal cannot be written.</exception>

@@ -5,7 +5,11 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication;
 
 /// <summary>A local replica of a deleted partition that has yet to be stopped and have its files removed.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "CloseFiles disposes the event, and runs for every deleted replica.")]
+[SuppressMessage(
+    "Design",
+    "CA1001",
+    Justification = "CloseFiles disposes the event, and runs for every deleted replica."
+)]
 internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, RaftReplica? replica)
 {
     private readonly ManualResetEventSlim _stopped = new(replica is null);
@@ -24,7 +28,8 @@ internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, R
     /// <summary>Waits for the pump to stop appending, then closes the files. Idempotent.</summary>
     internal void CloseFiles()
     {
-        if (_isClosed) return;
+        if (_isClosed)
+            return;
         _stopped.Wait();
         replica?.Store.Discard();
         _stopped.Dispose();

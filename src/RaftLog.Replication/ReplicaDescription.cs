@@ -4,7 +4,9 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
 
-/// <summary>Describes a replica's log and health. Used to choose the best replica when a majority is permanently lost.</summary>
+/// <summary>
+/// Describes a replica's log and health. Used to choose the best replica when a majority is permanently lost.
+/// </summary>
 /// <param name="Self">The replica.</param>
 public sealed record ReplicaDescription(Member Self)
 {
@@ -14,7 +16,9 @@ public sealed record ReplicaDescription(Member Self)
     /// <summary>True if the replica's files are unusable. The other properties are then meaningless.</summary>
     public bool IsCorrupt { get; init; }
 
-    /// <summary>True if the replica is closed, and does not vote, until the survivor of an unclean election becomes leader.</summary>
+    /// <summary>
+    /// True if the replica is closed, and does not vote, until the survivor of an unclean election becomes leader.
+    /// </summary>
     public bool IsClosed { get; init; }
 
     /// <summary>True if the replica may have lost acknowledged entries.</summary>
@@ -23,7 +27,9 @@ public sealed record ReplicaDescription(Member Self)
     /// <summary>True while a lost log is being refilled.</summary>
     public bool IsRefilling { get; init; }
 
-    /// <summary>True if the log lacks a membership change recorded in the cluster metadata, so the replica does not campaign.</summary>
+    /// <summary>
+    /// True if the log lacks a membership change recorded in the cluster metadata, so the replica does not campaign.
+    /// </summary>
     public bool HasMissedConfiguration { get; init; }
 
     /// <summary>The highest term the replica has seen.</summary>

@@ -8,7 +8,8 @@ internal static class ReplicaFolders
     private const string WitnessSuffix = ".witness";
 
     /// <summary>
-    /// The topic id makes the name unique. The topic name is for readability, and is truncated to fit the 255-byte file name limit.
+    /// The topic id makes the name unique. The topic name is for readability, and is truncated to fit the 255-byte file
+    /// name limit.
     /// </summary>
     internal static string Of(TopicPartition name, RaftGroupId id)
     {
@@ -23,7 +24,8 @@ internal static class ReplicaFolders
     /// <summary>Returns the display name (topic and partition) of the replica in a directory.</summary>
     internal static string NameOf(string directory)
     {
-        if (directory.EndsWith(WitnessSuffix, StringComparison.Ordinal)) return $"{NameOf(directory[..^WitnessSuffix.Length])} (witness)";
+        if (directory.EndsWith(WitnessSuffix, StringComparison.Ordinal))
+            return $"{NameOf(directory[..^WitnessSuffix.Length])} (witness)";
         var dot = directory.LastIndexOf('.');
         return dot > 0 ? directory[..dot] : directory;
     }

@@ -1,13 +1,15 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication;
 
-/// <summary>The dependencies of a broker's replication layer. None is static, so several brokers can run in one process.</summary>
+/// <summary>
+/// The dependencies of a broker's replication layer. None is static, so several brokers can run in one process.
+/// </summary>
 public sealed class ReplicationEnvironment
 {
     /// <summary>The node's data directory, opened.</summary>
@@ -44,14 +46,16 @@ public sealed class ReplicationEnvironment
     public required ILoggerFactory Loggers { get; init; }
 
     /// <summary>
-    /// The durable position of each log, as loaded from <see cref="Checkpoint"/> at startup; may be empty. After an unclean shutdown it is valid only
-    /// if <see cref="Checkpoint"/> was set in the previous run.
+    /// The durable position of each log, as loaded from <see cref="Checkpoint"/> at startup; may be empty. After an
+    /// unclean shutdown it is valid only if <see cref="Checkpoint"/> was set in the previous run.
     /// </summary>
-    public IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Checkpoints { get; init; } = new Dictionary<RaftGroupId, LogCheckpoint>();
+    public IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Checkpoints { get; init; } =
+        new Dictionary<RaftGroupId, LogCheckpoint>();
 
     /// <summary>
-    /// The checkpoint file of durable log positions. It is rewritten every <see cref="ReplicationOptions.CheckpointInterval"/>, and updated before
-    /// entries that it covers are dropped. If null, no checkpoint file from an earlier run may exist.
+    /// The checkpoint file of durable log positions. It is rewritten every
+    /// <see cref="ReplicationOptions.CheckpointInterval"/>, and updated before entries that it covers are dropped. If
+    /// null, no checkpoint file from an earlier run may exist.
     /// </summary>
     public RecoveryCheckpoint? Checkpoint { get; init; }
 

@@ -1,14 +1,16 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication;
 
 /// <content>Peer message delivery, ticks, and broker-wide notifications to all groups.</content>
 public sealed partial class ReplicationHost
 {
-    /// <summary>Sets the cluster's other brokers, which enables node heartbeats, failure detection and quiescing. Thread-safe.</summary>
+    /// <summary>
+    /// Sets the cluster's other brokers, which enables node heartbeats, failure detection and quiescing. Thread-safe.
+    /// </summary>
     public void SetPeers(IReadOnlyCollection<NodeId> peers)
     {
         ArgumentNullException.ThrowIfNull(peers);
@@ -16,37 +18,54 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>Handles a node heartbeat. Thread-safe.</summary>
-    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) => _liveness.OnHeartbeat(from, incarnation, digest);
+    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) =>
+        _liveness.OnHeartbeat(from, incarnation, digest);
 
     /// <summary>Handles a message of the quiescence protocol. Thread-safe.</summary>
     public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
         // If both a full replica and a witness are open, at most one is a member; the other ignores the message.
-        if (Find(tie.Group) is { } copy) DeliverQuiesceStep(copy, from, incarnation, step, tie);
-        if (_witnesses.Find(tie.Group) is { } witness) DeliverQuiesceStep(witness, from, incarnation, step, tie);
+        if (Find(tie.Group) is { } copy)
+            DeliverQuiesceStep(copy, from, incarnation, step, tie);
+        if (_witnesses.Find(tie.Group) is { } witness)
+            DeliverQuiesceStep(witness, from, incarnation, step, tie);
     }
 
-    private static void DeliverQuiesceStep(RaftReplica group, NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
+    private static void DeliverQuiesceStep(
+        RaftReplica group,
+        NodeId from,
+        Guid incarnation,
+        QuiesceStep step,
+        in SleepTie tie
+    )
     {
         switch (step)
         {
-            case QuiesceStep.Offer: group.Quiescence.Offered(from, incarnation, tie); break;
-            case QuiesceStep.Agreed: group.Quiescence.Agreed(from, tie); break;
-            case QuiesceStep.Woke: group.Quiescence.FollowerWoke(tie); break;
-            default: break; // Ignore a step from a later version; the group stays awake.
+            case QuiesceStep.Offer:
+                group.Quiescence.Offered(from, incarnation, tie);
+                break;
+            case QuiesceStep.Agreed:
+                group.Quiescence.Agreed(from, tie);
+                break;
+            case QuiesceStep.Woke:
+                group.Quiescence.FollowerWoke(tie);
+                break;
+            default:
+                break; // Ignore a step from a later version; the group stays awake.
         }
     }
 
     /// <summary>
-    /// Reports dropped messages or a broken connection to a peer. Local leaders resend when the peer responds. If it stays silent, the groups it
-    /// leads hold elections. Thread-safe.
+    /// Reports dropped messages or a broken connection to a peer. Local leaders resend when the peer responds. If it
+    /// stays silent, the groups it leads hold elections. Thread-safe.
     /// </summary>
     public void PeerUnreachable(NodeId peer)
     {
         _liveness.OnConnectionLost(peer);
         var groups = Array.Empty<RaftReplica>();
         var count = _services.Awake.CopyTo(ref groups);
-        for (var i = 0; i < count; i++) groups[i].PeerUnreachable(peer);
+        for (var i = 0; i < count; i++)
+            groups[i].PeerUnreachable(peer);
     }
 
     /// <summary>
@@ -64,14 +83,15 @@ public sealed partial class ReplicationHost
             return true;
         }
 
-        foreach (var entry in entries) entry.Payload?.Release();
+        foreach (var entry in entries)
+            entry.Payload?.Release();
         message.Chunk?.Release();
         return false;
     }
 
     /// <summary>
-    /// Prepares for shutdown: transfers all leaderships to in-sync replicas, and declines new leaderships until the host is disposed. Reads and
-    /// writes continue. A group with no other in-sync replica keeps its leader.
+    /// Prepares for shutdown: transfers all leaderships to in-sync replicas, and declines new leaderships until the
+    /// host is disposed. Reads and writes continue. A group with no other in-sync replica keeps its leader.
     /// </summary>
     /// <returns>The number of multi-replica groups that this broker still leads.</returns>
     public Task<int> DrainAsync(TimeSpan timeout)
@@ -79,21 +99,25 @@ public sealed partial class ReplicationHost
         var drain = new Drain(_environment.Time.GetTimestamp(), timeout);
         _services.IsDraining = true;
         ReconsiderLeading();
-        lock (_drainGate) _drains = [.. _drains, drain];
+        lock (_drainGate)
+            _drains = [.. _drains, drain];
         return drain.Completion.Task;
     }
 
     /// <summary>Runs on the tick timer. Skips the tick if the previous tick is still running.</summary>
     private void Tick()
     {
-        if (Interlocked.Exchange(ref _isTicking, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isTicking, 1) != 0)
+            return;
         try
         {
             _liveness.Tick();
             var count = _services.Awake.CopyTo(ref _ticked);
-            for (var i = 0; i < count; i++) _ticked[i].Tick();
+            for (var i = 0; i < count; i++)
+                _ticked[i].Tick();
             Array.Clear(_ticked, 0, count);
-            if (_drains.Length > 0) CompleteDrains();
+            if (_drains.Length > 0)
+                CompleteDrains();
         }
         finally
         {
@@ -108,7 +132,8 @@ public sealed partial class ReplicationHost
         {
             foreach (var drain in _drains)
             {
-                if (left == 0 || _environment.Time.GetElapsedTime(drain.Start) >= drain.Timeout) drain.Completion.TrySetResult(left);
+                if (left == 0 || _environment.Time.GetElapsedTime(drain.Start) >= drain.Timeout)
+                    drain.Completion.TrySetResult(left);
             }
 
             _drains = Array.FindAll(_drains, drain => !drain.Completion.Task.IsCompleted);
@@ -122,21 +147,28 @@ public sealed partial class ReplicationHost
     {
         foreach (var (_, partition) in _partitions)
         {
-            if (partition.Status.IsLeader) partition.LivenessChanged();
+            if (partition.Status.IsLeader)
+                partition.LivenessChanged();
         }
     }
 
-    /// <summary>The lost broker's followers start elections. Local leaders, even if quiesced, mark that broker's replicas as lost.</summary>
+    /// <summary>
+    /// The lost broker's followers start elections. Local leaders, even if quiesced, mark that broker's replicas as
+    /// lost.
+    /// </summary>
     private void OnBrokerLost(NodeId broker)
     {
-        foreach (var replica in AllReplicas().Where(static replica => replica.IsLeaderWithPeers)) replica.Members.BrokerLost(broker);
+        foreach (var replica in AllReplicas().Where(static replica => replica.IsLeaderWithPeers))
+            replica.Members.BrokerLost(broker);
         var groups = Array.Empty<RaftReplica>();
         var count = _services.Awake.CopyTo(ref groups);
-        for (var i = 0; i < count; i++) groups[i].Campaigns.BrokerLost(broker);
+        for (var i = 0; i < count; i++)
+            groups[i].Campaigns.BrokerLost(broker);
     }
 
     private sealed record Drain(long Start, TimeSpan Timeout)
     {
-        internal TaskCompletionSource<int> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource<int> Completion { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

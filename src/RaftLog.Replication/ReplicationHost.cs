@@ -13,8 +13,14 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
 
-/// <summary>Hosts all Raft groups of a broker: opens, closes and ticks them, enforces retention, and monitors disk space and the clock.</summary>
-/// <remarks>Lookups and message delivery are thread-safe. Opening and closing do disk I/O, so call them only on threads that may block.</remarks>
+/// <summary>
+/// Hosts all Raft groups of a broker: opens, closes and ticks them, enforces retention, and monitors disk space and the
+/// clock.
+/// </summary>
+/// <remarks>
+/// Lookups and message delivery are thread-safe. Opening and closing do disk I/O, so call them only on threads that may
+/// block.
+/// </remarks>
 public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 {
     private readonly ReplicationEnvironment _environment;
@@ -24,7 +30,10 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     private readonly ConcurrentDictionary<RaftGroupId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<TopicPartition, Partition> _byName = new();
     private readonly ConcurrentDictionary<RaftGroupId, StateMachineReplica> _stateMachineReplicas = new();
-    private readonly ConcurrentDictionary<RaftGroupId, Func<LogCorruption?, PartitionLog?, RecoveredReplica>> _reopenings = new();
+    private readonly ConcurrentDictionary<
+        RaftGroupId,
+        Func<LogCorruption?, PartitionLog?, RecoveredReplica>
+    > _reopenings = new();
     private readonly ProducerLimits _producerLimits;
     private readonly ExcludedReplicas _excluded;
     private readonly PeerLivenessMonitor _liveness;
@@ -77,7 +86,10 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             Logger = _logger,
         };
         _retentionInterval = environment.Options.RetentionInterval.Ticks;
-        _producerLimits = new ProducerLimits((long)environment.Options.ProducerExpiration.TotalMilliseconds) { AbortedMax = environment.Options.AbortedTransactionsMax };
+        _producerLimits = new ProducerLimits((long)environment.Options.ProducerExpiration.TotalMilliseconds)
+        {
+            AbortedMax = environment.Options.AbortedTransactionsMax,
+        };
         Deadlines = new DeadlineWheel(environment.Time);
         Rollback = new RollbackState(environment.Journal, _replaceLock, AllReplicas);
         _excluded = new ExcludedReplicas(environment);
@@ -114,17 +126,19 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     {
         get
         {
-            lock (_spaceLock) return _space;
+            lock (_spaceLock)
+                return _space;
         }
-
         internal set
         {
-            lock (_spaceLock) _space = value;
+            lock (_spaceLock)
+                _space = value;
         }
     }
 
     /// <summary>
-    /// Raised when reports become available from <see cref="TakeReports"/>. May be raised on any thread, including a pump's; handlers must not block.
+    /// Raised when reports become available from <see cref="TakeReports"/>. May be raised on any thread, including a
+    /// pump's; handlers must not block.
     /// </summary>
     public event Action? ReportsPending
     {
@@ -161,8 +175,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public IReadOnlyList<NodeId> AlivePeers => _liveness.Alive;
 
     /// <summary>
-    /// True once <see cref="Stop"/> has made all logs durable. Otherwise the clean-shutdown marker must not be written, because replicas that
-    /// acknowledge from memory may have lost entries.
+    /// True once <see cref="Stop"/> has made all logs durable. Otherwise the clean-shutdown marker must not be written,
+    /// because replicas that acknowledge from memory may have lost entries.
     /// </summary>
     public bool IsStoppedDurably => _isStopped && !_hasLeftUnsynced;
 
@@ -170,14 +184,17 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public bool AcceptsProduces => !_services.IsOutOfDiskSpace;
 
     /// <summary>Finds an open partition by name.</summary>
-    public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) => _byName.TryGetValue(name, out partition);
+    public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>
+        _byName.TryGetValue(name, out partition);
 
     /// <summary>Finds an open partition by its group's id.</summary>
-    public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition) => _partitions.TryGetValue(id, out partition);
+    public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition) =>
+        _partitions.TryGetValue(id, out partition);
 
     /// <summary>
-    /// Records that a batch is about to get a retriable error because its partition is not open. Once the partition opens, the producer's later
-    /// batches are rejected until the retry arrives. Look the partition up again afterwards, since it may have just opened.
+    /// Records that a batch is about to get a retriable error because its partition is not open. Once the partition
+    /// opens, the producer's later batches are rejected until the retry arrives. Look the partition up again
+    /// afterwards, since it may have just opened.
     /// </summary>
     /// <param name="id">The partition.</param>
     /// <param name="producerId">Negative for a non-idempotent producer, which is ignored.</param>
@@ -186,24 +203,44 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public void RecordRejection(RaftGroupId id, long producerId, short producerEpoch, int baseSequence) =>
         _partitionServices.Unopened.Add(id, producerId, producerEpoch, baseSequence);
 
-    /// <summary>Opens this broker's replica of a partition, creating it if the journal has no record of it. Blocks.</summary>
+    /// <summary>
+    /// Opens this broker's replica of a partition, creating it if the journal has no record of it. Blocks.
+    /// </summary>
     /// <param name="id">Topic id and partition.</param>
     /// <param name="name">The partition's name.</param>
     /// <param name="voters">
-    /// The partition's initial voters, even if they were since replaced; they apply until the log has a newer configuration. The local replica's UUID
-    /// is that of the data directory. In a new partition, the first voter campaigns immediately.
+    /// The partition's initial voters, even if they were since replaced; they apply until the log has a newer
+    /// configuration. The local replica's UUID is that of the data directory. In a new partition, the first voter
+    /// campaigns immediately.
     /// </param>
     /// <param name="settings">The topic's configuration.</param>
-    /// <param name="reported">The membership reported by a leader, or null. Used if a corrupt log cannot provide it.</param>
-    /// <param name="reportedIndex">That configuration's log index; null if unknown. A newer configuration in the log takes precedence.</param>
-    /// <param name="electionFloor">The reporting leader's epoch and that index; see <see cref="RestoredState.ElectionFloor"/>.</param>
+    /// <param name="reported">
+    /// The membership reported by a leader, or null. Used if a corrupt log cannot provide it.
+    /// </param>
+    /// <param name="reportedIndex">
+    /// That configuration's log index; null if unknown. A newer configuration in the log takes precedence.
+    /// </param>
+    /// <param name="electionFloor">
+    /// The reporting leader's epoch and that index; see <see cref="RestoredState.ElectionFloor"/>.
+    /// </param>
     public Partition OpenPartition(
-        RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, RaftConfiguration? reported = null,
-        LogIndex? reportedIndex = null, LogPosition? electionFloor = null)
+        RaftGroupId id,
+        TopicPartition name,
+        IReadOnlyList<Member> voters,
+        PartitionSettings settings,
+        RaftConfiguration? reported = null,
+        LogIndex? reportedIndex = null,
+        LogPosition? electionFloor = null
+    )
     {
         ArgumentNullException.ThrowIfNull(settings);
         var marker = Rollback.Latest;
-        var recovery = new ReplicaRecovery(_environment, _logger) { MarksNewAsSuspect = Rollback.MayHaveLostReplicas, Reported = ReportedMembers.Of(reported, reportedIndex), ElectionFloor = electionFloor };
+        var recovery = new ReplicaRecovery(_environment, _logger)
+        {
+            MarksNewAsSuspect = Rollback.MayHaveLostReplicas,
+            Reported = ReportedMembers.Of(reported, reportedIndex),
+            ElectionFloor = electionFloor,
+        };
         var partition = Open(recovery, id, name, voters, settings, corruption: null, out var isInitialCandidate);
         Invariant.Check(_partitions.TryAdd(id, partition));
         _byName[name] = partition;
@@ -214,15 +251,31 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 
     /// <summary>Opens the replica of a group whose log holds commands to <paramref name="state"/>. Blocks.</summary>
     public StateMachineReplica OpenStateMachine(
-        RaftGroupId id, string directory, IReadOnlyList<Member> voters, IReplicatedState state, StateMachineReplicaSettings settings)
+        RaftGroupId id,
+        string directory,
+        IReadOnlyList<Member> voters,
+        IReplicatedState state,
+        StateMachineReplicaSettings settings
+    )
     {
         ArgumentNullException.ThrowIfNull(settings);
         var options = new LogOptions { SegmentBytes = settings.SegmentBytes };
         RecoveredReplica Reopen(LogCorruption? corruption, PartitionLog? failed) =>
-            new ReplicaRecovery(_environment, _logger) { MarksNewAsSuspect = Rollback.MayHaveLostReplicas, Failed = failed }.Open(id, directory, voters, options, state, acksFromMemory: false, corruption);
+            new ReplicaRecovery(_environment, _logger)
+            {
+                MarksNewAsSuspect = Rollback.MayHaveLostReplicas,
+                Failed = failed,
+            }.Open(id, directory, voters, options, state, acksFromMemory: false, corruption);
         var marker = Rollback.Latest;
         var recovered = Reopen(corruption: null, failed: null);
-        var replica = new StateMachineReplica(id, ReplicaSettings.Of(_environment, acksFromMemory: false, announcesCommits: true), _services, recovered, state, settings.SegmentsKept);
+        var replica = new StateMachineReplica(
+            id,
+            ReplicaSettings.Of(_environment, acksFromMemory: false, announcesCommits: true),
+            _services,
+            recovered,
+            state,
+            settings.SegmentsKept
+        );
         Invariant.Check(_stateMachineReplicas.TryAdd(id, replica));
         _reopenings[id] = Reopen;
         Rollback.ApplyMissedMarker(replica.Replica, marker);
@@ -230,7 +283,10 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         return replica;
     }
 
-    /// <summary>Adds the leader reports for the controller queued since the last call. Returns false if there are none. Thread-safe.</summary>
+    /// <summary>
+    /// Adds the leader reports for the controller queued since the last call. Returns false if there are none.
+    /// Thread-safe.
+    /// </summary>
     public bool TakeReports(List<PartitionReport> reports)
     {
         ArgumentNullException.ThrowIfNull(reports);
@@ -240,7 +296,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>Makes every locally led partition report again, for a new controller. Thread-safe.</summary>
     public void ReportAll()
     {
-        foreach (var (_, partition) in _partitions) partition.ReportAgain();
+        foreach (var (_, partition) in _partitions)
+            partition.ReportAgain();
     }
 
     /// <summary>Applies a topic's changed configuration.</summary>
@@ -253,48 +310,74 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     /// <summary>
-    /// Sets the total bytes per second that local leaders may send to lagging new replicas; null restores the configured value. Also applies to
-    /// reassignments in progress. Thread-safe.
+    /// Sets the total bytes per second that local leaders may send to lagging new replicas; null restores the
+    /// configured value. Also applies to reassignments in progress. Thread-safe.
     /// </summary>
     public void ThrottleCatchUp(long? bytesPerSecond) =>
-        _services.CatchUpBytesPerTick = _environment.Options.PerTick(bytesPerSecond ?? _environment.Options.CatchUpBytesPerSecond);
-
-    /// <summary>Overrides the idle time after which producer state expires (<c>producer.id.expiration.ms</c>). Thread-safe.</summary>
-    public void ExpireProducersAfter(TimeSpan expiration) => _producerLimits.ExpirationMs = (long)expiration.TotalMilliseconds;
+        _services.CatchUpBytesPerTick = _environment.Options.PerTick(
+            bytesPerSecond ?? _environment.Options.CatchUpBytesPerSecond
+        );
 
     /// <summary>
-    /// Closes a partition and moves its directory to the trash, because the leader reported a committed configuration without this replica. The
-    /// journal record is kept, since members that have not seen the removal still count this replica's votes and acknowledgements. If the replica
-    /// rejoins, it starts as a refilling replica. Blocks.
+    /// Overrides the idle time after which producer state expires (<c>producer.id.expiration.ms</c>). Thread-safe.
+    /// </summary>
+    public void ExpireProducersAfter(TimeSpan expiration) =>
+        _producerLimits.ExpirationMs = (long)expiration.TotalMilliseconds;
+
+    /// <summary>
+    /// Closes a partition and moves its directory to the trash, because the leader reported a committed configuration
+    /// without this replica. The journal record is kept, since members that have not seen the removal still count this
+    /// replica's votes and acknowledgements. If the replica rejoins, it starts as a refilling replica. Blocks.
     /// </summary>
     /// <param name="id">The partition.</param>
     /// <param name="reportedIn">The term of the leader that reported the configuration.</param>
     /// <param name="excludedAt">The log index of that configuration.</param>
     /// <returns>
-    /// False if nothing was deleted: the replica is not open, or it is a member of a later configuration and may already have acknowledged entries.
+    /// False if nothing was deleted: the replica is not open, or it is a member of a later configuration and may
+    /// already have acknowledged entries.
     /// </returns>
     public bool DeleteExcluded(RaftGroupId id, Term reportedIn, LogIndex excludedAt)
     {
-        if (!_partitions.TryGetValue(id, out var partition)) return false;
+        if (!_partitions.TryGetValue(id, out var partition))
+            return false;
         var (index, isMember) = partition.Replica.Members.DescribeOwnAsync().GetAwaiter().GetResult();
-        if (isMember && index > excludedAt) return false;
+        if (isMember && index > excludedAt)
+            return false;
         DeleteReplica(id, reportedIn);
         return true;
     }
 
-    /// <summary>Lists every group that has had a local replica or witness, even if closed or reassigned away, until its topic is deleted.</summary>
+    /// <summary>
+    /// Lists every group that has had a local replica or witness, even if closed or reassigned away, until its topic is
+    /// deleted.
+    /// </summary>
     public IEnumerable<RaftGroupId> ListReplicas() =>
-        _environment.Journal.ListReplicas().Select(static r => r.Key.IsForWitness ? r.Key.ForWitness : r.Key).Distinct();
+        _environment
+            .Journal.ListReplicas()
+            .Select(static r => r.Key.IsForWitness ? r.Key.ForWitness : r.Key)
+            .Distinct();
 
     /// <summary>Lists the full replicas that are not open and may still have data on disk.</summary>
-    public IReadOnlyList<RaftGroupId> ListLeftovers() => [.. _environment.Journal.ListReplicas()
-        .Where(r => !r.Key.IsForWitness && !ExcludedReplicas.IsEmptied(r.Value) && !_partitions.ContainsKey(r.Key) && !_stateMachineReplicas.ContainsKey(r.Key))
-        .Select(static r => r.Key)];
+    public IReadOnlyList<RaftGroupId> ListLeftovers() =>
+        [
+            .. _environment
+                .Journal.ListReplicas()
+                .Where(r =>
+                    !r.Key.IsForWitness
+                    && !ExcludedReplicas.IsEmptied(r.Value)
+                    && !_partitions.ContainsKey(r.Key)
+                    && !_stateMachineReplicas.ContainsKey(r.Key)
+                )
+                .Select(static r => r.Key),
+        ];
 
     /// <summary>Empties the trash in the background, including replicas left by an earlier process.</summary>
-    public void ScheduleTrashPurge() => _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
+    public void ScheduleTrashPurge() =>
+        _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
 
-    /// <summary>Runs the periodic retention check on all partitions now. Completes when the trims are committed.</summary>
+    /// <summary>
+    /// Runs the periodic retention check on all partitions now. Completes when the trims are committed.
+    /// </summary>
     public Task EnforceRetentionAsync() => _maintenance.EnforceRetentionAsync();
 
     /// <summary>Flushes and closes every group. Call after produces have stopped. Blocks.</summary>
@@ -302,23 +385,31 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Stop()
     {
         var checkpoints = new ConcurrentDictionary<RaftGroupId, LogCheckpoint>();
-        if (_isStopped) return checkpoints;
+        if (_isStopped)
+            return checkpoints;
 
         // Wait for a replica that is being reopened, so that it is closed with the others.
-        lock (_replaceLock) _isStopped = true;
+        lock (_replaceLock)
+            _isStopped = true;
         _ticks.Dispose();
         _maintenance.Dispose();
         Cleaner.Stop();
         _deletions.Stop();
-        foreach (var drain in _drains) drain.Completion.TrySetResult(CountLeadersWithPeers());
-        if (_environment.Options.ClosesInParallel) Parallel.ForEach(AllReplicas(), CloseOne);
-        else foreach (var replica in AllReplicas().OrderBy(replica => replica.Id.Partition)) CloseOne(replica);
+        foreach (var drain in _drains)
+            drain.Completion.TrySetResult(CountLeadersWithPeers());
+        if (_environment.Options.ClosesInParallel)
+            Parallel.ForEach(AllReplicas(), CloseOne);
+        else
+            foreach (var replica in AllReplicas().OrderBy(replica => replica.Id.Partition))
+                CloseOne(replica);
         return checkpoints;
 
         void CloseOne(RaftReplica replica)
         {
-            if (replica.Close() is { } checkpoint) checkpoints[replica.Store.Group] = checkpoint;
-            if (!replica.Store.IsClosedDurably) _hasLeftUnsynced = true;
+            if (replica.Close() is { } checkpoint)
+                checkpoints[replica.Store.Group] = checkpoint;
+            if (!replica.Store.IsClosedDurably)
+                _hasLeftUnsynced = true;
         }
     }
 
@@ -332,16 +423,22 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>Triggers background fsyncs of entries acknowledged from memory.</summary>
     internal void TickLogs(long nowMs)
     {
-        foreach (var partition in Partitions) partition.Replica.Store.Tick(nowMs);
+        foreach (var partition in Partitions)
+            partition.Replica.Store.Tick(nowMs);
     }
 
     /// <summary>Checks the broker-wide producer limit, above which partitions evict producers early.</summary>
-    internal void CountProducers() => _producerLimits.IsOverBrokerLimit = Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
+    internal void CountProducers() =>
+        _producerLimits.IsOverBrokerLimit =
+            Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
 
-    /// <summary>Makes all leaders, even if quiesced, consider a transfer. Used when draining or when the disk is full.</summary>
+    /// <summary>
+    /// Makes all leaders, even if quiesced, consider a transfer. Used when draining or when the disk is full.
+    /// </summary>
     internal void ReconsiderLeading()
     {
-        foreach (var replica in AllReplicas()) replica.Handover.Reconsider();
+        foreach (var replica in AllReplicas())
+            replica.Handover.Reconsider();
     }
 
     /// <summary>Lazily enumerates each log's current durable position.</summary>
@@ -349,7 +446,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     {
         foreach (var replica in AllReplicas())
         {
-            if (replica.Store.TakeCheckpoint() is { } checkpoint) yield return (replica.Store.Group, checkpoint);
+            if (replica.Store.TakeCheckpoint() is { } checkpoint)
+                yield return (replica.Store.Group, checkpoint);
         }
     }
 
@@ -360,15 +458,18 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     internal void RetryAfterDiskFull()
     {
         _environment.Journal.RetryIfStalled();
-        foreach (var partition in Partitions) partition.Replica.Backlog.Retry();
-        foreach (var replica in StateMachineReplicas.Concat(_witnesses.All)) replica.Replica.Backlog.Retry();
+        foreach (var partition in Partitions)
+            partition.Replica.Backlog.Retry();
+        foreach (var replica in StateMachineReplicas.Concat(_witnesses.All))
+            replica.Replica.Backlog.Retry();
     }
 
     private void DeleteReplica(RaftGroupId id, Term reportedIn)
     {
         lock (_replaceLock)
         {
-            if (Detach(id) is not { } partition) return;
+            if (Detach(id) is not { } partition)
+                return;
             _excluded.DeleteReplica(id, partition.Replica, ReplicaFolders.Of(partition.Name, id), reportedIn);
         }
 
@@ -376,12 +477,37 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     private Partition Open(
-        ReplicaRecovery recovery, RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, LogCorruption? corruption, out bool isInitialCandidate)
+        ReplicaRecovery recovery,
+        RaftGroupId id,
+        TopicPartition name,
+        IReadOnlyList<Member> voters,
+        PartitionSettings settings,
+        LogCorruption? corruption,
+        out bool isInitialCandidate
+    )
     {
         var state = new PartitionState(_producerLimits);
-        var recovered = recovery.Open(id, ReplicaFolders.Of(name, id), voters, settings.ToLogOptions(), state, !settings.SyncsBeforeAck, corruption);
+        var recovered = recovery.Open(
+            id,
+            ReplicaFolders.Of(name, id),
+            voters,
+            settings.ToLogOptions(),
+            state,
+            !settings.SyncsBeforeAck,
+            corruption
+        );
         isInitialCandidate = IsInitialCandidate(recovered, voters);
-        return new Partition(id, name, settings, ReplicaSettings.Of(_environment, !settings.SyncsBeforeAck), _services, _partitionServices, recovered, state, voters);
+        return new Partition(
+            id,
+            name,
+            settings,
+            ReplicaSettings.Of(_environment, !settings.SyncsBeforeAck),
+            _services,
+            _partitionServices,
+            recovered,
+            state,
+            voters
+        );
     }
 
     private RaftReplica? Find(RaftGroupId id) =>

@@ -4,7 +4,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Handles a data directory that was rolled back, so its replicas may have lost votes and acknowledged entries (ADR 0006). Thread-safe.
+/// Handles a data directory that was rolled back, so its replicas may have lost votes and acknowledged entries (ADR
+/// 0006). Thread-safe.
 /// </summary>
 public sealed class RollbackState
 {
@@ -21,8 +22,8 @@ public sealed class RollbackState
         (_journal, _replaceLock, _replicas) = (journal, replaceLock, replicas);
 
     /// <summary>
-    /// True while a replica without a journal record may have been lost in the rollback, and so must start as a suspect. Set by
-    /// <see cref="MarkAllSuspectAsync"/>.
+    /// True while a replica without a journal record may have been lost in the rollback, and so must start as a
+    /// suspect. Set by <see cref="MarkAllSuspectAsync"/>.
     /// </summary>
     public bool MayHaveLostReplicas
     {
@@ -30,10 +31,14 @@ public sealed class RollbackState
         set => _mayHaveLostReplicas = value;
     }
 
-    /// <summary>The value to pass to <see cref="ApplyMissedMarker"/>. Read it before reading the replica's journal record.</summary>
+    /// <summary>
+    /// The value to pass to <see cref="ApplyMissedMarker"/>. Read it before reading the replica's journal record.
+    /// </summary>
     internal SuspectMarker? Latest => Volatile.Read(ref _latest);
 
-    /// <summary>Marks every replica that has peers as suspect, whether open or not. Completes when the flags are durable.</summary>
+    /// <summary>
+    /// Marks every replica that has peers as suspect, whether open or not. Completes when the flags are durable.
+    /// </summary>
     /// <exception cref="StateJournalFailedException">The state journal no longer accepts writes.</exception>
     public Task MarkAllSuspectAsync()
     {
@@ -41,11 +46,14 @@ public sealed class RollbackState
         var marker = new SuspectMarker(_journal);
         lock (_replaceLock)
         {
-            foreach (var (group, _) in _journal.ListReplicas()) marker.Persist(group);
+            foreach (var (group, _) in _journal.ListReplicas())
+                marker.Persist(group);
 
-            // The order matters: a replica that opens concurrently either reads the updated record, sees _latest, or is found by the loop below.
+            // The order matters: a replica that opens concurrently either reads the updated record, sees _latest, or is
+            // found by the loop below.
             Volatile.Write(ref _latest, marker);
-            foreach (var replica in _replicas()) marker.Post(replica);
+            foreach (var replica in _replicas())
+                marker.Post(replica);
         }
 
         marker.Complete();
@@ -58,6 +66,7 @@ public sealed class RollbackState
     internal void ApplyMissedMarker(RaftReplica replica, SuspectMarker? before)
     {
         var marker = Latest;
-        if (marker != before) marker!.Post(replica);
+        if (marker != before)
+            marker!.Post(replica);
     }
 }

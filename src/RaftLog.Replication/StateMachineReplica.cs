@@ -6,11 +6,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// This broker's replica of a group that replicates an internal state machine (the cluster metadata) instead of record batches. Witnesses also use
-/// this class, with an empty state.
+/// This broker's replica of a group that replicates an internal state machine (the cluster metadata) instead of record
+/// batches. Witnesses also use this class, with an empty state.
 /// </summary>
 /// <remarks>
-/// A corrupt replica is reopened with an empty log, which its leader refills. This object stays valid and refers to the reopened replica.
+/// A corrupt replica is reopened with an empty log, which its leader refills. This object stays valid and refers to the
+/// reopened replica.
 /// </remarks>
 public sealed class StateMachineReplica
 {
@@ -23,7 +24,13 @@ public sealed class StateMachineReplica
     private StateMachineReplicaStatus _status;
 
     internal StateMachineReplica(
-        RaftGroupId id, ReplicaSettings settings, ReplicationServices services, RecoveredReplica recovered, IReplicatedState state, int keptSegmentsMax)
+        RaftGroupId id,
+        ReplicaSettings settings,
+        ReplicationServices services,
+        RecoveredReplica recovered,
+        IReplicatedState state,
+        int keptSegmentsMax
+    )
     {
         Id = id;
         (_settings, _services, _state, _keptSegmentsMax) = (settings, services, state, keptSegmentsMax);
@@ -37,7 +44,9 @@ public sealed class StateMachineReplica
     /// <summary>The replica's current status.</summary>
     public StateMachineReplicaStatus Status => Volatile.Read(ref _status);
 
-    /// <summary>Completes when this replica first becomes leader and commits in its term. Fails if the replica stops first.</summary>
+    /// <summary>
+    /// Completes when this replica first becomes leader and commits in its term. Fails if the replica stops first.
+    /// </summary>
     public Task Serving => _serving.Task;
 
     /// <summary>The corruption in this replica's log, or null.</summary>
@@ -45,19 +54,26 @@ public sealed class StateMachineReplica
 
     internal RaftReplica Replica => Volatile.Read(ref _incarnation).Replica;
 
-    /// <summary>Proposes a membership change on the leader. <c>Accepted</c> means that the change has started. Thread-safe.</summary>
-    public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) => Replica.Members.ChangeAsync(change);
+    /// <summary>
+    /// Proposes a membership change on the leader. <c>Accepted</c> means that the change has started. Thread-safe.
+    /// </summary>
+    public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) =>
+        Replica.Members.ChangeAsync(change);
 
-    /// <summary>Transfers leadership to another voter. <c>Accepted</c> means that the transfer has started. Thread-safe.</summary>
+    /// <summary>
+    /// Transfers leadership to another voter. <c>Accepted</c> means that the transfer has started. Thread-safe.
+    /// </summary>
     public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.Handover.TransferAsync(target);
 
     /// <summary>
-    /// Confirms with a quorum that this replica is still the leader. A partitioned or paused leader may not know that it was replaced.
+    /// Confirms with a quorum that this replica is still the leader. A partitioned or paused leader may not know that
+    /// it was replaced.
     /// </summary>
     public async Task<bool> ConfirmLeadingAsync()
     {
         var before = Status;
-        if (!before.CanServe || await Replica.Reads.ConfirmAsync() is null) return false;
+        if (!before.CanServe || await Replica.Reads.ConfirmAsync() is null)
+            return false;
         return Status is { CanServe: true } after && after.Term == before.Term;
     }
 
@@ -120,47 +136,70 @@ public sealed class StateMachineReplica
         void IReplicaListener.RoundEnded()
         {
             // A replaced instance must not publish its status.
-            if (Volatile.Read(ref _owner._incarnation) != this) return;
+            if (Volatile.Read(ref _owner._incarnation) != this)
+                return;
             var current = Current();
-            if (current != _owner._status) Volatile.Write(ref _owner._status, current);
-            if (_owner._serving.Task.IsCompleted) return;
-            if (current.CanServe) _owner._serving.TrySetResult();
-            else if (current.Health >= ReplicaHealth.Failed) Replica.Defer(new ServingFailed(_owner, Replica));
+            if (current != _owner._status)
+                Volatile.Write(ref _owner._status, current);
+            if (_owner._serving.Task.IsCompleted)
+                return;
+            if (current.CanServe)
+                _owner._serving.TrySetResult();
+            else if (current.Health >= ReplicaHealth.Failed)
+                Replica.Defer(new ServingFailed(_owner, Replica));
         }
 
-        internal StateMachineReplicaStatus Current() => new(
-            Replica.Health,
-            Replica.CanServe,
-            Replica.LeaderId,
-            Replica.Node.Term,
-            Replica.CommitIndex,
-            Replica.Store.LastIndex,
-            Replica.Node.Configuration)
-        {
-            AwaitsLeader = Replica.Corruption.AwaitsLeader,
-            IsSuspect = Replica.Node.IsSuspect,
-            ChangesVoters = Replica.Node.Configuration.IsJoint || Replica.Node.ConfigurationIndex > Replica.Node.CommitIndex,
-        };
+        internal StateMachineReplicaStatus Current() =>
+            new(
+                Replica.Health,
+                Replica.CanServe,
+                Replica.LeaderId,
+                Replica.Node.Term,
+                Replica.CommitIndex,
+                Replica.Store.LastIndex,
+                Replica.Node.Configuration
+            )
+            {
+                AwaitsLeader = Replica.Corruption.AwaitsLeader,
+                IsSuspect = Replica.Node.IsSuspect,
+                ChangesVoters =
+                    Replica.Node.Configuration.IsJoint || Replica.Node.ConfigurationIndex > Replica.Node.CommitIndex,
+            };
 
-        /// <summary>Deletes old segments. Each segment starts with a snapshot, so old segments only help slow followers catch up.</summary>
+        /// <summary>
+        /// Deletes old segments. Each segment starts with a snapshot, so old segments only help slow followers catch
+        /// up.
+        /// </summary>
         private void TrimLog()
         {
             var segments = Replica.Store.SegmentBoundaries;
-            if (segments.Length <= _owner._keptSegmentsMax) return;
+            if (segments.Length <= _owner._keptSegmentsMax)
+                return;
             var boundary = Replica.Store.FirstIndex;
             for (var i = 1; i <= segments.Length - _owner._keptSegmentsMax; i++)
             {
-                if (segments[i].FirstIndex - 1 > Replica.CommitIndex || segments[i].FirstIndex > Replica.Store.AckableIndex) break;
+                if (
+                    segments[i].FirstIndex - 1 > Replica.CommitIndex
+                    || segments[i].FirstIndex > Replica.Store.AckableIndex
+                )
+                    break;
                 boundary = segments[i].FirstIndex;
             }
 
-            if (boundary > Replica.Store.FirstIndex) Replica.Store.TrimTo(boundary);
+            if (boundary > Replica.Store.FirstIndex)
+                Replica.Store.TrimTo(boundary);
         }
     }
 
     private sealed class ServingFailed(StateMachineReplica owner, RaftReplica replica) : IDeferred
     {
-        public void Deliver() => owner._serving.TrySetException(new InvalidOperationException(
-            replica.Store.Corruption is { } corruption ? $"Its log is corrupt: {corruption}." : $"Replica {replica.Id} stopped: {replica.Health}."));
+        public void Deliver() =>
+            owner._serving.TrySetException(
+                new InvalidOperationException(
+                    replica.Store.Corruption is { } corruption
+                        ? $"Its log is corrupt: {corruption}."
+                        : $"Replica {replica.Id} stopped: {replica.Health}."
+                )
+            );
     }
 }

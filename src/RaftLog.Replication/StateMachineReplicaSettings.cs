@@ -7,7 +7,8 @@ public sealed record StateMachineReplicaSettings
     public int SegmentBytes { get; init; } = 4 << 20;
 
     /// <summary>
-    /// The number of segments to keep, including the active segment. Older segments are deleted once the following snapshot is committed.
+    /// The number of segments to keep, including the active segment. Older segments are deleted once the following
+    /// snapshot is committed.
     /// </summary>
     public int SegmentsKept { get; init; } = 2;
 }

@@ -19,12 +19,15 @@ public sealed record StateMachineReplicaStatus(
     Term Term,
     LogIndex CommitIndex,
     LogIndex LastIndex,
-    RaftConfiguration Configuration)
+    RaftConfiguration Configuration
+)
 {
     /// <summary>True while a voter change is uncommitted, so the former voters are still needed.</summary>
     public bool ChangesVoters { get; init; }
 
-    /// <summary>True while this replica is suspect or refilling, so its vote does not count toward a majority.</summary>
+    /// <summary>
+    /// True while this replica is suspect or refilling, so its vote does not count toward a majority.
+    /// </summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>True while a corrupt log is left untouched until another replica leads and can refill it.</summary>

@@ -9,12 +9,13 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Executes an operator's unclean election: a partition that permanently lost its majority continues from one replica, the survivor (ADR 0013). The
-/// metadata names the survivor and its term, and every broker applies that decision before opening its replica. Methods block.
+/// Executes an operator's unclean election: a partition that permanently lost its majority continues from one replica,
+/// the survivor (ADR 0013). The metadata names the survivor and its term, and every broker applies that decision before
+/// opening its replica. Methods block.
 /// </summary>
 /// <remarks>
-/// A replica has applied the decision once its journal term reaches the survivor's term. Each step is therefore idempotent, and after a crash the
-/// replica stays closed until the steps have been completed.
+/// A replica has applied the decision once its journal term reaches the survivor's term. Each step is therefore
+/// idempotent, and after a crash the replica stays closed until the steps have been completed.
 /// </remarks>
 public sealed class UncleanRecovery
 {
@@ -23,32 +24,51 @@ public sealed class UncleanRecovery
     private readonly Lock _replaceLock;
     private readonly ILogger _logger;
 
-    internal UncleanRecovery(ReplicationHost host, ReplicationEnvironment environment, Lock replaceLock, ILogger logger) =>
-        (_host, _environment, _replaceLock, _logger) = (host, environment, replaceLock, logger);
+    internal UncleanRecovery(
+        ReplicationHost host,
+        ReplicationEnvironment environment,
+        Lock replaceLock,
+        ILogger logger
+    ) => (_host, _environment, _replaceLock, _logger) = (host, environment, replaceLock, logger);
 
-    /// <summary>True if the local replica has not applied the unclean election of <paramref name="term"/>, and so must not be opened.</summary>
-    public bool IsOutdated(RaftGroupId id, Term term) => _environment.Journal.TryGet(id, out var replica) && replica.Term < term;
+    /// <summary>
+    /// True if the local replica has not applied the unclean election of <paramref name="term"/>, and so must not be
+    /// opened.
+    /// </summary>
+    public bool IsOutdated(RaftGroupId id, Term term) =>
+        _environment.Journal.TryGet(id, out var replica) && replica.Term < term;
 
-    /// <summary>Describes the logs of the local replica and witness. Omits a closed replica whose log was deleted.</summary>
+    /// <summary>
+    /// Describes the logs of the local replica and witness. Omits a closed replica whose log was deleted.
+    /// </summary>
     /// <param name="id">The partition.</param>
     /// <param name="name">The partition's name.</param>
-    /// <param name="survivedIn">The term of the last unclean election, which a closed replica may not have applied yet.</param>
+    /// <param name="survivedIn">
+    /// The term of the last unclean election, which a closed replica may not have applied yet.
+    /// </param>
     public IReadOnlyList<ReplicaDescription> Describe(RaftGroupId id, TopicPartition name, Term survivedIn)
     {
-        ReplicaDescription?[] found = [DescribeCopy(id, name, survivedIn), _host.FindWitness(id)?.Members.DescribeLogAsync().GetAwaiter().GetResult()];
+        ReplicaDescription?[] found =
+        [
+            DescribeCopy(id, name, survivedIn),
+            _host.FindWitness(id)?.Members.DescribeLogAsync().GetAwaiter().GetResult(),
+        ];
         return [.. found.OfType<ReplicaDescription>()];
     }
 
     private ReplicaDescription? DescribeCopy(RaftGroupId id, TopicPartition name, Term survivedIn)
     {
-        if (_host.TryGet(id, out var open)) return open.Replica.Members.DescribeLogAsync().GetAwaiter().GetResult();
+        if (_host.TryGet(id, out var open))
+            return open.Replica.Members.DescribeLogAsync().GetAwaiter().GetResult();
         lock (_replaceLock)
         {
-            if (!_environment.Journal.TryGet(id, out var replica) || ExcludedReplicas.IsEmptied(replica)) return null;
+            if (!_environment.Journal.TryGet(id, out var replica) || ExcludedReplicas.IsEmptied(replica))
+                return null;
             var self = new Member(_environment.Directory.NodeId, replica.ReplicaUuid);
 
             // A closed replica that is not outdated is either being opened right now or failed to open.
-            if (replica.Term >= survivedIn) return new ReplicaDescription(self) { IsCorrupt = true, Term = replica.Term };
+            if (replica.Term >= survivedIn)
+                return new ReplicaDescription(self) { IsCorrupt = true, Term = replica.Term };
             var log = OpenLog(id, name, checkpoint: null);
             log.Close();
             return new ReplicaDescription(self)
@@ -66,8 +86,8 @@ public sealed class UncleanRecovery
     }
 
     /// <summary>
-    /// Makes the local replica the survivor: closes it and appends a configuration entry in <paramref name="term"/> with this replica as the only
-    /// voter. When reopened, it elects itself under the normal rules.
+    /// Makes the local replica the survivor: closes it and appends a configuration entry in <paramref name="term"/>
+    /// with this replica as the only voter. When reopened, it elects itself under the normal rules.
     /// </summary>
     /// <returns>False if this was already done or the replica is unknown.</returns>
     /// <exception cref="LogCorruptException">The log is corrupt, so another survivor must be chosen.</exception>
@@ -76,8 +96,10 @@ public sealed class UncleanRecovery
     {
         lock (_replaceLock)
         {
-            if (!_environment.Journal.TryGet(id, out var replica) || replica.Term >= term) return false;
-            var checkpoint = _host.Detach(id) is { } open ? open.Replica.Close()
+            if (!_environment.Journal.TryGet(id, out var replica) || replica.Term >= term)
+                return false;
+            var checkpoint =
+                _host.Detach(id) is { } open ? open.Replica.Close()
                 : _environment.Checkpoints.TryGetValue(id, out var known) ? known
                 : default(LogCheckpoint?);
             var log = OpenLog(id, name, checkpoint);
@@ -89,7 +111,8 @@ public sealed class UncleanRecovery
 
             Log.GoesOnAlone(_logger, name, term, log.EndOffset);
 
-            // Write the entry before saving the term. After a crash in between, the replica cannot start until this method runs again.
+            // Write the entry before saving the term. After a crash in between, the replica cannot start until this
+            // method runs again.
             var alone = new SoleVoter(_environment.Directory.NodeId, replica, term);
             alone.WriteLog(log, _environment.Payloads, _environment.Time.GetUtcNow());
             _environment.Journal.Save(id, alone.Journaled);
@@ -98,15 +121,17 @@ public sealed class UncleanRecovery
     }
 
     /// <summary>
-    /// Applies an unclean election to a replica that is not the survivor, including an old disk of the survivor's broker. Closes the replica so that
-    /// it neither votes nor serves, and quarantines its log once the survivor has led. Until then the log is kept, because it may be the next best if
-    /// the survivor is also lost.
+    /// Applies an unclean election to a replica that is not the survivor, including an old disk of the survivor's
+    /// broker. Closes the replica so that it neither votes nor serves, and quarantines its log once the survivor has
+    /// led. Until then the log is kept, because it may be the next best if the survivor is also lost.
     /// </summary>
     /// <param name="id">The partition.</param>
     /// <param name="name">The partition's name.</param>
     /// <param name="term">The survivor's term.</param>
     /// <param name="hasLeader">True if the survivor has become leader since the election.</param>
-    /// <param name="isAssigned">True if this broker is assigned a replica. A new replica starts in the survivor's term.</param>
+    /// <param name="isAssigned">
+    /// True if this broker is assigned a replica. A new replica starts in the survivor's term.
+    /// </param>
     public void Follow(RaftGroupId id, TopicPartition name, Term term, bool hasLeader, bool isAssigned)
     {
         lock (_replaceLock)
@@ -115,35 +140,47 @@ public sealed class UncleanRecovery
             {
                 // A rollback may have erased this replica's journal record and acknowledged entries.
                 var flags = _host.Rollback.MayHaveLostReplicas ? ReplicaFlags.Suspect : ReplicaFlags.None;
-                if (isAssigned) _environment.Journal.Save(id, new JournaledReplica(term, NodeId.None, _environment.Directory.NodeUuid, flags));
+                if (isAssigned)
+                    _environment.Journal.Save(
+                        id,
+                        new JournaledReplica(term, NodeId.None, _environment.Directory.NodeUuid, flags)
+                    );
                 return;
             }
 
-            if (replica.Term >= term) return;
-            if (_host.Detach(id) is { } open) open.Replica.Close();
-            if (!hasLeader) return;
-            if ((replica.Flags & ReplicaFlags.HasLog) != 0) Log.HistorySetAside(_logger, name);
+            if (replica.Term >= term)
+                return;
+            if (_host.Detach(id) is { } open)
+                open.Replica.Close();
+            if (!hasLeader)
+                return;
+            if ((replica.Flags & ReplicaFlags.HasLog) != 0)
+                Log.HistorySetAside(_logger, name);
             Quarantine(id, ReplicaFolders.Of(name, id));
             _environment.Journal.Save(id, ExcludedReplicas.Emptied(replica, term));
         }
     }
 
     /// <summary>
-    /// Quarantines the log of a state machine's replica that is not open, after a recovery from another broker (ADR 0030). The replica then opens empty and
-    /// refilling, in <paramref name="term"/>. Durable on return.
+    /// Quarantines the log of a state machine's replica that is not open, after a recovery from another broker (ADR
+    /// 0030). The replica then opens empty and refilling, in <paramref name="term"/>. Durable on return.
     /// </summary>
     public void QuarantineStateMachine(RaftGroupId id, string folder, Term term)
     {
         lock (_replaceLock)
         {
-            if (!_environment.Journal.TryGet(id, out var replica)) return;
+            if (!_environment.Journal.TryGet(id, out var replica))
+                return;
             Quarantine(id, folder);
             _environment.Journal.Save(id, ExcludedReplicas.Emptied(replica, term));
             _environment.Journal.MakeDurable();
         }
     }
 
-    /// <summary>Quarantines the replica and the witness of a partition that the metadata does not list, and removes both from the state journal. Neither is open.</summary>
+    /// <summary>
+    /// Quarantines the replica and the witness of a partition that the metadata does not list, and removes both from
+    /// the state journal. Neither is open.
+    /// </summary>
     /// <returns>True when the replica had a log.</returns>
     public bool QuarantineUnknown(RaftGroupId id, TopicPartition name)
     {
@@ -163,7 +200,12 @@ public sealed class UncleanRecovery
     {
         try
         {
-            return [.. _environment.Directory.Disk.ListDirectories("").Where(folder => folder.EndsWith($".{topicId.ToKafkaString()}", StringComparison.Ordinal))];
+            return
+            [
+                .. _environment
+                    .Directory.Disk.ListDirectories("")
+                    .Where(folder => folder.EndsWith($".{topicId.ToKafkaString()}", StringComparison.Ordinal)),
+            ];
         }
         catch (DiskException)
         {
@@ -177,6 +219,15 @@ public sealed class UncleanRecovery
         _environment.Directory.Quarantine(folder);
     }
 
-    private PartitionLog OpenLog(RaftGroupId id, TopicPartition name, LogCheckpoint? checkpoint) => PartitionLog.Open(
-        _environment.Directory.Disk, ReplicaFolders.Of(name, id), id, new LogOptions(), checkpoint, ReplicaRecovery.ServicesOf(_environment)).Log;
+    private PartitionLog OpenLog(RaftGroupId id, TopicPartition name, LogCheckpoint? checkpoint) =>
+        PartitionLog
+            .Open(
+                _environment.Directory.Disk,
+                ReplicaFolders.Of(name, id),
+                id,
+                new LogOptions(),
+                checkpoint,
+                ReplicaRecovery.ServicesOf(_environment)
+            )
+            .Log;
 }

@@ -8,10 +8,15 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// The open witnesses of this broker (ADR 0012). A witness has a directory, term and vote separate from any full replica of the same partition. A
-/// broker can therefore open either while the other's files await deletion.
+/// The open witnesses of this broker (ADR 0012). A witness has a directory, term and vote separate from any full
+/// replica of the same partition. A broker can therefore open either while the other's files await deletion.
 /// </summary>
-internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationServices services, RollbackState rollback, ILogger logger)
+internal sealed class Witnesses(
+    ReplicationEnvironment environment,
+    ReplicationServices services,
+    RollbackState rollback,
+    ILogger logger
+)
 {
     private static readonly LogOptions SmallLog = new() { SegmentBytes = 256 << 10 };
 
@@ -21,14 +26,17 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
 
     internal IEnumerable<StateMachineReplica> All => _open.Select(static witness => witness.Value.Replica);
 
-    internal RaftReplica? Find(RaftGroupId id) => _open.TryGetValue(id, out var witness) ? witness.Replica.Replica : null;
+    internal RaftReplica? Find(RaftGroupId id) =>
+        _open.TryGetValue(id, out var witness) ? witness.Replica.Replica : null;
 
-    internal bool IsSuspect(RaftGroupId id) => _open.TryGetValue(id, out var witness) && witness.Replica.Status.IsSuspect;
+    internal bool IsSuspect(RaftGroupId id) =>
+        _open.TryGetValue(id, out var witness) && witness.Replica.Status.IsSuspect;
 
     /// <summary>Opens a witness. Returns false if it is already open. Blocks.</summary>
     internal bool Open(RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters)
     {
-        if (_open.ContainsKey(id)) return false;
+        if (_open.ContainsKey(id))
+            return false;
         var state = new WitnessState();
         var recovered = Recover(corruption: null, failed: null);
         var settings = ReplicaSettings.Of(environment, acksFromMemory: false);
@@ -38,25 +46,42 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
         return true;
 
         RecoveredReplica Recover(LogCorruption? corruption, PartitionLog? failed) =>
-            new ReplicaRecovery(environment, logger) { MarksNewAsSuspect = rollback.MayHaveLostReplicas, Failed = failed, IsWitness = true }
-                .Open(id, ReplicaFolders.OfWitness(name, id), voters, SmallLog, state, acksFromMemory: false, corruption);
+            new ReplicaRecovery(environment, logger)
+            {
+                MarksNewAsSuspect = rollback.MayHaveLostReplicas,
+                Failed = failed,
+                IsWitness = true,
+            }.Open(id, ReplicaFolders.OfWitness(name, id), voters, SmallLog, state, acksFromMemory: false, corruption);
     }
 
     /// <summary>Reopens a stopped witness. Blocks.</summary>
     internal void Reopen(RaftReplica stopped, LogCorruption? corruption)
     {
-        if (!_open.TryGetValue(stopped.Id, out var witness) || witness.Replica.Replica != stopped) return;
+        if (!_open.TryGetValue(stopped.Id, out var witness) || witness.Replica.Replica != stopped)
+            return;
         stopped.Store.Close();
-        witness.Replica.Replace(witness.Recover(corruption, corruption is null ? stopped.Corruption.LastOpenLog : null));
+        witness.Replica.Replace(
+            witness.Recover(corruption, corruption is null ? stopped.Corruption.LastOpenLog : null)
+        );
     }
 
     /// <summary>Unregisters and returns a witness, or returns null if it is not open.</summary>
-    internal RaftReplica? Detach(RaftGroupId id) => _open.TryRemove(id, out var witness) ? witness.Replica.Replica : null;
+    internal RaftReplica? Detach(RaftGroupId id) =>
+        _open.TryRemove(id, out var witness) ? witness.Replica.Replica : null;
 
     /// <summary>Lists the witnesses that are not open and may still have data on disk.</summary>
-    internal IReadOnlyList<RaftGroupId> ListLeftovers() => [.. environment.Journal.ListReplicas()
-        .Where(r => r.Key.IsForWitness && !ExcludedReplicas.IsEmptied(r.Value) && !_open.ContainsKey(r.Key.ForWitness))
-        .Select(static r => r.Key.ForWitness)];
+    internal IReadOnlyList<RaftGroupId> ListLeftovers() =>
+        [
+            .. environment
+                .Journal.ListReplicas()
+                .Where(r =>
+                    r.Key.IsForWitness && !ExcludedReplicas.IsEmptied(r.Value) && !_open.ContainsKey(r.Key.ForWitness)
+                )
+                .Select(static r => r.Key.ForWitness),
+        ];
 
-    private sealed record Witness(StateMachineReplica Replica, Func<LogCorruption?, PartitionLog?, RecoveredReplica> Recover);
+    private sealed record Witness(
+        StateMachineReplica Replica,
+        Func<LogCorruption?, PartitionLog?, RecoveredReplica> Recover
+    );
 }

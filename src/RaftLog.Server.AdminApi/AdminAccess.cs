@@ -16,8 +16,9 @@ using RaftLog.Server.Security.Tls;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>
-/// Guards the admin endpoint. Accepts the token in <c>admin.tokenFile</c>, or an authenticated user with the required cluster ACL. Health probes
-/// cannot authenticate, so they get the reduced response that <see cref="AdminEndpoints"/> gives unauthenticated clients.
+/// Guards the admin endpoint. Accepts the token in <c>admin.tokenFile</c>, or an authenticated user with the required
+/// cluster ACL. Health probes cannot authenticate, so they get the reduced response that <see cref="AdminEndpoints"/>
+/// gives unauthenticated clients.
 /// </summary>
 /// <param name="token">The token; null when there is none.</param>
 /// <param name="tls">Maps client certificates to principals; null without TLS.</param>
@@ -36,15 +37,21 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     private volatile Users? _users;
 
     /// <summary>Enables user authentication, once the broker has loaded its users.</summary>
-    internal void Open(AuthenticationServices authentication, IAuthorizer authorizer) => _users = new Users(authentication, authorizer);
+    internal void Open(AuthenticationServices authentication, IAuthorizer authorizer) =>
+        _users = new Users(authentication, authorizer);
 
     /// <summary>Middleware that rejects unauthorized requests and passes on the rest.</summary>
     internal async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         var status = await CheckAccessAsync(context);
 
-        // A probe with credentials must not fail where an anonymous probe succeeds, or the orchestrator would kill the broker.
-        if (status is StatusCodes.Status403Forbidden or StatusCodes.Status503ServiceUnavailable && AdminEndpoints.IsProbe(context.Request)) status = AllowAnonymousProbe(context);
+        // A probe with credentials must not fail where an anonymous probe succeeds, or the orchestrator would kill the
+        // broker.
+        if (
+            status is StatusCodes.Status403Forbidden or StatusCodes.Status503ServiceUnavailable
+            && AdminEndpoints.IsProbe(context.Request)
+        )
+            status = AllowAnonymousProbe(context);
         if (status == StatusCodes.Status200OK)
         {
             await next(context);
@@ -53,27 +60,36 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
 
         context.Response.StatusCode = status;
         context.Response.Headers.CacheControl = "no-store";
-        if (status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = Challenge;
+        if (status == StatusCodes.Status401Unauthorized)
+            context.Response.Headers.WWWAuthenticate = Challenge;
         context.Response.ContentType = "text/plain; charset=utf-8";
         await context.Response.WriteAsync(TextOf(status), context.RequestAborted);
     }
 
     /// <summary>
-    /// Authenticates the request and returns the client and credential type. Failures are logged, and repeated password failures are delayed.
+    /// Authenticates the request and returns the client and credential type. Failures are logged, and repeated password
+    /// failures are delayed.
     /// </summary>
     internal async Task<(ClientIdentity Client, Credential Shown)> IdentifyAsync(HttpContext context)
     {
-        var client = new ClientIdentity(Listener, new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort));
+        var client = new ClientIdentity(
+            Listener,
+            new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort)
+        );
         if (!AuthenticationHeaderValue.TryParse(context.Request.Headers.Authorization, out var presented))
         {
-            if (tls is not null) client.Principal = tls.PrincipalOf(context.Connection.ClientCertificate);
-            if (client.Principal == ClientIdentity.Anonymous) return (client, Credential.None);
+            if (tls is not null)
+                client.Principal = tls.PrincipalOf(context.Connection.ClientCertificate);
+            if (client.Principal == ClientIdentity.Anonymous)
+                return (client, Credential.None);
             _users?.Authentication.Audit?.Authenticated(client, "certificate");
             return (client, Credential.Certificate);
         }
 
-        if (presented.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)) return (client, CheckToken(client, presented.Parameter ?? ""));
-        if (_users is null) return (client, Credential.NotReady);
+        if (presented.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+            return (client, CheckToken(client, presented.Parameter ?? ""));
+        if (_users is null)
+            return (client, Credential.NotReady);
         await AuthenticateAsync(client, presented, context.RequestAborted);
         return (client, client.Principal == ClientIdentity.Anonymous ? Credential.Invalid : Credential.Password);
     }
@@ -82,15 +98,19 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     internal void CertificateRejected(EndPoint? address, ProtocolViolation reason)
     {
         AdminApiLog.AdminHandshakeFailed(logger, address, reason);
-        _users?.Authentication.Audit?.CertificateRejected(new ClientIdentity(Listener, address as IPEndPoint ?? new(IPAddress.None, 0)));
+        _users?.Authentication.Audit?.CertificateRejected(
+            new ClientIdentity(Listener, address as IPEndPoint ?? new(IPAddress.None, 0))
+        );
     }
 
-    private static string TextOf(int status) => status switch
-    {
-        StatusCodes.Status401Unauthorized => "authentication required\n",
-        StatusCodes.Status403Forbidden => "not authorized: reading requires Describe on the cluster, and changes require Alter\n",
-        _ => "starting: authentication is unavailable until the broker has loaded its metadata\n",
-    };
+    private static string TextOf(int status) =>
+        status switch
+        {
+            StatusCodes.Status401Unauthorized => "authentication required\n",
+            StatusCodes.Status403Forbidden =>
+                "not authorized: reading requires Describe on the cluster, and changes require Alter\n",
+            _ => "starting: authentication is unavailable until the broker has loaded its metadata\n",
+        };
 
     private async Task<int> CheckAccessAsync(HttpContext context)
     {
@@ -100,7 +120,10 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         {
             // The scraper token has no principal, so it is read-only.
             Credential.Token => isReading ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
-            Credential.Password or Credential.Certificate => Authorize(client, isReading ? AclOperation.Describe : AclOperation.Alter),
+            Credential.Password or Credential.Certificate => Authorize(
+                client,
+                isReading ? AclOperation.Describe : AclOperation.Alter
+            ),
             Credential.NotReady => StatusCodes.Status503ServiceUnavailable,
             Credential.None when AdminEndpoints.IsProbe(context.Request) => AllowAnonymousProbe(context),
             _ => StatusCodes.Status401Unauthorized,
@@ -109,7 +132,8 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
 
     private Credential CheckToken(ClientIdentity client, string presented)
     {
-        if (token?.Matches(presented) == true) return Credential.Token;
+        if (token?.Matches(presented) == true)
+            return Credential.Token;
         const string Reason = "its token does not match admin.tokenFile";
         AuthenticationLog.LoginFailed(logger, client, "", Listener, Reason);
         _users?.Authentication.Audit?.AuthenticationFailed(client, null, Reason);
@@ -122,32 +146,53 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         return StatusCodes.Status200OK;
     }
 
-    /// <summary>Authenticates through SASL/PLAIN, so that the same passwords and brute-force delays apply as for Kafka clients.</summary>
-    private async Task AuthenticateAsync(ClientIdentity client, AuthenticationHeaderValue presented, CancellationToken cancellationToken)
+    /// <summary>
+    /// Authenticates through SASL/PLAIN, so that the same passwords and brute-force delays apply as for Kafka clients.
+    /// </summary>
+    private async Task AuthenticateAsync(
+        ClientIdentity client,
+        AuthenticationHeaderValue presented,
+        CancellationToken cancellationToken
+    )
     {
-        var authenticator = new SaslAuthenticator(_users!.Authentication, SaslSettings, client, cancellationToken); // checked by the caller
+        // checked by the caller
+        var authenticator = new SaslAuthenticator(_users!.Authentication, SaslSettings, client, cancellationToken);
         authenticator.SelectMechanism(SaslMechanisms.Plain, 1);
         await authenticator.AuthenticateAsync(PlainTokenOf(presented));
     }
 
     /// <summary>
-    /// Converts Basic credentials (<c>user:password</c>) to a PLAIN token. Invalid input gives an empty token, which fails authentication.
+    /// Converts Basic credentials (<c>user:password</c>) to a PLAIN token. Invalid input gives an empty token, which
+    /// fails authentication.
     /// </summary>
     private static byte[] PlainTokenOf(AuthenticationHeaderValue presented)
     {
-        if (!presented.Scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) || !Base64.IsValid(presented.Parameter ?? "")) return [];
+        if (
+            !presented.Scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase)
+            || !Base64.IsValid(presented.Parameter ?? "")
+        )
+            return [];
         byte[] plain = [0, .. Convert.FromBase64String(presented.Parameter ?? "")];
         var colon = plain.AsSpan().IndexOf((byte)':');
-        if (colon < 0) return [];
+        if (colon < 0)
+            return [];
         plain[colon] = 0;
         return plain;
     }
 
     private int Authorize(ClientIdentity client, AclOperation operation)
     {
-        if (_users is not { Authorizer: var authorizer }) return StatusCodes.Status503ServiceUnavailable;
-        var request = new RequestContext(new LocalRequest(), client, new RequestHeader { RequestApiKey = ApiKey.DescribeCluster }, time);
-        return authorizer.Allows(request, operation, AclResource.Cluster, IAuthorizer.ClusterName) ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden;
+        if (_users is not { Authorizer: var authorizer })
+            return StatusCodes.Status503ServiceUnavailable;
+        var request = new RequestContext(
+            new LocalRequest(),
+            client,
+            new RequestHeader { RequestApiKey = ApiKey.DescribeCluster },
+            time
+        );
+        return authorizer.Allows(request, operation, AclResource.Cluster, IAuthorizer.ClusterName)
+            ? StatusCodes.Status200OK
+            : StatusCodes.Status403Forbidden;
     }
 
     private sealed record Users(AuthenticationServices Authentication, IAuthorizer Authorizer);

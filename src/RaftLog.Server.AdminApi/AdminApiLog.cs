@@ -7,7 +7,11 @@ namespace RaftLog.Server.AdminApi;
 /// <summary>The admin API's log messages. Event ids start at 5300.</summary>
 internal static partial class AdminApiLog
 {
-    [LoggerMessage(5300, LogLevel.Error, "Admin API request {Method} {Path} failed. This is a bug in RaftLog: please report it")]
+    [LoggerMessage(
+        5300,
+        LogLevel.Error,
+        "Admin API request {Method} {Path} failed. This is a bug in RaftLog: please report it"
+    )]
     internal static partial void RequestFailed(ILogger logger, string method, string path, Exception exception);
 
     [LoggerMessage(4064, LogLevel.Warning, "Rejected a connection from {Address} to the admin endpoint. {Problem}")]

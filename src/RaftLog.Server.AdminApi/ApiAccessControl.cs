@@ -6,8 +6,9 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>
-/// Controls access to the admin API. The API exposes records and changes the cluster, so access to metrics is not enough. Neither the scraper's token
-/// nor <c>admin.insecure</c> grants API access, and neither does loopback if any listener authenticates its clients (ADR 0025).
+/// Controls access to the admin API. The API exposes records and changes the cluster, so access to metrics is not
+/// enough. Neither the scraper's token nor <c>admin.insecure</c> grants API access, and neither does loopback if any
+/// listener authenticates its clients (ADR 0025).
 /// </summary>
 /// <param name="options">The broker's options.</param>
 /// <param name="access">Authenticates the caller.</param>
@@ -17,28 +18,34 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
 
     private bool AcceptsPasswords => IsOnLoopback || options.Admin.Tls.Certificate is not null;
 
-    private bool AllowsAnonymous => options.Admin.Anonymous || (IsOnLoopback && !AdminChecks.RequiresAuthentication(options));
+    private bool AllowsAnonymous =>
+        options.Admin.Anonymous || (IsOnLoopback && !AdminChecks.RequiresAuthentication(options));
 
     /// <summary>
-    /// True if a Kafka listener validates client certificates with the same settings. A CA trusted only for metrics must not authenticate Kafka
-    /// principals.
+    /// True if a Kafka listener validates client certificates with the same settings. A CA trusted only for metrics
+    /// must not authenticate Kafka principals.
     /// </summary>
-    private bool AcceptsCertificates => options.Listeners.Exists(listener =>
-        listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None } tls }
-        && (tls.Ca, tls.Revoked, tls.PrincipalRules) == (options.Admin.Tls.Ca, options.Admin.Tls.Revoked, options.Admin.Tls.PrincipalRules)
-        && tls.PrincipalFrom == options.Admin.Tls.PrincipalFrom);
+    private bool AcceptsCertificates =>
+        options.Listeners.Exists(listener =>
+            listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None } tls }
+            && (tls.Ca, tls.Revoked, tls.PrincipalRules)
+                == (options.Admin.Tls.Ca, options.Admin.Tls.Revoked, options.Admin.Tls.PrincipalRules)
+            && tls.PrincipalFrom == options.Admin.Tls.PrincipalFrom
+        );
 
     /// <exception cref="ApiException">Access is denied.</exception>
     internal async Task<Caller> AuthorizeAsync(HttpContext context, CallerFactory callers)
     {
-        if (IsCrossSite(context.Request)) throw Forbidden("Cross-site requests to this API are not allowed.");
+        if (IsCrossSite(context.Request))
+            throw Forbidden("Cross-site requests to this API are not allowed.");
         if (!AcceptsPasswords && (!AllowsAnonymous || context.Request.Headers.Authorization.Count > 0))
         {
             throw Forbidden(
                 AllowsAnonymous
                     ? "Password authentication is disabled because this endpoint is unencrypted. Send the request without credentials, or set admin.tls."
                     : "admin.insecure exposes only metrics and health, and a password would be sent unencrypted. Set admin.tls so that users can authenticate, "
-                        + "or admin.anonymous: true to let any client that reaches this endpoint read and write records.");
+                        + "or admin.anonymous: true to let any client that reaches this endpoint read and write records."
+            );
         }
 
         var (client, credential) = await access.IdentifyAsync(context);
@@ -46,34 +53,63 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
         switch (credential)
         {
             case Credential.Token:
-                throw Forbidden("The token in admin.tokenFile grants access to metrics and health only. Authenticate as a user.");
+                throw Forbidden(
+                    "The token in admin.tokenFile grants access to metrics and health only. Authenticate as a user."
+                );
             case Credential.Certificate when !AcceptsCertificates:
-                throw Unauthenticated("This certificate grants access to metrics and health only: no Kafka listener authenticates clients with the same ca, withdrawn, principalRules and principalFrom settings as admin.tls. Authenticate as a user.");
-            case Credential.None when AllowsAnonymous && !new HostCheck(options).IsOwnName(context.Request.Host.Host, allowsSingleLabel: options.Admin.Anonymous):
-                throw Forbidden($"Unauthenticated requests for host '{context.Request.Host.Host}' are rejected to prevent DNS rebinding. Use localhost or an IP address.");
-            case Credential.None when AllowsAnonymous && caller.IsAuthorized(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):
+                throw Unauthenticated(
+                    "This certificate grants access to metrics and health only: no Kafka listener authenticates clients with the same ca, withdrawn, principalRules and principalFrom settings as admin.tls. Authenticate as a user."
+                );
+            case Credential.None
+                when AllowsAnonymous
+                    && !new HostCheck(options).IsOwnName(
+                        context.Request.Host.Host,
+                        allowsSingleLabel: options.Admin.Anonymous
+                    ):
+                throw Forbidden(
+                    $"Unauthenticated requests for host '{context.Request.Host.Host}' are rejected to prevent DNS rebinding. Use localhost or an IP address."
+                );
+            case Credential.None
+                when AllowsAnonymous
+                    && caller.IsAuthorized(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):
                 return caller;
             case Credential.Certificate or Credential.Password:
             case Credential.None when !AcceptsPasswords:
-                caller.Require(ApiKey.DescribeCluster, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
+                caller.Require(
+                    ApiKey.DescribeCluster,
+                    AclOperation.Describe,
+                    AclResource.Cluster,
+                    IAuthorizer.ClusterName
+                );
                 return caller;
             default:
-                throw Unauthenticated("Authentication required. Send the name and password of a cluster user (HTTP Basic).");
+                throw Unauthenticated(
+                    "Authentication required. Send the name and password of a cluster user (HTTP Basic)."
+                );
         }
     }
 
     /// <summary>
-    /// Detects cross-site requests by <c>Sec-Fetch-Site</c>, or by <c>Origin</c> for older browsers. Non-browser clients send neither. Following a
-    /// link is allowed.
+    /// Detects cross-site requests by <c>Sec-Fetch-Site</c>, or by <c>Origin</c> for older browsers. Non-browser
+    /// clients send neither. Following a link is allowed.
     /// </summary>
     private static bool IsCrossSite(HttpRequest request)
     {
-        if (HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document") return false;
-        if (request.Headers["Sec-Fetch-Site"] is [var site]) return site is not ("same-origin" or "none");
-        return request.Headers.Origin.Count > 0 && !string.Equals(request.Headers.Origin, $"{request.Scheme}://{request.Host}", StringComparison.OrdinalIgnoreCase);
+        if (HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document")
+            return false;
+        if (request.Headers["Sec-Fetch-Site"] is [var site])
+            return site is not ("same-origin" or "none");
+        return request.Headers.Origin.Count > 0
+            && !string.Equals(
+                request.Headers.Origin,
+                $"{request.Scheme}://{request.Host}",
+                StringComparison.OrdinalIgnoreCase
+            );
     }
 
-    private static ApiException Forbidden(string detail) => new(StatusCodes.Status403Forbidden, ErrorCode.ClusterAuthorizationFailed, detail);
+    private static ApiException Forbidden(string detail) =>
+        new(StatusCodes.Status403Forbidden, ErrorCode.ClusterAuthorizationFailed, detail);
 
-    private static ApiException Unauthenticated(string detail) => new(StatusCodes.Status401Unauthorized, ErrorCode.SaslAuthenticationFailed, detail);
+    private static ApiException Unauthenticated(string detail) =>
+        new(StatusCodes.Status401Unauthorized, ErrorCode.SaslAuthenticationFailed, detail);
 }

@@ -10,8 +10,8 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>
-/// Serves <c>/api/v1</c>: authenticates and routes each request, and writes the response or error. It runs ahead of ASP.NET Core routing, which
-/// cannot distinguish the group ids <c>a/b</c> and <c>a%2Fb</c> (ADR 0025).
+/// Serves <c>/api/v1</c>: authenticates and routes each request, and writes the response or error. It runs ahead of
+/// ASP.NET Core routing, which cannot distinguish the group ids <c>a/b</c> and <c>a%2Fb</c> (ADR 0025).
 /// </summary>
 /// <param name="accessControl">Authenticates and authorizes requests.</param>
 /// <param name="logger">Logs unexpected exceptions.</param>
@@ -25,9 +25,13 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
     /// <summary>Starts serving requests.</summary>
     internal void Open(ApiServices services) => _services = services;
 
-    /// <summary>Handles API requests on the thread pool, off the socket thread. Passes other requests to the next middleware.</summary>
+    /// <summary>
+    /// Handles API requests on the thread pool, off the socket thread. Passes other requests to the next middleware.
+    /// </summary>
     internal Task InvokeAsync(HttpContext context, RequestDelegate next) =>
-        context.Request.Path.StartsWithSegments("/api", StringComparison.Ordinal) ? Task.Run(() => ServeAsync(context)) : next(context);
+        context.Request.Path.StartsWithSegments("/api", StringComparison.Ordinal)
+            ? Task.Run(() => ServeAsync(context))
+            : next(context);
 
     private async Task ServeAsync(HttpContext context)
     {
@@ -49,19 +53,33 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
         {
             // The request's only catch-all for unexpected exceptions.
             AdminApiLog.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
-            await WriteProblemAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a bug in RaftLog. See the broker log for details."));
+            await WriteProblemAsync(
+                context,
+                ApiException.Of(
+                    ErrorCode.UnknownServerError,
+                    "The request failed",
+                    "this is a bug in RaftLog. See the broker log for details."
+                )
+            );
         }
     }
 
     private async Task DispatchAsync(HttpContext context)
     {
-        var services = _services ?? throw ApiException.Of(ErrorCode.BrokerNotAvailable, "This broker is starting", "retry after it has joined its cluster.");
+        var services = _services
+            ?? throw ApiException.Of(
+                ErrorCode.BrokerNotAvailable,
+                "This broker is starting",
+                "retry after it has joined its cluster."
+            );
         var caller = await accessControl.AuthorizeAsync(context, services.Callers);
         var (route, pathValues) = MatchRoute(context);
         var request = new ApiRequest(context, route, pathValues, caller, services);
         request.ValidateQuery();
-        if (route.IsBulk) await services.Bulk.RunAsync(() => RespondAsync(context, route, request), context.RequestAborted);
-        else await RespondAsync(context, route, request);
+        if (route.IsBulk)
+            await services.Bulk.RunAsync(() => RespondAsync(context, route, request), context.RequestAborted);
+        else
+            await RespondAsync(context, route, request);
     }
 
     private static async Task RespondAsync(HttpContext context, ApiRoute route, ApiRequest request)
@@ -70,7 +88,8 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
         if (route.HasETag)
         {
             context.Response.Headers.CacheControl = "private, no-cache";
-            if (HttpResponseWriter.IsUnchanged(context, SHA256.HashData(body))) return;
+            if (HttpResponseWriter.IsUnchanged(context, SHA256.HashData(body)))
+                return;
         }
 
         await HttpResponseWriter.WriteAsync(context, "application/json; charset=utf-8", body);
@@ -80,27 +99,51 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
     {
         var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
         var path = target is ['/', ..] ? target.Split('?', 2)[0] : context.Request.Path.ToUriComponent();
-        string[] segments = path.StartsWith(ApiRoutes.Prefix, StringComparison.Ordinal) ? [.. path[ApiRoutes.Prefix.Length..].Split('/').Select(Uri.UnescapeDataString)] : [];
+        string[] segments = path.StartsWith(ApiRoutes.Prefix, StringComparison.Ordinal)
+            ? [.. path[ApiRoutes.Prefix.Length..].Split('/').Select(Uri.UnescapeDataString)]
+            : [];
         var method = HttpMethods.IsHead(context.Request.Method) ? HttpMethods.Get : context.Request.Method;
         List<string> allowedMethods = [];
         foreach (var route in ApiRoutes.All)
         {
-            if (!route.Matches(segments, out var pathValues)) continue;
-            if (route.Method == method) return (route, pathValues);
+            if (!route.Matches(segments, out var pathValues))
+                continue;
+            if (route.Method == method)
+                return (route, pathValues);
             allowedMethods.Add(route.Method);
         }
 
-        if (allowedMethods.Count == 0) throw ApiException.NotFound(ErrorCode.InvalidRequest, $"There is no route {path}. {DocumentPath} lists all routes.");
+        if (allowedMethods.Count == 0)
+            throw ApiException.NotFound(
+                ErrorCode.InvalidRequest,
+                $"There is no route {path}. {DocumentPath} lists all routes."
+            );
         context.Response.Headers.Allow = string.Join(", ", allowedMethods);
-        throw new ApiException(StatusCodes.Status405MethodNotAllowed, ErrorCode.InvalidRequest, $"{path} supports {string.Join(" and ", allowedMethods)}, not {method}.");
+        throw new ApiException(
+            StatusCodes.Status405MethodNotAllowed,
+            ErrorCode.InvalidRequest,
+            $"{path} supports {string.Join(" and ", allowedMethods)}, not {method}."
+        );
     }
 
     private static Task WriteProblemAsync(HttpContext context, ApiException problem)
     {
         context.Response.StatusCode = problem.Status;
-        if (problem.Status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = AdminAccess.Challenge;
-        if (problem.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests) context.Response.Headers.RetryAfter = "1";
-        var response = new ProblemAnswer("about:blank", ReasonPhrases.GetReasonPhrase(problem.Status), problem.Status, problem.Message, problem.Code.ProtocolName());
-        return HttpResponseWriter.WriteAsync(context, "application/problem+json", JsonSerializer.SerializeToUtf8Bytes(response, ApiJson.Default.ProblemAnswer));
+        if (problem.Status == StatusCodes.Status401Unauthorized)
+            context.Response.Headers.WWWAuthenticate = AdminAccess.Challenge;
+        if (problem.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
+            context.Response.Headers.RetryAfter = "1";
+        var response = new ProblemAnswer(
+            "about:blank",
+            ReasonPhrases.GetReasonPhrase(problem.Status),
+            problem.Status,
+            problem.Message,
+            problem.Code.ProtocolName()
+        );
+        return HttpResponseWriter.WriteAsync(
+            context,
+            "application/problem+json",
+            JsonSerializer.SerializeToUtf8Bytes(response, ApiJson.Default.ProblemAnswer)
+        );
     }
 }

@@ -10,7 +10,8 @@ namespace RaftLog.Server.AdminApi;
     GenerationMode = JsonSourceGenerationMode.Metadata,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true,
-    AllowDuplicateProperties = false)]
+    AllowDuplicateProperties = false
+)]
 [JsonSerializable(typeof(ProblemAnswer))]
 [JsonSerializable(typeof(Overview))]
 [JsonSerializable(typeof(BrokerList))]

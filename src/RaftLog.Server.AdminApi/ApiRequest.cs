@@ -15,16 +15,23 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="pathValues">The values of the path parameters.</param>
 /// <param name="caller">The caller.</param>
 /// <param name="services">The services used to handle the request.</param>
-internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList<string> pathValues, Caller caller, ApiServices services)
+internal sealed class ApiRequest(
+    HttpContext http,
+    ApiRoute route,
+    IReadOnlyList<string> pathValues,
+    Caller caller,
+    ApiServices services
+)
 {
     /// <summary>The topic, group or broker in the path.</summary>
     internal string Name => pathValues[0];
 
     /// <summary>The partition number that follows the topic in the path.</summary>
     /// <exception cref="ApiException">The path segment is not a non-negative integer.</exception>
-    internal int Partition => int.TryParse(pathValues[1], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
-        ? partition
-        : throw ApiException.Invalid($"The partition is '{pathValues[1]}'. It must be a non-negative integer.");
+    internal int Partition =>
+        int.TryParse(pathValues[1], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            ? partition
+            : throw ApiException.Invalid($"The partition is '{pathValues[1]}'. It must be a non-negative integer.");
 
     /// <summary>The host name or address from the Host header.</summary>
     internal string Host => http.Request.Host.Host.Trim('[', ']');
@@ -39,52 +46,81 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
     /// <summary>Cancelled when the client disconnects.</summary>
     internal CancellationToken Aborted => http.RequestAborted;
 
-    /// <summary>Validates the query. Unknown parameters are rejected, since a misspelled filter would otherwise be silently ignored.</summary>
+    /// <summary>
+    /// Validates the query. Unknown parameters are rejected, since a misspelled filter would otherwise be silently
+    /// ignored.
+    /// </summary>
     /// <exception cref="ApiException">A parameter is unknown, repeated or out of bounds.</exception>
     internal void ValidateQuery()
     {
         foreach (var (key, values) in http.Request.Query)
         {
-            var parameter = route.Parameters.FirstOrDefault(known => known.Name == key) ?? throw ApiException.Invalid(
-                $"Unknown parameter '{key}'. This route accepts {(route.Parameters.Count == 0 ? "no parameters" : string.Join(", ", route.Parameters.Select(static known => known.Name)))}.");
-            if (values.Count > 1) throw ApiException.Invalid($"The parameter {key} is given {values.Count} times. Specify it only once.");
-            if (values[0] is { Length: > 0 } value) parameter.Validate(value);
+            var parameter = route.Parameters.FirstOrDefault(known => known.Name == key)
+                ?? throw ApiException.Invalid(
+                    $"Unknown parameter '{key}'. This route accepts {(route.Parameters.Count == 0 ? "no parameters" : string.Join(", ", route.Parameters.Select(static known => known.Name)))}."
+                );
+            if (values.Count > 1)
+                throw ApiException.Invalid($"The parameter {key} is given {values.Count} times. Specify it only once.");
+            if (values[0] is { Length: > 0 } value)
+                parameter.Validate(value);
         }
     }
 
-    /// <summary>Returns a parameter's value or its default. An empty value, as HTML forms send, counts as absent.</summary>
-    internal string? Text(ApiParameter parameter) => http.Request.Query[parameter.Name].ToString() is { Length: > 0 } given ? given : parameter.Default;
+    /// <summary>
+    /// Returns a parameter's value or its default. An empty value, as HTML forms send, counts as absent.
+    /// </summary>
+    internal string? Text(ApiParameter parameter) =>
+        http.Request.Query[parameter.Name].ToString() is { Length: > 0 } given ? given : parameter.Default;
 
-    internal long? Integer(ApiParameter parameter) => Text(parameter) is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
+    internal long? Integer(ApiParameter parameter) =>
+        Text(parameter) is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
 
     internal bool Flag(ApiParameter parameter) => Text(parameter) == "true";
 
     internal TEnum? EnumValue<TEnum>(ApiParameter parameter)
         where TEnum : struct, Enum => Text(parameter) is { } text ? Enum.Parse<TEnum>(text, ignoreCase: true) : null;
 
-    /// <summary>Finds a topic. Authorization is checked first, so unauthorized callers cannot learn whether the topic exists.</summary>
+    /// <summary>
+    /// Finds a topic. Authorization is checked first, so unauthorized callers cannot learn whether the topic exists.
+    /// </summary>
     /// <exception cref="ApiException">The caller is not authorized, or the topic does not exist.</exception>
     internal TopicImage Topic(string topicName, ApiKey api, AclOperation operation)
     {
         caller.Require(api, operation, AclResource.Topic, topicName);
-        return Image.TryGetTopic(topicName, out var topic) ? topic : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topicName}'.");
+        return Image.TryGetTopic(topicName, out var topic)
+            ? topic
+            : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topicName}'.");
     }
 
     /// <exception cref="ApiException">The topic has no such partition.</exception>
-    internal static int PartitionOf(TopicImage topic, int partition) => (uint)partition < (uint)topic.Partitions.Length
-        ? partition
-        : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has no partition {partition}. The highest partition is {topic.Partitions.Length - 1}.");
+    internal static int PartitionOf(TopicImage topic, int partition) =>
+        (uint)partition < (uint)topic.Partitions.Length
+            ? partition
+            : throw ApiException.NotFound(
+                ErrorCode.UnknownTopicOrPartition,
+                $"Topic '{topic.Name}' has no partition {partition}. The highest partition is {topic.Partitions.Length - 1}."
+            );
 
     /// <summary>Sets status 201 and the Location header. The path is relative to the API prefix.</summary>
-    internal void Created(string path) => (http.Response.StatusCode, http.Response.Headers.Location) = (StatusCodes.Status201Created, ApiRoutes.Prefix + path);
+    internal void Created(string path) =>
+        (http.Response.StatusCode, http.Response.Headers.Location) = (
+            StatusCodes.Status201Created,
+            ApiRoutes.Prefix + path
+        );
 
     /// <exception cref="ApiException">The body is not JSON of the expected type.</exception>
     internal async Task<TBody> ReadBodyAsync<TBody>(JsonTypeInfo<TBody> typeInfo)
     {
-        // This prevents CSRF: a cross-site request with this content type needs a CORS preflight, which is never granted.
+        // This prevents CSRF: a cross-site request with this content type needs a CORS preflight, which is never
+        // granted.
         if (!http.Request.HasJsonContentType())
-            throw new ApiException(StatusCodes.Status415UnsupportedMediaType, ErrorCode.InvalidRequest, "The body must be JSON, with Content-Type: application/json.");
-        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = Services.Bulk.BodyBytesMax;
+            throw new ApiException(
+                StatusCodes.Status415UnsupportedMediaType,
+                ErrorCode.InvalidRequest,
+                "The body must be JSON, with Content-Type: application/json."
+            );
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = Services.Bulk.BodyBytesMax;
         try
         {
             using var buffer = new MemoryStream();
@@ -94,9 +130,12 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         }
         catch (JsonException e)
         {
-            var fields = typeInfo.Properties.Select(static field => field.IsRequired ? $"{field.Name} (required)" : field.Name);
+            var fields = typeInfo.Properties.Select(static field =>
+                field.IsRequired ? $"{field.Name} (required)" : field.Name
+            );
             throw ApiException.Invalid(
-                $"The body is invalid at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. Expected a UTF-8 JSON object with {string.Join(", ", fields)}; see {ApiEndpoint.DocumentPath} for the types.");
+                $"The body is invalid at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. Expected a UTF-8 JSON object with {string.Join(", ", fields)}; see {ApiEndpoint.DocumentPath} for the types."
+            );
         }
         catch (BadHttpRequestException e)
         {
@@ -106,15 +145,24 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
 
     private static TBody Parse<TBody>(ReadOnlySpan<byte> json, JsonTypeInfo<TBody> typeInfo, int valuesMax)
     {
-        if (json.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..];
+        if (json.StartsWith(Encoding.UTF8.Preamble))
+            json = json[Encoding.UTF8.Preamble.Length..];
 
         // A short body cannot exceed the limit. It goes straight to the serializer, whose errors have a path.
         var reader = new Utf8JsonReader(json);
         var values = 0;
         while (json.Length > valuesMax && reader.Read())
         {
-            if (reader.TokenType is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray) && ++values > valuesMax)
-                throw new ApiException(StatusCodes.Status413PayloadTooLarge, ErrorCode.InvalidRequest, $"The body has more than {valuesMax} JSON values. Split it into smaller requests.");
+            if (
+                reader.TokenType
+                    is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray)
+                && ++values > valuesMax
+            )
+                throw new ApiException(
+                    StatusCodes.Status413PayloadTooLarge,
+                    ErrorCode.InvalidRequest,
+                    $"The body has more than {valuesMax} JSON values. Split it into smaller requests."
+                );
         }
 
         return JsonSerializer.Deserialize(json, typeInfo) ?? throw new JsonException();

@@ -9,7 +9,13 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="Summary">The OpenAPI summary.</param>
 /// <param name="ResponseType">The JSON type of the response.</param>
 /// <param name="HandleAsync">The request handler.</param>
-internal sealed record ApiRoute(string Path, string Operation, string Summary, JsonTypeInfo ResponseType, Func<ApiRequest, Task<object>> HandleAsync)
+internal sealed record ApiRoute(
+    string Path,
+    string Operation,
+    string Summary,
+    JsonTypeInfo ResponseType,
+    Func<ApiRequest, Task<object>> HandleAsync
+)
 {
     /// <summary>The JSON type of the request body, or null for a GET route.</summary>
     internal JsonTypeInfo? Body { get; private init; }
@@ -28,23 +34,49 @@ internal sealed record ApiRoute(string Path, string Operation, string Summary, J
     internal string Method => Body is null ? HttpMethods.Get : HttpMethods.Post;
 
     internal static ApiRoute Get<TResponse>(
-        string path, string operation, string summary, JsonTypeInfo<TResponse> responseType, Func<ApiRequest, Task<TResponse>> handler, params ApiParameter[] parameters)
-        where TResponse : class => new(path, operation, summary, responseType, async request => await handler(request)) { Parameters = parameters };
+        string path,
+        string operation,
+        string summary,
+        JsonTypeInfo<TResponse> responseType,
+        Func<ApiRequest, Task<TResponse>> handler,
+        params ApiParameter[] parameters
+    )
+        where TResponse : class =>
+        new(path, operation, summary, responseType, async request => await handler(request))
+        {
+            Parameters = parameters,
+        };
 
     internal static ApiRoute Post<TBody, TResponse>(
-        string path, string operation, string summary, JsonTypeInfo<TBody> body, JsonTypeInfo<TResponse> responseType, Func<ApiRequest, TBody, Task<TResponse>> handler)
-        where TResponse : class => new(path, operation, summary, responseType, async request => await handler(request, await request.ReadBodyAsync(body))) { Body = body, IsBulk = true };
+        string path,
+        string operation,
+        string summary,
+        JsonTypeInfo<TBody> body,
+        JsonTypeInfo<TResponse> responseType,
+        Func<ApiRequest, TBody, Task<TResponse>> handler
+    )
+        where TResponse : class =>
+        new(path, operation, summary, responseType, async request =>
+            await handler(request, await request.ReadBodyAsync(body))
+        )
+        {
+            Body = body,
+            IsBulk = true,
+        };
 
     /// <summary>Matches a path against this route and extracts the path parameters.</summary>
     internal bool Matches(IReadOnlyList<string> segments, out List<string> pathValues)
     {
         pathValues = [];
         var template = Path.Split('/');
-        if (template.Length != segments.Count) return false;
+        if (template.Length != segments.Count)
+            return false;
         for (var i = 0; i < template.Length; i++)
         {
-            if (template[i][0] == '{') pathValues.Add(segments[i]);
-            else if (template[i] != segments[i]) return false;
+            if (template[i][0] == '{')
+                pathValues.Add(segments[i]);
+            else if (template[i] != segments[i])
+                return false;
         }
 
         return true;

@@ -14,7 +14,9 @@ internal sealed class BulkLimits(int bytesMax, int concurrency)
 
     internal int BodyBytesMax => Math.Min(bytesMax, 8 << 20);
 
-    /// <summary>The maximum number of JSON values in a body. Each becomes an object many times larger than its text.</summary>
+    /// <summary>
+    /// The maximum number of JSON values in a body. Each becomes an object many times larger than its text.
+    /// </summary>
     internal int BodyValuesMax => Math.Min(bytesMax / 64, 250_000);
 
     internal async Task RunAsync(Func<Task> request, CancellationToken cancellationToken)

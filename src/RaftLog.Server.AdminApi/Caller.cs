@@ -9,7 +9,9 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>An admin API caller, authorized by the same authorizer as Kafka requests. Scoped to one request; not thread-safe.</summary>
+/// <summary>
+/// An admin API caller, authorized by the same authorizer as Kafka requests. Scoped to one request; not thread-safe.
+/// </summary>
 internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, AuditTrail? audit, TimeProvider time)
 {
     /// <summary>The admin API's <c>client.id</c> in quotas and the audit log.</summary>
@@ -20,7 +22,8 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
     internal ClientIdentity Client => client;
 
     /// <summary>
-    /// Log lines reveal users, addresses and resource names. Reading them requires Alter on the cluster, which already allows granting any ACL.
+    /// Log lines reveal users, addresses and resource names. Reading them requires Alter on the cluster, which already
+    /// allows granting any ACL.
     /// </summary>
     internal bool CanReadLog() => IsAuthorized(AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
 
@@ -30,22 +33,31 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
 
     internal bool CanDescribeTopic(string topic) => IsAuthorized(AclOperation.Describe, AclResource.Topic, topic);
 
-    /// <summary>Requires access to an explicitly requested resource. A denial is audited under <paramref name="api"/>.</summary>
+    /// <summary>
+    /// Requires access to an explicitly requested resource. A denial is audited under <paramref name="api"/>.
+    /// </summary>
     /// <exception cref="ApiException">The caller is not authorized.</exception>
     internal void Require(ApiKey api, AclOperation operation, AclResource resource, string name)
     {
-        if (authorizer.Allows(ContextFor(api), operation, resource, name)) return;
+        if (authorizer.Allows(ContextFor(api), operation, resource, name))
+            return;
         var (code, resourceLabel) = resource switch
         {
             AclResource.Topic => (ErrorCode.TopicAuthorizationFailed, $"topic '{name}'"),
             AclResource.Group => (ErrorCode.GroupAuthorizationFailed, $"group '{name}'"),
             _ => (ErrorCode.ClusterAuthorizationFailed, "the cluster"),
         };
-        throw new ApiException(StatusCodes.Status403Forbidden, code, $"Authorization failed: {client.Principal} lacks the permission {operation} on {resourceLabel}.");
+        throw new ApiException(
+            StatusCodes.Status403Forbidden,
+            code,
+            $"Authorization failed: {client.Principal} lacks the permission {operation} on {resourceLabel}."
+        );
     }
 
     /// <summary>Records a change or a failed attempt in the audit log.</summary>
-    internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) => audit?.Changed(ContextFor(api), resource, change, outcome);
+    internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) =>
+        audit?.Changed(ContextFor(api), resource, change, outcome);
 
-    private RequestContext ContextFor(ApiKey api) => new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, time);
+    private RequestContext ContextFor(ApiKey api) =>
+        new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, time);
 }

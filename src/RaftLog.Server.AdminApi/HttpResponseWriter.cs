@@ -11,7 +11,8 @@ internal static class HttpResponseWriter
     {
         var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(hashOfBody[..12])}\"");
         context.Response.Headers.ETag = tag.ToString();
-        if (!context.Request.GetTypedHeaders().IfNoneMatch.Any(known => known.Compare(tag, useStrongComparison: false))) return false;
+        if (!context.Request.GetTypedHeaders().IfNoneMatch.Any(known => known.Compare(tag, useStrongComparison: false)))
+            return false;
         context.Response.StatusCode = StatusCodes.Status304NotModified;
         return true;
     }
@@ -19,6 +20,7 @@ internal static class HttpResponseWriter
     internal static async Task WriteAsync(HttpContext context, string contentType, byte[] body)
     {
         (context.Response.ContentType, context.Response.ContentLength) = (contentType, body.Length);
-        if (!HttpMethods.IsHead(context.Request.Method)) await context.Response.Body.WriteAsync(body, context.RequestAborted);
+        if (!HttpMethods.IsHead(context.Request.Method))
+            await context.Response.Body.WriteAsync(body, context.RequestAborted);
     }
 }

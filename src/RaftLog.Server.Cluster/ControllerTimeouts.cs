@@ -6,13 +6,20 @@ namespace RaftLog.Server.Cluster;
 /// <summary>Timeouts for client requests to the controller.</summary>
 internal static class ControllerTimeouts
 {
-    /// <summary>For requests without a timeout of their own, in milliseconds; clients wait 30 s unless configured otherwise.</summary>
+    /// <summary>
+    /// For requests without a timeout of their own, in milliseconds; clients wait 30 s unless configured otherwise.
+    /// </summary>
     internal const int DefaultMs = 30_000;
 
-    /// <summary>The maximum wait for new partitions' leaders. A healthy cluster elects them within milliseconds.</summary>
+    /// <summary>
+    /// The maximum wait for new partitions' leaders. A healthy cluster elects them within milliseconds.
+    /// </summary>
     internal static readonly TimeSpan LeaderWaitMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns the smaller of <see cref="LeaderWaitMax"/> and the client's timeout, minus <paramref name="elapsed"/>; never negative.</summary>
+    /// <summary>
+    /// Returns the smaller of <see cref="LeaderWaitMax"/> and the client's timeout, minus <paramref name="elapsed"/>;
+    /// never negative.
+    /// </summary>
     internal static TimeSpan RemainingLeaderWait(TimeSpan timeout, TimeSpan elapsed)
     {
         var left = (timeout < LeaderWaitMax ? timeout : LeaderWaitMax) - elapsed;
@@ -23,16 +30,19 @@ internal static class ControllerTimeouts
     internal static TimeSpan Of(int timeoutMs) => TimeSpan.FromMilliseconds(Math.Max(timeoutMs, 0));
 
     /// <summary>Returns the request's timeout, or the default if it has none.</summary>
-    internal static TimeSpan Of(IWireMessage request) => Of(request switch
-    {
-        CreateTopicsRequest r => r.TimeoutMs,
-        DeleteTopicsRequest r => r.TimeoutMs,
-        CreatePartitionsRequest r => r.TimeoutMs,
-        ElectLeadersRequest r => r.TimeoutMs,
-        AlterPartitionReassignmentsRequest r => r.TimeoutMs,
-        ListPartitionReassignmentsRequest r => r.TimeoutMs,
-        UpdateFeaturesRequest r => r.TimeoutMs,
-        AddRaftVoterRequest r => r.TimeoutMs,
-        _ => DefaultMs,
-    });
+    internal static TimeSpan Of(IWireMessage request) =>
+        Of(
+            request switch
+            {
+                CreateTopicsRequest r => r.TimeoutMs,
+                DeleteTopicsRequest r => r.TimeoutMs,
+                CreatePartitionsRequest r => r.TimeoutMs,
+                ElectLeadersRequest r => r.TimeoutMs,
+                AlterPartitionReassignmentsRequest r => r.TimeoutMs,
+                ListPartitionReassignmentsRequest r => r.TimeoutMs,
+                UpdateFeaturesRequest r => r.TimeoutMs,
+                AddRaftVoterRequest r => r.TimeoutMs,
+                _ => DefaultMs,
+            }
+        );
 }

@@ -8,8 +8,8 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.Cluster;
 
 /// <summary>
-/// Reads high watermarks from partition leaders, with one RPC per remote broker. Intended for monitoring values such as consumer lag: partitions
-/// whose leader does not respond are omitted.
+/// Reads high watermarks from partition leaders, with one RPC per remote broker. Intended for monitoring values such as
+/// consumer lag: partitions whose leader does not respond are omitted.
 /// </summary>
 /// <remarks>
 /// Wire format (response rows are in request order):
@@ -23,43 +23,61 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
     private const int RowBytes = 20;
 
     /// <summary>
-    /// Returns the partitions' high watermarks. Omits any that are unknown or did not arrive before <paramref name="cancellationToken"/> was
-    /// cancelled.
+    /// Returns the partitions' high watermarks. Omits any that are unknown or did not arrive before
+    /// <paramref name="cancellationToken"/> was cancelled.
     /// </summary>
     internal async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
-        IReadOnlyCollection<TopicPartition> requested, CancellationToken cancellationToken)
+        IReadOnlyCollection<TopicPartition> requested,
+        CancellationToken cancellationToken
+    )
     {
         var image = cluster.Image;
         var ends = new Dictionary<TopicPartition, long>();
         var byRemoteLeader = new Dictionary<NodeId, List<(TopicPartition Name, RaftGroupId Group)>>();
         foreach (var name in requested)
         {
-            if (!image.TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length) continue;
+            if (!image.TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length)
+                continue;
             var group = topic.GroupOf(name.Partition);
-            if (LocalHighWatermark(group) is var end and >= 0) ends[name] = end;
-            else if (LeaderOf(topic.Partitions[name.Partition], group) is { IsNone: false } leader && leader != cluster.SelfId) AddToRequest(leader, name, group);
+            if (LocalHighWatermark(group) is var end and >= 0)
+                ends[name] = end;
+            else if (
+                LeaderOf(topic.Partitions[name.Partition], group) is { IsNone: false } leader
+                && leader != cluster.SelfId
+            )
+                AddToRequest(leader, name, group);
         }
 
-        var responses = await Task.WhenAll(byRemoteLeader.Select(ofLeader => CallAsync(ofLeader.Key, ofLeader.Value, cancellationToken)));
-        foreach (var (name, end) in responses.SelectMany(static rows => rows)) ends[name] = end;
+        var responses = await Task.WhenAll(
+            byRemoteLeader.Select(ofLeader => CallAsync(ofLeader.Key, ofLeader.Value, cancellationToken))
+        );
+        foreach (var (name, end) in responses.SelectMany(static rows => rows))
+            ends[name] = end;
         return ends;
 
         void AddToRequest(NodeId leader, TopicPartition name, RaftGroupId group)
         {
-            if (!byRemoteLeader.TryGetValue(leader, out var rows)) byRemoteLeader.Add(leader, rows = []);
+            if (!byRemoteLeader.TryGetValue(leader, out var rows))
+                byRemoteLeader.Add(leader, rows = []);
             rows.Add((name, group));
         }
     }
 
     /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
-    internal ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal ValueTask<ReadOnlyMemory<byte>> HandleAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         var reader = new KafkaReader(request);
         var count = reader.Remaining >= sizeof(int) ? reader.ReadInt32() : -1;
-        if (count < 0 || reader.Remaining != (long)count * RowBytes) throw new InvalidDataException("Malformed high watermark request.");
+        if (count < 0 || reader.Remaining != (long)count * RowBytes)
+            throw new InvalidDataException("Malformed high watermark request.");
         var output = new ArrayBufferWriter<byte>(Math.Max(1, count * sizeof(long)));
         var writer = new KafkaWriter(output);
-        for (var i = 0; i < count; i++) writer.WriteInt64(LocalHighWatermark(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
+        for (var i = 0; i < count; i++)
+            writer.WriteInt64(LocalHighWatermark(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
         writer.Complete();
         return ValueTask.FromResult(output.WrittenMemory);
     }
@@ -80,36 +98,55 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
     }
 
     private long LocalHighWatermark(RaftGroupId group) =>
-        partitions.TryGet(group, out var partition) && partition.Status is { CanServe: true } status ? status.HighWatermark.Value : -1;
+        partitions.TryGet(group, out var partition) && partition.Status is { CanServe: true } status
+            ? status.HighWatermark.Value
+            : -1;
 
-    /// <summary>Returns the leader according to the metadata or the local replica, whichever has the newer epoch.</summary>
+    /// <summary>
+    /// Returns the leader according to the metadata or the local replica, whichever has the newer epoch.
+    /// </summary>
     private NodeId LeaderOf(PartitionImage reported, RaftGroupId group) =>
-        partitions.TryGet(group, out var partition) && partition.Status is { Leader.IsNone: false } status && status.LeaderEpoch > reported.LeaderEpoch
+        partitions.TryGet(group, out var partition)
+        && partition.Status is { Leader.IsNone: false } status
+        && status.LeaderEpoch > reported.LeaderEpoch
             ? status.Leader
             : reported.Leader;
 
     private async Task<List<(TopicPartition Name, long End)>> CallAsync(
-        NodeId leader, List<(TopicPartition Name, RaftGroupId Group)> rows, CancellationToken cancellationToken)
+        NodeId leader,
+        List<(TopicPartition Name, RaftGroupId Group)> rows,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            var response = await peers.CallAsync(leader, (byte)PeerCallKind.ReadPartitionEnds, Write(rows), cancellationToken);
+            var response = await peers.CallAsync(
+                leader,
+                (byte)PeerCallKind.ReadPartitionEnds,
+                Write(rows),
+                cancellationToken
+            );
             return response.Length == rows.Count * sizeof(long) ? Read(response, rows) : [];
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException)
         {
-            // The broker is down, too slow, or too old to support this call. Responses from other brokers are still used.
+            // The broker is down, too slow, or too old to support this call. Responses from other brokers are still
+            // used.
             return [];
         }
     }
 
-    private static List<(TopicPartition Name, long End)> Read(ReadOnlyMemory<byte> response, List<(TopicPartition Name, RaftGroupId Group)> rows)
+    private static List<(TopicPartition Name, long End)> Read(
+        ReadOnlyMemory<byte> response,
+        List<(TopicPartition Name, RaftGroupId Group)> rows
+    )
     {
         var reader = new KafkaReader(response);
         var ends = new List<(TopicPartition Name, long End)>(rows.Count);
         foreach (var (name, _) in rows)
         {
-            if (reader.ReadInt64() is var end and >= 0) ends.Add((name, end));
+            if (reader.ReadInt64() is var end and >= 0)
+                ends.Add((name, end));
         }
 
         return ends;

@@ -20,40 +20,56 @@ internal interface IClusterMetadata
     /// <summary>The cluster's id, 22 characters.</summary>
     string ClusterId { get; }
 
-    /// <summary>The broker that leads the metadata group; <see cref="NodeId.None"/> while none is known or reachable.</summary>
+    /// <summary>
+    /// The broker that leads the metadata group; <see cref="NodeId.None"/> while none is known or reachable.
+    /// </summary>
     NodeId Controller { get; }
 
-    /// <summary>True when this broker has lost contact with the controller, so that other brokers may have newer metadata.</summary>
+    /// <summary>
+    /// True when this broker has lost contact with the controller, so that other brokers may have newer metadata.
+    /// </summary>
     bool IsStale { get; }
 
-    /// <summary>True when this broker considers itself the controller, so metadata changes are decided locally instead of forwarded.</summary>
+    /// <summary>
+    /// True when this broker considers itself the controller, so metadata changes are decided locally instead of
+    /// forwarded.
+    /// </summary>
     bool IsController { get; }
 
     /// <summary>
-    /// Runs a controller decision on this broker. Check <see cref="IsController"/> first, and forward the request if it is false. Completes once the
-    /// decision is committed and applied locally: new partitions are open and deleted partitions are no longer found.
+    /// Runs a controller decision on this broker. Check <see cref="IsController"/> first, and forward the request if it
+    /// is false. Completes once the decision is committed and applied locally: new partitions are open and deleted
+    /// partitions are no longer found.
     /// </summary>
     /// <exception cref="MetadataUnavailableException">
     /// This broker cannot currently act as controller. Carries the error code for the response.
     /// </exception>
-    Task<TResult> DecideAsync<TResult>(Func<MetadataMachine, Decision<TResult>> decide, CancellationToken cancellationToken);
+    Task<TResult> DecideAsync<TResult>(
+        Func<MetadataMachine, Decision<TResult>> decide,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
-    /// Calls the controller, which may be this broker, retrying for a few seconds if the controller changes. On return, this broker has applied
-    /// everything the controller had committed when it responded, so clients read their own writes.
+    /// Calls the controller, which may be this broker, retrying for a few seconds if the controller changes. On return,
+    /// this broker has applied everything the controller had committed when it responded, so clients read their own
+    /// writes.
     /// </summary>
     /// <param name="kind">A kind registered with <see cref="PeerCallDispatcher.RegisterController"/>.</param>
     /// <param name="request">Not kept after the returned task completes.</param>
     /// <param name="cancellationToken">Cancels the wait. The controller may still execute the request.</param>
     /// <exception cref="MetadataUnavailableException">
-    /// No controller responded in time, or it rejected the call. Carries the error code for the response. After REQUEST_TIMED_OUT the request may
-    /// have taken effect.
+    /// No controller responded in time, or it rejected the call. Carries the error code for the response. After
+    /// REQUEST_TIMED_OUT the request may have taken effect.
     /// </exception>
-    Task<ControllerResponse> CallControllerAsync(PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
+    Task<ControllerResponse> CallControllerAsync(
+        PeerCallKind kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
-    /// Waits until the local replicas of these topics' new partitions know their leaders, or until the timeout. A client that creates a topic
-    /// therefore waits only for that topic's leaders.
+    /// Waits until the local replicas of these topics' new partitions know their leaders, or until the timeout. A
+    /// client that creates a topic therefore waits only for that topic's leaders.
     /// </summary>
     /// <param name="before">The metadata before the change.</param>
     /// <param name="topics">The changed topics.</param>
@@ -61,23 +77,32 @@ internal interface IClusterMetadata
     Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout);
 
     /// <summary>
-    /// Creates a coordinator's internal topic through the controller; succeeds if it already exists. While too few brokers are registered, the error
-    /// is retriable for the coordinator's clients. Concurrent requests for the same name share one creation.
+    /// Creates a coordinator's internal topic through the controller; succeeds if it already exists. While too few
+    /// brokers are registered, the error is retriable for the coordinator's clients. Concurrent requests for the same
+    /// name share one creation.
     /// </summary>
     Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Creates topics that clients asked for by name and that do not exist, when <c>auto.create.topics.enable</c> allows it. Requests for the
-    /// same name share one creation.
+    /// Creates topics that clients asked for by name and that do not exist, when <c>auto.create.topics.enable</c>
+    /// allows it. Requests for the same name share one creation.
     /// </summary>
     /// <param name="names">The topics.</param>
     /// <param name="requestedBy">The requester, for logging (<see cref="TopicChangeLogger"/>).</param>
-    /// <param name="created">Optional callback for each topic that this request creates. Invoked even after the wait is cancelled.</param>
+    /// <param name="created">
+    /// Optional callback for each topic that this request creates. Invoked even after the wait is cancelled.
+    /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
-        IReadOnlyCollection<string> names, string requestedBy, Action<string>? created, CancellationToken cancellationToken);
+        IReadOnlyCollection<string> names,
+        string requestedBy,
+        Action<string>? created,
+        CancellationToken cancellationToken
+    );
 
-    /// <summary>Returns a unique producer id (KP-38), or -1 and an error if the controller cannot allocate one.</summary>
+    /// <summary>
+    /// Returns a unique producer id (KP-38), or -1 and an error if the controller cannot allocate one.
+    /// </summary>
     ValueTask<(long ProducerId, ErrorCode Error)> NextProducerIdAsync(CancellationToken cancellationToken);
 
     /// <summary>Generates a random, valid topic id.</summary>

@@ -8,12 +8,15 @@ namespace RaftLog.Server.Cluster;
 internal interface ILeadershipTransfers
 {
     /// <summary>
-    /// Starts all transfers in parallel and waits until each succeeds or fails. A transfer aborts after about one election timeout.
+    /// Starts all transfers in parallel and waits until each succeeds or fails. A transfer aborts after about one
+    /// election timeout.
     /// </summary>
     /// <returns>
-    /// Per partition: NONE if the target now leads, PREFERRED_LEADER_NOT_AVAILABLE if it could not take over, or the error from contacting the
-    /// leader.
+    /// Per partition: NONE if the target now leads, PREFERRED_LEADER_NOT_AVAILABLE if it could not take over, or the
+    /// error from contacting the leader.
     /// </returns>
     Task<IReadOnlyDictionary<RaftGroupId, ErrorCode>> TransferAsync(
-        IReadOnlyCollection<LeadershipTransfer> transfers, CancellationToken cancellationToken);
+        IReadOnlyCollection<LeadershipTransfer> transfers,
+        CancellationToken cancellationToken
+    );
 }

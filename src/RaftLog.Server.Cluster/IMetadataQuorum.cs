@@ -10,7 +10,8 @@ internal interface IMetadataQuorum
     StateMachineReplicaStatus Status { get; }
 
     /// <summary>
-    /// Returns each member's replication progress, after a quorum confirms this broker's leadership. Empty if this broker is not the leader.
+    /// Returns each member's replication progress, after a quorum confirms this broker's leadership. Empty if this
+    /// broker is not the leader.
     /// </summary>
     Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync();
 }

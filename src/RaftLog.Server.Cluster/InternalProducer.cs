@@ -8,7 +8,9 @@ using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Produces broker-generated records to a topic through a partition leader. The broker's id selects the partition.</summary>
+/// <summary>
+/// Produces broker-generated records to a topic through a partition leader. The broker's id selects the partition.
+/// </summary>
 /// <remarks>
 /// Wire format:
 /// <code>
@@ -16,19 +18,32 @@ namespace RaftLog.Server.Cluster;
 /// response  status : int8, see <see cref="ProduceStatus"/>
 /// </code>
 /// </remarks>
-internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLookup partitions, IPeerCalls peers, PayloadPool payloads)
+internal sealed class InternalProducer(
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    IPeerCalls peers,
+    PayloadPool payloads
+)
 {
     /// <summary>Appends the records in order, as one batch.</summary>
-    /// <returns>Null once the records are committed, otherwise the failure reason. A failed attempt may still have written them.</returns>
-    internal async Task<string?> AppendAsync(string topicName, IReadOnlyList<InternalRecord> records, CancellationToken cancellationToken)
+    /// <returns>
+    /// Null once the records are committed, otherwise the failure reason. A failed attempt may still have written them.
+    /// </returns>
+    internal async Task<string?> AppendAsync(
+        string topicName,
+        IReadOnlyList<InternalRecord> records,
+        CancellationToken cancellationToken
+    )
     {
         var image = cluster.Image;
-        if (!image.TryGetTopic(topicName, out var topic)) return "the topic does not exist";
+        if (!image.TryGetTopic(topicName, out var topic))
+            return "the topic does not exist";
         var partition = topic.Partitions[cluster.SelfId.Value % topic.Partitions.Length];
         var group = topic.GroupOf(partition.Index);
         try
         {
-            // Prefer the local replica's status: it is more current than the metadata, and a standalone broker reports no leaders to its controller.
+            // Prefer the local replica's status: it is more current than the metadata, and a standalone broker reports
+            // no leaders to its controller.
             var isLocalLeader = partitions.TryGet(group, out var replica) && replica.Status.IsLeader;
             var status = isLocalLeader
                 ? await AppendLocallyAsync(group, records, cancellationToken)
@@ -43,24 +58,45 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
 
     /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
     /// <exception cref="InvalidDataException">The request is malformed.</exception>
-    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         var (group, records) = Read(request);
         return new[] { (byte)await AppendLocallyAsync(group, records, cancellationToken) };
     }
 
-    private async Task<ProduceStatus> CallAsync(NodeId leader, RaftGroupId group, IReadOnlyList<InternalRecord> records, CancellationToken cancellationToken)
+    private async Task<ProduceStatus> CallAsync(
+        NodeId leader,
+        RaftGroupId group,
+        IReadOnlyList<InternalRecord> records,
+        CancellationToken cancellationToken
+    )
     {
-        if (leader.IsNone) return ProduceStatus.NotLeader;
-        var response = await peers.CallAsync(leader, (byte)PeerCallKind.AppendOwnRecords, Write(group, records), cancellationToken);
+        if (leader.IsNone)
+            return ProduceStatus.NotLeader;
+        var response = await peers.CallAsync(
+            leader,
+            (byte)PeerCallKind.AppendOwnRecords,
+            Write(group, records),
+            cancellationToken
+        );
         return response.Length == 1 ? (ProduceStatus)response.Span[0] : ProduceStatus.StorageError;
     }
 
-    private async Task<ProduceStatus> AppendLocallyAsync(RaftGroupId group, IReadOnlyList<InternalRecord> records, CancellationToken cancellationToken)
+    private async Task<ProduceStatus> AppendLocallyAsync(
+        RaftGroupId group,
+        IReadOnlyList<InternalRecord> records,
+        CancellationToken cancellationToken
+    )
     {
-        if (!partitions.TryGet(group, out var partition)) return ProduceStatus.NotLeader;
+        if (!partitions.TryGet(group, out var partition))
+            return ProduceStatus.NotLeader;
         var builder = new RecordBatchBuilder();
-        foreach (var (timestampMs, value) in records) builder.Append(timestampMs, null, value);
+        foreach (var (timestampMs, value) in records)
+            builder.Append(timestampMs, null, value);
         var appended = new AppendObserver();
         var batch = new ProducedBatch
         {
@@ -99,8 +135,11 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
             var group = new RaftGroupId(reader.ReadUuid(), reader.ReadInt32());
             var count = reader.ReadInt32();
             var records = new List<InternalRecord>();
-            for (var i = 0; i < count; i++) records.Add(new InternalRecord(reader.ReadInt64(), reader.ReadBytes(flexible: true).ToArray()));
-            return records.Count > 0 && reader.Remaining == 0 ? (group, records) : throw new InvalidDataException("Malformed append request: no records, or trailing bytes.");
+            for (var i = 0; i < count; i++)
+                records.Add(new InternalRecord(reader.ReadInt64(), reader.ReadBytes(flexible: true).ToArray()));
+            return records.Count > 0 && reader.Remaining == 0
+                ? (group, records)
+                : throw new InvalidDataException("Malformed append request: no records, or trailing bytes.");
         }
         catch (MalformedMessageException e)
         {
@@ -110,7 +149,9 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
 
     private sealed class AppendObserver : IProduceObserver
     {
-        private readonly TaskCompletionSource<ProduceStatus> _status = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<ProduceStatus> _status = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
 
         internal Task<ProduceStatus> Status => _status.Task;
 

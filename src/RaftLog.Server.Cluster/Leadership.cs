@@ -10,32 +10,38 @@ namespace RaftLog.Server.Cluster;
 internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup partitions)
 {
     /// <summary>
-    /// Validates the client's leader epoch (KP-17). Returns NONE if it is absent (-1) or current, FENCED_LEADER_EPOCH if it is older, and
-    /// UNKNOWN_LEADER_EPOCH if it is newer.
+    /// Validates the client's leader epoch (KP-17). Returns NONE if it is absent (-1) or current, FENCED_LEADER_EPOCH
+    /// if it is older, and UNKNOWN_LEADER_EPOCH if it is newer.
     /// </summary>
     internal static ErrorCode CheckEpoch(in PartitionStatus status, int currentLeaderEpoch)
     {
-        if (currentLeaderEpoch < 0 || currentLeaderEpoch == status.LeaderEpoch.Value) return ErrorCode.None;
-        return currentLeaderEpoch < status.LeaderEpoch.Value ? ErrorCode.FencedLeaderEpoch : ErrorCode.UnknownLeaderEpoch;
+        if (currentLeaderEpoch < 0 || currentLeaderEpoch == status.LeaderEpoch.Value)
+            return ErrorCode.None;
+        return currentLeaderEpoch < status.LeaderEpoch.Value
+            ? ErrorCode.FencedLeaderEpoch
+            : ErrorCode.UnknownLeaderEpoch;
     }
 
     /// <summary>Returns NONE if this replica can serve as the leader, otherwise the error for the client.</summary>
     internal static ErrorCode CheckLeader(in PartitionStatus status)
     {
-        if (status.Health == ReplicaHealth.Closed) return ErrorCode.UnknownTopicOrPartition;
-        if (status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged) return ErrorCode.KafkaStorageError;
+        if (status.Health == ReplicaHealth.Closed)
+            return ErrorCode.UnknownTopicOrPartition;
+        if (status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged)
+            return ErrorCode.KafkaStorageError;
         return status.IsLeader ? ErrorCode.None : ErrorCode.NotLeaderOrFollower;
     }
 
     /// <summary>Returns the leader to advertise to clients: the most recent known leader (KP-15).</summary>
     /// <remarks>
-    /// The sources are the leader's report in the metadata and the local replica. The higher term wins, because Raft has one leader per term (ADR
-    /// 0008). Both sources are monotonic, so responses never regress to an older epoch or to no leader. As in Kafka, a failed leader is advertised
-    /// until its successor is known. Clients then retry quickly, whereas some back off for a second or two if there is no leader. There are three
-    /// exceptions: a fenced broker (see <c>PartitionView</c>); this broker, if its replica is corrupt or failed and no other replica can take
-    /// over; and this broker, if it no longer leads and its metadata is stale, because it may never learn of the successor (see
-    /// <c>StaleMetadata</c>). Look up the leader just before writing the response (<c>RequestContext.RespondDeferred</c>), or
-    /// the result could be older than preceding responses.
+    /// The sources are the leader's report in the metadata and the local replica. The higher term wins, because Raft
+    /// has one leader per term (ADR 0008). Both sources are monotonic, so responses never regress to an older epoch or
+    /// to no leader. As in Kafka, a failed leader is advertised until its successor is known. Clients then retry
+    /// quickly, whereas some back off for a second or two if there is no leader. There are three exceptions: a fenced
+    /// broker (see <c>PartitionView</c>); this broker, if its replica is corrupt or failed and no other replica can
+    /// take over; and this broker, if it no longer leads and its metadata is stale, because it may never learn of the
+    /// successor (see <c>StaleMetadata</c>). Look up the leader just before writing the response
+    /// (<c>RequestContext.RespondDeferred</c>), or the result could be older than preceding responses.
     /// </remarks>
     internal KnownLeader Of(MetadataImage image, RaftGroupId group) =>
         Of(image, group, image.TryGetPartition(group, out var partition) ? partition : null);
@@ -45,34 +51,42 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
         Of(image, topic.GroupOf(partition.Index), partition);
 
     /// <summary>
-    /// Returns the leader and its endpoint on the listener, or null if clients cannot reach a leader. A broker that has lost leadership never names
-    /// itself: clients follow hints without backoff, and would spin until there is a successor.
+    /// Returns the leader and its endpoint on the listener, or null if clients cannot reach a leader. A broker that has
+    /// lost leadership never names itself: clients follow hints without backoff, and would spin until there is a
+    /// successor.
     /// </summary>
     internal LeaderHint? FindHint(RaftGroupId group, string listener)
     {
         var image = cluster.Image;
         var known = Of(image, group);
-        if (known.Leader.IsNone || !image.TryGetBroker(known.Leader, out var broker) || broker.IsFenced) return null;
-        if (known.Leader == cluster.SelfId && !(partitions.TryGet(group, out var replica) && replica.Status.IsLeader)) return null;
+        if (known.Leader.IsNone || !image.TryGetBroker(known.Leader, out var broker) || broker.IsFenced)
+            return null;
+        if (known.Leader == cluster.SelfId && !(partitions.TryGet(group, out var replica) && replica.Status.IsLeader))
+            return null;
         return broker.FindEndpoint(listener) is { } endpoint ? new LeaderHint(known, endpoint, broker.Rack) : null;
     }
 
     /// <summary>
-    /// True when the partition has no leader and cannot elect one, because most voters are down or the last leader has lost its data directory.
-    /// Metadata still advertises the last leader, so that clients find its successor sooner. Descriptions of the partition report it as leaderless.
+    /// True when the partition has no leader and cannot elect one, because most voters are down or the last leader has
+    /// lost its data directory. Metadata still advertises the last leader, so that clients find its successor sooner.
+    /// Descriptions of the partition report it as leaderless.
     /// </summary>
     internal bool IsOffline(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
-        if (!partition.State.IsReported) return false;
-        if (partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone) return false;
+        if (!partition.State.IsReported)
+            return false;
+        if (partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone)
+            return false;
         var voters = partition.State.Voters;
-        return voters.Count(image.IsReplicaLive) < VotesNeeded(partition) || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsReplicaLive(voter));
+        return voters.Count(image.IsReplicaLive) < VotesNeeded(partition)
+            || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsReplicaLive(voter));
     }
 
     /// <summary>Returns the minimum number of the last reported voters needed to elect a leader.</summary>
     internal static int VotesNeeded(PartitionImage partition)
     {
-        // In joint consensus the list includes outgoing and incoming voters, so half of it may be a majority of each set.
+        // In joint consensus the list includes outgoing and incoming voters, so half of it may be a majority of each
+        // set.
         var voters = partition.State.Voters.Length;
         var isJoint = voters > Math.Max(partition.Assignment.Length, partition.Target.Length);
         return (voters / 2) + (isJoint ? 0 : 1);
@@ -81,19 +95,30 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
     private KnownLeader Of(MetadataImage image, RaftGroupId group, PartitionImage? partition)
     {
         var reported = partition is null ? KnownLeader.None : new KnownLeader(partition.Leader, partition.LeaderEpoch);
-        if (!partitions.TryGet(group, out var replica)) return reported;
+        if (!partitions.TryGet(group, out var replica))
+            return reported;
         var status = replica.Status;
-        var known = status.NewestLeaderEpoch > reported.Epoch ? new KnownLeader(status.NewestLeader, status.NewestLeaderEpoch) : reported;
-        if (known.Leader != cluster.SelfId) return known;
+        var known =
+            status.NewestLeaderEpoch > reported.Epoch
+                ? new KnownLeader(status.NewestLeader, status.NewestLeaderEpoch)
+                : reported;
+        if (known.Leader != cluster.SelfId)
+            return known;
         var isBroken = status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged;
-        return (isBroken && !HasSuccessor(image, partition, known.Leader)) || (!status.IsLeader && cluster.IsStale) ? known with { Leader = NodeId.None } : known;
+        return (isBroken && !HasSuccessor(image, partition, known.Leader)) || (!status.IsLeader && cluster.IsStale)
+            ? known with
+            {
+                Leader = NodeId.None,
+            }
+            : known;
     }
 
     private static bool HasSuccessor(MetadataImage image, PartitionImage? partition, NodeId lost)
     {
         foreach (var node in partition?.Replicas ?? [])
         {
-            if (node != lost && image.TryGetBroker(node, out var broker) && !broker.IsFenced) return true;
+            if (node != lost && image.TryGetBroker(node, out var broker) && !broker.IsFenced)
+                return true;
         }
 
         return false;

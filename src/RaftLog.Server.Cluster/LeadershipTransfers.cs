@@ -22,7 +22,9 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
 {
     private const int RowBytes = 28;
 
-    /// <summary>Covers the election timeout after which Raft aborts a transfer, plus time for the new leader to announce itself.</summary>
+    /// <summary>
+    /// Covers the election timeout after which Raft aborts a transfer, plus time for the new leader to announce itself.
+    /// </summary>
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeId _self;
@@ -39,25 +41,37 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<RaftGroupId, ErrorCode>> TransferAsync(
-        IReadOnlyCollection<LeadershipTransfer> transfers, CancellationToken cancellationToken)
+        IReadOnlyCollection<LeadershipTransfer> transfers,
+        CancellationToken cancellationToken
+    )
     {
-        var byLeader = transfers.GroupBy(static transfer => transfer.From).Select(async ofLeader =>
-        {
-            var rows = ofLeader.ToList();
-            var errors = ofLeader.Key == _self ? await TransferLocallyAsync(rows, cancellationToken) : await CallAsync(ofLeader.Key, rows, cancellationToken);
-            return rows.Zip(errors, static (row, error) => (row.Group, Error: error));
-        });
+        var byLeader = transfers
+            .GroupBy(static transfer => transfer.From)
+            .Select(async ofLeader =>
+            {
+                var rows = ofLeader.ToList();
+                var errors =
+                    ofLeader.Key == _self
+                        ? await TransferLocallyAsync(rows, cancellationToken)
+                        : await CallAsync(ofLeader.Key, rows, cancellationToken);
+                return rows.Zip(errors, static (row, error) => (row.Group, Error: error));
+            });
         var outcomes = await Task.WhenAll(byLeader);
         return outcomes.SelectMany(static rows => rows).ToDictionary(static row => row.Group, static row => row.Error);
     }
 
     /// <summary>Handles a <see cref="PeerCall"/> to transfer partitions that this broker leads.</summary>
-    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         var errors = await TransferLocallyAsync(Read(request), cancellationToken);
         var output = new ArrayBufferWriter<byte>(errors.Length * sizeof(short));
         var writer = new KafkaWriter(output);
-        foreach (var error in errors) writer.WriteInt16((short)error);
+        foreach (var error in errors)
+            writer.WriteInt16((short)error);
         writer.Complete();
         return output.WrittenMemory;
     }
@@ -83,22 +97,34 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     {
         var reader = new KafkaReader(request);
         var count = reader.Remaining >= sizeof(int) ? reader.ReadInt32() : -1;
-        if (count < 0 || reader.Remaining != (long)count * RowBytes) throw new InvalidDataException("Malformed leadership transfer request.");
+        if (count < 0 || reader.Remaining != (long)count * RowBytes)
+            throw new InvalidDataException("Malformed leadership transfer request.");
         var rows = new List<LeadershipTransfer>(count);
         for (var i = 0; i < count; i++)
         {
             var group = new RaftGroupId(reader.ReadUuid(), reader.ReadInt32());
-            rows.Add(new LeadershipTransfer(group, _self, new Term(reader.ReadInt32()), new NodeId(reader.ReadInt32())));
+            rows.Add(
+                new LeadershipTransfer(group, _self, new Term(reader.ReadInt32()), new NodeId(reader.ReadInt32()))
+            );
         }
 
         return rows;
     }
 
-    private async Task<ErrorCode[]> CallAsync(NodeId leader, List<LeadershipTransfer> rows, CancellationToken cancellationToken)
+    private async Task<ErrorCode[]> CallAsync(
+        NodeId leader,
+        List<LeadershipTransfer> rows,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            var response = await _peers.CallAsync(leader, (byte)PeerCallKind.TransferLeadership, Write(rows), cancellationToken);
+            var response = await _peers.CallAsync(
+                leader,
+                (byte)PeerCallKind.TransferLeadership,
+                Write(rows),
+                cancellationToken
+            );
             return response.Length == rows.Count * sizeof(short)
                 ? ReadErrors(response, rows.Count)
                 : Fail(ErrorCode.UnknownServerError);
@@ -116,16 +142,20 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     {
         var reader = new KafkaReader(response);
         var errors = new ErrorCode[count];
-        for (var i = 0; i < count; i++) errors[i] = (ErrorCode)reader.ReadInt16();
+        for (var i = 0; i < count; i++)
+            errors[i] = (ErrorCode)reader.ReadInt16();
         return errors;
     }
 
-    private Task<ErrorCode[]> TransferLocallyAsync(List<LeadershipTransfer> rows, CancellationToken cancellationToken) =>
-        Task.WhenAll(rows.Select(row => TransferLocallyAsync(row, cancellationToken)));
+    private Task<ErrorCode[]> TransferLocallyAsync(
+        List<LeadershipTransfer> rows,
+        CancellationToken cancellationToken
+    ) => Task.WhenAll(rows.Select(row => TransferLocallyAsync(row, cancellationToken)));
 
     private async Task<ErrorCode> TransferLocallyAsync(LeadershipTransfer transfer, CancellationToken cancellationToken)
     {
-        if (!_partitions.TryGet(transfer.Group, out var partition)) return ErrorCode.NotLeaderOrFollower;
+        if (!_partitions.TryGet(transfer.Group, out var partition))
+            return ErrorCode.NotLeaderOrFollower;
         using var watcher = new TransferWatcher(partition, transfer);
         if (await partition.TransferLeadershipAsync(transfer.To) != ProposeResult.Accepted)
             return partition.Status.IsLeader ? ErrorCode.PreferredLeaderNotAvailable : ErrorCode.NotLeaderOrFollower;
@@ -142,7 +172,9 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     /// <summary>Watches a partition until a later term has a leader.</summary>
     private sealed class TransferWatcher : IPartitionWatcher, IDisposable
     {
-        private readonly TaskCompletionSource<ErrorCode> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<ErrorCode> _outcome = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
         private readonly Partition _partition;
         private readonly LeadershipTransfer _transfer;
 
@@ -158,9 +190,12 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
         public void PartitionChanged(Partition partition, bool isOnlyWatcher)
         {
             var status = partition.Status;
-            if (status.Health >= ReplicaHealth.Failed) _outcome.TrySetResult(ErrorCode.NotLeaderOrFollower);
+            if (status.Health >= ReplicaHealth.Failed)
+                _outcome.TrySetResult(ErrorCode.NotLeaderOrFollower);
             else if (status.LeaderEpoch > _transfer.Epoch && !status.Leader.IsNone)
-                _outcome.TrySetResult(status.Leader == _transfer.To ? ErrorCode.None : ErrorCode.PreferredLeaderNotAvailable);
+                _outcome.TrySetResult(
+                    status.Leader == _transfer.To ? ErrorCode.None : ErrorCode.PreferredLeaderNotAvailable
+                );
         }
 
         public void Dispose() => _partition.Unwatch(this);

@@ -6,8 +6,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Server.Cluster;
 
 /// <summary>
-/// The controller's replicated state machine. <see cref="MetadataMachine.Image"/> includes uncommitted entries. The rest of the broker reads
-/// <see cref="Committed"/>, the image at the last committed entry.
+/// The controller's replicated state machine. <see cref="MetadataMachine.Image"/> includes uncommitted entries. The
+/// rest of the broker reads <see cref="Committed"/>, the image at the last committed entry.
 /// </summary>
 internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
 {
@@ -21,7 +21,9 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     private long _committedIndex;
     private LogIndex _restoredIndex;
 
-    /// <summary>Raised on the pump with the committed image and index whenever the index advances. Handlers must not block.</summary>
+    /// <summary>
+    /// Raised on the pump with the committed image and index whenever the index advances. Handlers must not block.
+    /// </summary>
     internal event Action<MetadataImage, LogIndex>? Advanced;
 
     /// <summary>The machine, for decisions on the pump.</summary>
@@ -30,7 +32,9 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     /// <summary>The committed image; any thread.</summary>
     internal MetadataImage Committed => Volatile.Read(ref _committed);
 
-    /// <summary>The last index known to be committed (inclusive), which <see cref="Committed"/> covers; any thread.</summary>
+    /// <summary>
+    /// The last index known to be committed (inclusive), which <see cref="Committed"/> covers; any thread.
+    /// </summary>
     internal LogIndex CommittedIndex => new(Volatile.Read(ref _committedIndex));
 
     /// <summary>Completes when <see cref="Committed"/> covers <paramref name="index"/>; any thread.</summary>
@@ -38,7 +42,8 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     {
         lock (_waitersLock)
         {
-            if (CommittedIndex >= index) return Task.CompletedTask;
+            if (CommittedIndex >= index)
+                return Task.CompletedTask;
             var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _waiters.Enqueue(waiter, index.Value);
             return waiter.Task;
@@ -48,7 +53,8 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     /// <inheritdoc/>
     public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        if (entry.Kind is EntryKind.NoOp or EntryKind.Configuration or EntryKind.Gap) return;
+        if (entry.Kind is EntryKind.NoOp or EntryKind.Configuration or EntryKind.Gap)
+            return;
         if (entry.Kind != EntryKind.Command)
             throw new InvalidDataException($"Metadata log entry {entry.Index} has the unexpected kind {entry.Kind}.");
         machine.Replay(MetadataRecordCodec.Read(payload.ToArray()));
@@ -66,13 +72,16 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
         }
 
         // A refilling replica commits old entries again. The published metadata must not move backwards.
-        if (index < CommittedIndex) return;
+        if (index < CommittedIndex)
+            return;
 
         // A snapshot has no intermediate images, so publish nothing until its last index is committed.
-        if (index < _restoredIndex) return;
+        if (index < _restoredIndex)
+            return;
 
         // Publish the image first: a reader that sees the index expects the image to cover it.
-        if (newest is not null) Volatile.Write(ref _committed, newest);
+        if (newest is not null)
+            Volatile.Write(ref _committed, newest);
         Volatile.Write(ref _committedIndex, index.Value);
         Advanced?.Invoke(Committed, index);
         lock (_waitersLock)

@@ -8,21 +8,22 @@ namespace RaftLog.Server.Cluster;
 internal static class ProduceErrors
 {
     /// <summary>Maps a partition's produce status to a Kafka error.</summary>
-    internal static ErrorCode Of(ProduceStatus status) => status switch
-    {
-        ProduceStatus.Ok => ErrorCode.None,
-        ProduceStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
-        ProduceStatus.NotEnoughReplicas => ErrorCode.NotEnoughReplicas,
-        ProduceStatus.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
-        ProduceStatus.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
-        ProduceStatus.StorageError => ErrorCode.KafkaStorageError,
-        // Retriable, and does not trigger a useless metadata refresh.
-        ProduceStatus.Overloaded => ErrorCode.NotEnoughReplicas,
-        ProduceStatus.Deleted => ErrorCode.UnknownTopicOrPartition,
-        ProduceStatus.Unverified => ErrorCode.NotEnoughReplicas,
-        ProduceStatus.InvalidTransactionState => ErrorCode.InvalidTxnState,
-        ProduceStatus.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
-        ProduceStatus.CoordinatorFenced => ErrorCode.TransactionCoordinatorFenced,
-        _ => throw new InvariantBrokenException($"Unknown produce status {status}."),
-    };
+    internal static ErrorCode Of(ProduceStatus status) =>
+        status switch
+        {
+            ProduceStatus.Ok => ErrorCode.None,
+            ProduceStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
+            ProduceStatus.NotEnoughReplicas => ErrorCode.NotEnoughReplicas,
+            ProduceStatus.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
+            ProduceStatus.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
+            ProduceStatus.StorageError => ErrorCode.KafkaStorageError,
+            // Retriable, and does not trigger a useless metadata refresh.
+            ProduceStatus.Overloaded => ErrorCode.NotEnoughReplicas,
+            ProduceStatus.Deleted => ErrorCode.UnknownTopicOrPartition,
+            ProduceStatus.Unverified => ErrorCode.NotEnoughReplicas,
+            ProduceStatus.InvalidTransactionState => ErrorCode.InvalidTxnState,
+            ProduceStatus.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
+            ProduceStatus.CoordinatorFenced => ErrorCode.TransactionCoordinatorFenced,
+            _ => throw new InvariantBrokenException($"Unknown produce status {status}."),
+        };
 }

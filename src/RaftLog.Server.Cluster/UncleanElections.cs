@@ -11,21 +11,35 @@ using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Describes this broker's replicas of a partition (<see cref="UncleanRecovery.Describe"/>). May block.</summary>
-internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(RaftGroupId group, TopicPartition name, Term survivedIn);
+/// <summary>
+/// Describes this broker's replicas of a partition (<see cref="UncleanRecovery.Describe"/>). May block.
+/// </summary>
+internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(
+    RaftGroupId group,
+    TopicPartition name,
+    Term survivedIn
+);
 
 /// <summary>
-/// Recovers partitions that have permanently lost their majority from the best surviving log (ADR 0013). Surveys the replicas, logs the possible data
-/// loss, runs the controller's decision and waits for the new leaders.
+/// Recovers partitions that have permanently lost their majority from the best surviving log (ADR 0013). Surveys the
+/// replicas, logs the possible data loss, runs the controller's decision and waits for the new leaders.
 /// </summary>
 /// <param name="cluster">The metadata.</param>
 /// <param name="find">Describes the local replicas.</param>
 /// <param name="peers">The inter-broker RPC client.</param>
 /// <param name="time">The broker's clock.</param>
 /// <param name="logger">The logger.</param>
-internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder find, IPeerCalls peers, TimeProvider time, ILogger logger)
+internal sealed class UncleanElections(
+    IClusterMetadata cluster,
+    ReplicaFinder find,
+    IPeerCalls peers,
+    TimeProvider time,
+    ILogger logger
+)
 {
-    /// <summary>The survey timeout. A live broker responds within milliseconds unless it must open a log first.</summary>
+    /// <summary>
+    /// The survey timeout. A live broker responds within milliseconds unless it must open a log first.
+    /// </summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -35,7 +49,10 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     /// <param name="timeout">The request timeout.</param>
     /// <exception cref="MetadataUnavailableException">This broker is not the controller any more.</exception>
     /// <exception cref="TimeoutException">The timeout expired before the decision was committed.</exception>
-    internal async Task<ImmutableArray<ElectionResult>> ElectAsync(ImmutableArray<(string Topic, int Partition)>? requested, TimeSpan timeout)
+    internal async Task<ImmutableArray<ElectionResult>> ElectAsync(
+        ImmutableArray<(string Topic, int Partition)>? requested,
+        TimeSpan timeout
+    )
     {
         // Start the timer first: the survey counts toward the timeout.
         var limit = Task.Delay(timeout, time);
@@ -44,15 +61,19 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
             machine =>
             {
                 var decision = machine.DecideUncleanElection(requested, survey);
-                foreach (var result in decision.Result) LogElection(result);
+                foreach (var result in decision.Result)
+                    LogElection(result);
                 return decision;
             },
-            CancellationToken.None);
-        if (await Task.WhenAny(decided, limit) != decided) throw new TimeoutException();
+            CancellationToken.None
+        );
+        if (await Task.WhenAny(decided, limit) != decided)
+            throw new TimeoutException();
         var results = await decided;
         while (results.Any(result => !HasLeader(result)))
         {
-            if (limit.IsCompleted) return [.. results.Select(result => HasLeader(result) ? result : AsTimedOut(result))];
+            if (limit.IsCompleted)
+                return [.. results.Select(result => HasLeader(result) ? result : AsTimedOut(result))];
             await Task.Delay(PollInterval, time);
         }
 
@@ -60,56 +81,106 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     }
 
     /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
-    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         var groups = ReplicaLogsCodec.DecodeRequest(request);
         return ReplicaLogsCodec.EncodeResponse(await DescribeLocalReplicasAsync(cluster.Image, groups));
     }
 
-    /// <summary>Logs the possible data loss before the decision is proposed, so that it is recorded whatever the outcome.</summary>
+    /// <summary>
+    /// Logs the possible data loss before the decision is proposed, so that it is recorded whatever the outcome.
+    /// </summary>
     private void LogElection(ElectionResult result)
     {
-        if (result.Survivor is not { } survivor) return;
-        var others = survivor.KnownEnd > survivor.End
-            ? $"other replicas that responded had records up to offset {survivor.KnownEnd.Value - 1}"
-            : "no other replica that responded had more records";
-        Log.GoesOnFromSurvivor(logger, result.Topic, result.Partition, survivor.Replica.Node.Value, survivor.Epoch.Value, survivor.End.Value, others);
+        if (result.Survivor is not { } survivor)
+            return;
+        var others =
+            survivor.KnownEnd > survivor.End
+                ? $"other replicas that responded had records up to offset {survivor.KnownEnd.Value - 1}"
+                : "no other replica that responded had more records";
+        Log.GoesOnFromSurvivor(
+            logger,
+            result.Topic,
+            result.Partition,
+            survivor.Replica.Node.Value,
+            survivor.Epoch.Value,
+            survivor.End.Value,
+            others
+        );
     }
 
-    private async Task<ReplicaSurvey> SurveyAsync(MetadataImage image, ImmutableArray<(string Topic, int Partition)>? requested)
+    private async Task<ReplicaSurvey> SurveyAsync(
+        MetadataImage image,
+        ImmutableArray<(string Topic, int Partition)>? requested
+    )
     {
-        var names = requested is { } some ? some.GroupBy(static row => row.Topic).ToDictionary(static rows => rows.Key, static rows => rows.Select(static row => row.Partition).ToHashSet()) : null;
+        var names = requested is { } some
+            ? some.GroupBy(static row => row.Topic)
+                .ToDictionary(
+                    static rows => rows.Key,
+                    static rows => rows.Select(static row => row.Partition).ToHashSet()
+                )
+            : null;
         var partitions = (
             from topic in image.TopicsByName.Values
             where names is null || names.ContainsKey(topic.Name)
             from partition in topic.Partitions
             where names is null || names[topic.Name].Contains(partition.Index)
-            select (Group: topic.GroupOf(partition.Index), Partition: partition)).ToList();
+            select (Group: topic.GroupOf(partition.Index), Partition: partition)
+        ).ToList();
 
         // Fenced brokers are surveyed too, but their responses are optional.
-        var responses = await Task.WhenAll(image.Brokers.Values.Select(async broker =>
-        {
-            // Older releases do not support the call; the decision reports that.
-            if (image.FormatLevel < ClusterFeatures.UncleanElectionLevel && broker.Id != cluster.SelfId) return (Broker: broker, Logs: []);
-            List<RaftGroupId> groups = [.. partitions.Where(row => row.Partition.HasReplicaOn(broker.Id)).Select(static row => row.Group)];
-            return (Broker: broker, Logs: groups.Count == 0 ? [] : await DescribeReplicasAsync(image, broker.Id, groups));
-        }));
+        var responses = await Task.WhenAll(
+            image.Brokers.Values.Select(async broker =>
+            {
+                // Older releases do not support the call; the decision reports that.
+                if (image.FormatLevel < ClusterFeatures.UncleanElectionLevel && broker.Id != cluster.SelfId)
+                    return (Broker: broker, Logs: []);
+                List<RaftGroupId> groups =
+                [
+                    .. partitions.Where(row => row.Partition.HasReplicaOn(broker.Id)).Select(static row => row.Group),
+                ];
+                return (
+                    Broker: broker,
+                    Logs: groups.Count == 0 ? [] : await DescribeReplicasAsync(image, broker.Id, groups)
+                );
+            })
+        );
         return new ReplicaSurvey(
             [.. responses.SelectMany(static response => response.Logs ?? [])],
-            [.. responses.Where(static response => response.Logs is null && !response.Broker.IsFenced).Select(static response => response.Broker.Id.Value)])
+            [
+                .. responses
+                    .Where(static response => response.Logs is null && !response.Broker.IsFenced)
+                    .Select(static response => response.Broker.Id.Value),
+            ]
+        )
         {
             ImageAtStart = image,
         };
     }
 
     /// <summary>Returns null if the broker does not respond.</summary>
-    private async Task<IReadOnlyList<ReplicaLog>?> DescribeReplicasAsync(MetadataImage image, NodeId broker, List<RaftGroupId> groups)
+    private async Task<IReadOnlyList<ReplicaLog>?> DescribeReplicasAsync(
+        MetadataImage image,
+        NodeId broker,
+        List<RaftGroupId> groups
+    )
     {
-        if (broker == cluster.SelfId) return await DescribeLocalReplicasAsync(image, groups);
+        if (broker == cluster.SelfId)
+            return await DescribeLocalReplicasAsync(image, groups);
         using var limit = new CancellationTokenSource(RequestTimeout, time);
         try
         {
-            var response = await peers.CallAsync(broker, (byte)PeerCallKind.DescribeReplicas, ReplicaLogsCodec.EncodeRequest(groups), limit.Token);
+            var response = await peers.CallAsync(
+                broker,
+                (byte)PeerCallKind.DescribeReplicas,
+                ReplicaLogsCodec.EncodeRequest(groups),
+                limit.Token
+            );
             return ReplicaLogsCodec.DecodeResponse(broker, response);
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException or InvalidDataException)
@@ -119,46 +190,59 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     }
 
     /// <summary>Runs on the thread pool, because describing a replica may block on its pump or on the disk.</summary>
-    private Task<List<ReplicaLog>> DescribeLocalReplicasAsync(MetadataImage image, List<RaftGroupId> groups) => Task.Run(() =>
-    {
-        var logs = new List<ReplicaLog>();
-        foreach (var group in groups)
+    private Task<List<ReplicaLog>> DescribeLocalReplicasAsync(MetadataImage image, List<RaftGroupId> groups) =>
+        Task.Run(() =>
         {
-            if (!image.TryGetTopic(group.TopicId, out var topic) || (uint)group.Partition >= (uint)topic.Partitions.Length) continue;
-            var survivedIn = topic.Partitions[group.Partition].Survivor?.Epoch ?? Term.Zero;
-            logs.AddRange(find(group, new TopicPartition(topic.Name, group.Partition), survivedIn).Select(found => LogOf(group, found)));
-        }
+            var logs = new List<ReplicaLog>();
+            foreach (var group in groups)
+            {
+                if (
+                    !image.TryGetTopic(group.TopicId, out var topic)
+                    || (uint)group.Partition >= (uint)topic.Partitions.Length
+                )
+                    continue;
+                var survivedIn = topic.Partitions[group.Partition].Survivor?.Epoch ?? Term.Zero;
+                logs.AddRange(
+                    find(group, new TopicPartition(topic.Name, group.Partition), survivedIn)
+                        .Select(found => LogOf(group, found))
+                );
+            }
 
-        return logs;
-    });
+            return logs;
+        });
 
-    internal static ReplicaLog LogOf(RaftGroupId group, ReplicaDescription found) => new(group, Identity(found.Self))
-    {
-        IsLeader = found.IsLeader,
-        IsCorrupt = found.IsCorrupt,
-        IsSuspect = found.IsSuspect,
-        IsRefilling = found.IsRefilling,
-        HasMissedConfiguration = found.HasMissedConfiguration,
-        IsClosed = found.IsClosed,
-        Term = found.Term,
-        LastTerm = found.LastTerm,
-        LastIndex = found.LastIndex,
-        End = found.EndOffset,
-        Voters = [.. (found.Configuration?.Voters ?? []).Select(Identity)],
-        OutgoingVoters = [.. (found.Configuration?.OutgoingVoters ?? []).Select(Identity)],
-    };
+    internal static ReplicaLog LogOf(RaftGroupId group, ReplicaDescription found) =>
+        new(group, Identity(found.Self))
+        {
+            IsLeader = found.IsLeader,
+            IsCorrupt = found.IsCorrupt,
+            IsSuspect = found.IsSuspect,
+            IsRefilling = found.IsRefilling,
+            HasMissedConfiguration = found.HasMissedConfiguration,
+            IsClosed = found.IsClosed,
+            Term = found.Term,
+            LastTerm = found.LastTerm,
+            LastIndex = found.LastIndex,
+            End = found.EndOffset,
+            Voters = [.. (found.Configuration?.Voters ?? []).Select(Identity)],
+            OutgoingVoters = [.. (found.Configuration?.OutgoingVoters ?? []).Select(Identity)],
+        };
 
     private static ReplicaIdentity Identity(Member member) => new(member.Node, member.ReplicaUuid);
 
-    /// <summary>True once the surviving replica has reported that it leads, or if there is nothing to wait for.</summary>
+    /// <summary>
+    /// True once the surviving replica has reported that it leads, or if there is nothing to wait for.
+    /// </summary>
     private bool HasLeader(ElectionResult result) =>
         result.Survivor is not { } survivor
         || !cluster.Image.TryGetTopic(result.Topic, out var topic)
         || topic.Partitions[result.Partition].LeaderEpoch > survivor.Epoch;
 
-    private static ElectionResult AsTimedOut(ElectionResult result) => result with
-    {
-        Error = ErrorCode.RequestTimedOut,
-        Message = $"Broker {result.Survivor!.Replica.Node} was elected but has not become the leader yet. See that broker's log for the reason.",
-    };
+    private static ElectionResult AsTimedOut(ElectionResult result) =>
+        result with
+        {
+            Error = ErrorCode.RequestTimedOut,
+            Message =
+                $"Broker {result.Survivor!.Replica.Node} was elected but has not become the leader yet. See that broker's log for the reason.",
+        };
 }

@@ -9,23 +9,49 @@ internal static class AdminChecks
     internal const string Tls = "admin.tls";
 
     /// <summary>
-    /// True if the endpoint requires authentication: it has a token file or a non-loopback address, and <c>admin.insecure</c> is not set.
+    /// True if the endpoint requires authentication: it has a token file or a non-loopback address, and
+    /// <c>admin.insecure</c> is not set.
     /// </summary>
-    internal static bool EndpointRequiresAuthentication(AdminOptions admin) => !admin.Insecure && (admin.TokenFile is not null || !BrokerOptionsChecks.IsLoopback(admin.Address));
+    internal static bool EndpointRequiresAuthentication(AdminOptions admin) =>
+        !admin.Insecure && (admin.TokenFile is not null || !BrokerOptionsChecks.IsLoopback(admin.Address));
 
-    /// <summary>True if this endpoint or a listener admits authenticated clients only. The admin API then does the same.</summary>
-    internal static bool RequiresAuthentication(BrokerOptions options) => EndpointRequiresAuthentication(options.Admin)
-        || options.Listeners.Exists(static listener => listener.Security.UsesSasl() || listener.Tls.ClientAuth == TlsClientAuth.Require);
+    /// <summary>
+    /// True if this endpoint or a listener admits authenticated clients only. The admin API then does the same.
+    /// </summary>
+    internal static bool RequiresAuthentication(BrokerOptions options) =>
+        EndpointRequiresAuthentication(options.Admin)
+        || options.Listeners.Exists(static listener =>
+            listener.Security.UsesSasl() || listener.Tls.ClientAuth == TlsClientAuth.Require
+        );
 
     internal static void AddErrors(AdminOptions admin, ConfigErrors errors)
     {
-        if (admin.Tls.Certificate is not null) ListenerTlsChecks.AddFileErrors(admin.Tls, Tls, errors);
-        else if (ListenerTlsChecks.IsSet(admin.Tls) && errors.IsValid($"{Tls}.certificate")) errors.Add($"{Tls}.certificate", $"is required because {Tls} is set");
+        if (admin.Tls.Certificate is not null)
+            ListenerTlsChecks.AddFileErrors(admin.Tls, Tls, errors);
+        else if (ListenerTlsChecks.IsSet(admin.Tls) && errors.IsValid($"{Tls}.certificate"))
+            errors.Add($"{Tls}.certificate", $"is required because {Tls} is set");
 
-        if (admin.Insecure && admin.TokenFile is not null) errors.Add("admin.tokenFile", "has no effect while admin.insecure disables authentication; remove one of them");
+        if (admin.Insecure && admin.TokenFile is not null)
+            errors.Add(
+                "admin.tokenFile",
+                "has no effect while admin.insecure disables authentication; remove one of them"
+            );
         if (admin.Anonymous && errors.IsValid("admin.address") && EndpointRequiresAuthentication(admin))
-            errors.Add("admin.anonymous", "has no effect while the endpoint requires authentication; remove admin.tokenFile, and set admin.insecure: true unless the address is loopback");
-        if (admin.Insecure || admin.Tls.Certificate is not null || BrokerOptionsChecks.IsLoopback(admin.Address) || !errors.IsValid("admin.address") || !errors.IsValid(Tls)) return;
-        errors.Add("admin.address", $"{admin.Address} is not loopback, so authentication requires TLS; set {Tls}, or disable authentication with admin.insecure: true");
+            errors.Add(
+                "admin.anonymous",
+                "has no effect while the endpoint requires authentication; remove admin.tokenFile, and set admin.insecure: true unless the address is loopback"
+            );
+        if (
+            admin.Insecure
+            || admin.Tls.Certificate is not null
+            || BrokerOptionsChecks.IsLoopback(admin.Address)
+            || !errors.IsValid("admin.address")
+            || !errors.IsValid(Tls)
+        )
+            return;
+        errors.Add(
+            "admin.address",
+            $"{admin.Address} is not loopback, so authentication requires TLS; set {Tls}, or disable authentication with admin.insecure: true"
+        );
     }
 }

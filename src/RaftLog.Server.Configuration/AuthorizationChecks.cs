@@ -12,23 +12,37 @@ internal static class AuthorizationChecks
     /// <summary>Returns the principals of the configured super users and the bootstrap administrator.</summary>
     internal static IEnumerable<string> SuperUsersOf(SecurityOptions security)
     {
-        IEnumerable<string> names = security.Administrator.Name is { } first ? [.. security.SuperUsers, first] : security.SuperUsers;
-        return names.Select(static name => name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal) ? name : ClientIdentity.UserPrefix + name);
+        IEnumerable<string> names = security.Administrator.Name is { } first
+            ? [.. security.SuperUsers, first]
+            : security.SuperUsers;
+        return names.Select(static name =>
+            name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal)
+                ? name
+                : ClientIdentity.UserPrefix + name
+        );
     }
 
     internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
     {
-        if (options.Security is not { Authorizer: AuthorizerKind.Acl, AllowEveryoneIfNoAcl: false }) return;
-        if (!errors.IsValid(Authorizer) || !errors.IsValid(SuperUsers) || !errors.IsValid(AllowEveryone)) return;
+        if (options.Security is not { Authorizer: AuthorizerKind.Acl, AllowEveryoneIfNoAcl: false })
+            return;
+        if (!errors.IsValid(Authorizer) || !errors.IsValid(SuperUsers) || !errors.IsValid(AllowEveryone))
+            return;
         var superUsers = SuperUsersOf(options.Security).ToList();
         if (superUsers.Count == 0)
         {
-            errors.Add(errors.OriginOf(Authorizer), SuperUsers, $"is required because of {Authorizer}: acl. Without a super user, no client could create the first ACL");
+            errors.Add(
+                errors.OriginOf(Authorizer),
+                SuperUsers,
+                $"is required because of {Authorizer}: acl. Without a super user, no client could create the first ACL"
+            );
         }
         else if (!superUsers.Contains(ClientIdentity.Anonymous) && !options.Listeners.Exists(AuthenticatesClients))
         {
-            errors.Add(Authorizer,
-                "is acl, but no listener authenticates clients, so no super user could connect. Set a listener's security to saslTls or saslPlaintext, or set its tls.clientAuth");
+            errors.Add(
+                Authorizer,
+                "is acl, but no listener authenticates clients, so no super user could connect. Set a listener's security to saslTls or saslPlaintext, or set its tls.clientAuth"
+            );
         }
     }
 
@@ -36,18 +50,28 @@ internal static class AuthorizationChecks
     {
         if (options.Security.Authorizer == AuthorizerKind.None)
         {
-            if (options.Security.SuperUsers.Count > 0) warnings.Add($"{SuperUsers} has no effect, because authorization is disabled; set {Authorizer}");
+            if (options.Security.SuperUsers.Count > 0)
+                warnings.Add($"{SuperUsers} has no effect, because authorization is disabled; set {Authorizer}");
             return;
         }
 
-        if (options.Security.Authorizer == AuthorizerKind.Observe) warnings.Add($"{Authorizer} is observe: ACL denials are logged but not enforced");
+        if (options.Security.Authorizer == AuthorizerKind.Observe)
+            warnings.Add($"{Authorizer} is observe: ACL denials are logged but not enforced");
         if (options.Security.AllowEveryoneIfNoAcl)
-            warnings.Add($"{AllowEveryone} is true: every client has full access to resources without an ACL, and can change ACLs until the cluster has one");
+            warnings.Add(
+                $"{AllowEveryone} is true: every client has full access to resources without an ACL, and can change ACLs until the cluster has one"
+            );
         foreach (var listener in options.Listeners.Where(static listener => !AuthenticatesClients(listener)))
-            warnings.Add($"listener '{listener.Name}' does not authenticate clients: they are all {ClientIdentity.Anonymous}, and that principal's ACLs apply");
+            warnings.Add(
+                $"listener '{listener.Name}' does not authenticate clients: they are all {ClientIdentity.Anonymous}, and that principal's ACLs apply"
+            );
     }
 
-    /// <summary>True if the listener's clients can authenticate as a principal other than <see cref="ClientIdentity.Anonymous"/>.</summary>
+    /// <summary>
+    /// True if the listener's clients can authenticate as a principal other than
+    /// <see cref="ClientIdentity.Anonymous"/>.
+    /// </summary>
     private static bool AuthenticatesClients(ListenerOptions listener) =>
-        listener.Security.UsesSasl() || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth != TlsClientAuth.None);
+        listener.Security.UsesSasl()
+        || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth != TlsClientAuth.None);
 }

@@ -1,11 +1,18 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The arguments of the broker executable: <c>[--config FILE] [--set key=value]... [--help] [--version]</c>.</summary>
+/// <summary>
+/// The arguments of the broker executable: <c>[--config FILE] [--set key=value]... [--help] [--version]</c>.
+/// </summary>
 /// <param name="Verb">The requested action.</param>
 /// <param name="ConfigFile">The file named by <c>--config</c>; null when there is none.</param>
 /// <param name="Settings">The <c>key=value</c> arguments of <c>--set</c>, in order.</param>
 /// <param name="Problem">The usage error, or null if the arguments are valid.</param>
-public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IReadOnlyList<string> Settings, string? Problem)
+public sealed record BrokerCommandLine(
+    BrokerVerb Verb,
+    string? ConfigFile,
+    IReadOnlyList<string> Settings,
+    string? Problem
+)
 {
     /// <summary>The output of <c>--help</c>.</summary>
     public const string Usage = """
@@ -43,13 +50,20 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
                     return new BrokerCommandLine(BrokerVerb.Version, null, [], null);
                 case "--config" or "--set":
                     value ??= ++i < arguments.Count ? arguments[i] : null;
-                    if (string.IsNullOrEmpty(value)) return Invalid(name == "--config" ? "--config needs a file" : "--set needs key=value");
-                    if (name == "--set") settings.Add(value);
-                    else if (configFile is null) configFile = value;
-                    else return Invalid("--config is given twice");
+                    if (string.IsNullOrEmpty(value))
+                        return Invalid(name == "--config" ? "--config needs a file" : "--set needs key=value");
+                    if (name == "--set")
+                        settings.Add(value);
+                    else if (configFile is null)
+                        configFile = value;
+                    else
+                        return Invalid("--config is given twice");
                     break;
                 default:
-                    return Invalid($"unknown argument '{WithoutValue(arguments[i])}'" + (Suggestion.For(name, Names) is { } near ? $"; did you mean '{near}'?" : ""));
+                    return Invalid(
+                        $"unknown argument '{WithoutValue(arguments[i])}'"
+                            + (Suggestion.For(name, Names) is { } near ? $"; did you mean '{near}'?" : "")
+                    );
             }
         }
 
@@ -59,11 +73,14 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
     private static (string Name, string? Value) SplitAtEquals(string argument)
     {
         var equals = argument.IndexOf('=');
-        return equals < 0 || !argument.StartsWith("--", StringComparison.Ordinal) ? (argument, null) : (argument[..equals], argument[(equals + 1)..]);
+        return equals < 0 || !argument.StartsWith("--", StringComparison.Ordinal)
+            ? (argument, null)
+            : (argument[..equals], argument[(equals + 1)..]);
     }
 
     /// <summary>The value of a misspelled or misplaced setting may be a secret.</summary>
-    private static string WithoutValue(string argument) => argument.Split('=', 2) is [var name, _] ? $"{name}=..." : argument;
+    private static string WithoutValue(string argument) =>
+        argument.Split('=', 2) is [var name, _] ? $"{name}=..." : argument;
 
     private static BrokerCommandLine Invalid(string problem) => new(BrokerVerb.Run, null, [], problem);
 }

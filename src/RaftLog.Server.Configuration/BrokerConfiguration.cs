@@ -4,8 +4,12 @@ using RaftLog.Server.Configuration.DropIn;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>The result of loading all configuration sources: the options and any errors.</summary>
-/// <param name="Options">The options. Invalid keys keep their defaults, so do not start a broker if there are errors.</param>
-/// <param name="Errors">All errors in reading order: the file by position, then the environment, then the command line.</param>
+/// <param name="Options">
+/// The options. Invalid keys keep their defaults, so do not start a broker if there are errors.
+/// </param>
+/// <param name="Errors">
+/// All errors in reading order: the file by position, then the environment, then the command line.
+/// </param>
 public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<ConfigError> Errors)
 {
     /// <summary>The file that is read from the working directory when none is named.</summary>
@@ -14,7 +18,9 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     /// <summary>True if there are no errors.</summary>
     public bool IsValid => Errors.Count == 0;
 
-    /// <summary>Tracks the source location of each key. Null if the options were not loaded from configuration sources.</summary>
+    /// <summary>
+    /// Tracks the source location of each key. Null if the options were not loaded from configuration sources.
+    /// </summary>
     internal ConfigErrors? Origins { get; private init; }
 
     /// <summary>One-sentence log warnings about settings that were ignored or reinterpreted.</summary>
@@ -22,24 +28,31 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
 
     private bool HasKafkaVariables { get; init; }
 
-    /// <summary>Loads the file, the environment and the command-line settings. Later sources override earlier ones.</summary>
-    /// <param name="configFile">The file to read; null for <see cref="DefaultFileName"/> when it exists in the working directory.</param>
+    /// <summary>
+    /// Loads the file, the environment and the command-line settings. Later sources override earlier ones.
+    /// </summary>
+    /// <param name="configFile">
+    /// The file to read; null for <see cref="DefaultFileName"/> when it exists in the working directory.
+    /// </param>
     /// <param name="environment">
-    /// The environment variables. Those starting with <c>RAFTLOG__</c> apply, and so do Kafka's if <c>RAFTLOG_KAFKA_VARIABLES=true</c>.
+    /// The environment variables. Those starting with <c>RAFTLOG__</c> apply, and so do Kafka's if
+    /// <c>RAFTLOG_KAFKA_VARIABLES=true</c>.
     /// </param>
     /// <param name="settings"><c>key=value</c> from the command line.</param>
     /// <param name="rules">Validates <c>topicDefaults</c>; null accepts all names and values.</param>
     /// <remarks>
-    /// Reads the configuration file and the client-facing certificates that it names. With Kafka's variables enabled, it also checks for Kafka's
-    /// volumes. It writes nothing. An unreadable file is reported as an error in the result.
+    /// Reads the configuration file and the client-facing certificates that it names. With Kafka's variables enabled,
+    /// it also checks for Kafka's volumes. It writes nothing. An unreadable file is reported as an error in the result.
     /// </remarks>
     public static BrokerConfiguration Load(
         string? configFile,
         IEnumerable<KeyValuePair<string, string>> environment,
         IEnumerable<string> settings,
-        IKafkaConfigRules? rules = null)
+        IKafkaConfigRules? rules = null
+    )
     {
-        if (configFile is null && !File.Exists(DefaultFileName)) return Read(DefaultFileName, "");
+        if (configFile is null && !File.Exists(DefaultFileName))
+            return Read(DefaultFileName, "");
 
         var fileName = configFile ?? DefaultFileName;
         try
@@ -48,9 +61,11 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
             InvalidUtf8Bytes.RejectOutsideComments(yaml);
             return Read(fileName, yaml);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or ArgumentException)
+        catch (Exception e)
+            when (e is IOException or UnauthorizedAccessException or SecurityException or ArgumentException)
         {
-            var problem = e is FileNotFoundException or DirectoryNotFoundException ? "no such file"
+            var problem =
+                e is FileNotFoundException or DirectoryNotFoundException ? "no such file"
                 : Directory.Exists(fileName) ? "is a directory, not a file"
                 : "cannot be read: " + e.Message;
             return Unreadable(new ConfigError(fileName, "", problem));
@@ -61,10 +76,13 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         }
 
         BrokerConfiguration Read(string name, string yaml) =>
-            Parse(name, yaml, environment, settings, rules) is var read && read.HasKafkaVariables ? new KafkaVolumes().Validate(read) : read;
+            Parse(name, yaml, environment, settings, rules) is var read && read.HasKafkaVariables
+                ? new KafkaVolumes().Validate(read)
+                : read;
 
         // Still read the environment and the command line, so that all errors are reported at once.
-        BrokerConfiguration Unreadable(ConfigError error) => new(new BrokerOptions(), [error, .. Parse(fileName, "", environment, settings, rules).Errors]);
+        BrokerConfiguration Unreadable(ConfigError error) =>
+            new(new BrokerOptions(), [error, .. Parse(fileName, "", environment, settings, rules).Errors]);
     }
 
     /// <summary>Like <see cref="Load"/>, but takes the file's text.</summary>
@@ -78,7 +96,8 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         string yaml,
         IEnumerable<KeyValuePair<string, string>> environment,
         IEnumerable<string> settings,
-        IKafkaConfigRules? rules = null)
+        IKafkaConfigRules? rules = null
+    )
     {
         var errors = new ConfigErrors();
         var keys = BrokerKeys.Root(rules);
@@ -92,11 +111,20 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         return Bind(keys, tree, errors, kafka);
     }
 
-    /// <summary>Loads a section of an application's configuration instead of a file. The keys are the same, but case-insensitive.</summary>
+    /// <summary>
+    /// Loads a section of an application's configuration instead of a file. The keys are the same, but
+    /// case-insensitive.
+    /// </summary>
     /// <param name="section">The section's path, for error messages.</param>
-    /// <param name="values">The values, keyed by colon-separated paths relative to the section. An empty value means null.</param>
+    /// <param name="values">
+    /// The values, keyed by colon-separated paths relative to the section. An empty value means null.
+    /// </param>
     /// <param name="rules">As for <see cref="Load"/>.</param>
-    public static BrokerConfiguration OfSection(string section, IEnumerable<KeyValuePair<string, string>> values, IKafkaConfigRules? rules = null)
+    public static BrokerConfiguration OfSection(
+        string section,
+        IEnumerable<KeyValuePair<string, string>> values,
+        IKafkaConfigRules? rules = null
+    )
     {
         var errors = new ConfigErrors();
         var keys = BrokerKeys.Root(rules);
@@ -105,13 +133,23 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         return Bind(keys, tree, errors);
     }
 
-    private static BrokerConfiguration Bind(ConfigKey<BrokerOptions>[] keys, RawNode tree, ConfigErrors errors, KafkaVariables? kafka = null)
+    private static BrokerConfiguration Bind(
+        ConfigKey<BrokerOptions>[] keys,
+        RawNode tree,
+        ConfigErrors errors,
+        KafkaVariables? kafka = null
+    )
     {
         NodeIdPlaceholder.Fill(tree);
         var options = new BrokerOptions();
         ConfigKey<BrokerOptions>.BindAll(keys, options, tree, "", errors);
         BrokerOptionsChecks.AddCrossErrors(options, errors);
         var warnings = kafka?.Validate(options) ?? [];
-        return new BrokerConfiguration(options, errors.InReadingOrder()) { Warnings = warnings, Origins = errors, HasKafkaVariables = kafka is not null };
+        return new BrokerConfiguration(options, errors.InReadingOrder())
+        {
+            Warnings = warnings,
+            Origins = errors,
+            HasKafkaVariables = kafka is not null,
+        };
     }
 }

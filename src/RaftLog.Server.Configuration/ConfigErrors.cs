@@ -1,6 +1,8 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Collects errors and each key's source location, so that all errors are reported together in reading order.</summary>
+/// <summary>
+/// Collects errors and each key's source location, so that all errors are reported together in reading order.
+/// </summary>
 internal sealed class ConfigErrors
 {
     private readonly List<(ConfigOrigin? Origin, ConfigError Error)> _errors = [];
@@ -8,14 +10,19 @@ internal sealed class ConfigErrors
 
     public void SetOrigin(string path, ConfigOrigin origin) => _origins[path] = origin;
 
-    /// <summary>Returns the source location of <paramref name="path"/> or of its nearest configured ancestor, or null if there is none.</summary>
+    /// <summary>
+    /// Returns the source location of <paramref name="path"/> or of its nearest configured ancestor, or null if there
+    /// is none.
+    /// </summary>
     public ConfigOrigin? OriginOf(string path)
     {
         while (true)
         {
-            if (_origins.TryGetValue(path, out var origin)) return origin;
+            if (_origins.TryGetValue(path, out var origin))
+                return origin;
             var dot = path.LastIndexOf('.');
-            if (dot < 0) return null;
+            if (dot < 0)
+                return null;
             path = path[..dot];
         }
     }

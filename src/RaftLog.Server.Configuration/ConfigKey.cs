@@ -1,11 +1,16 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>One key of the configuration. The tree of these drives binding, unknown-key detection, overrides and the reference.</summary>
+/// <summary>
+/// One key of the configuration. The tree of these drives binding, unknown-key detection, overrides and the reference.
+/// </summary>
 internal abstract class ConfigKey(string name, string doc)
 {
     public string Name => name;
 
-    /// <summary>The name that earlier releases used for this value. Every source accepts it; errors and listings show <see cref="Name"/>.</summary>
+    /// <summary>
+    /// The name that earlier releases used for this value. Every source accepts it; errors and listings show
+    /// <see cref="Name"/>.
+    /// </summary>
     public string? Alias { get; init; }
 
     /// <summary>The name, followed by the alias if there is one.</summary>
@@ -53,14 +58,29 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     /// <summary>Reports out-of-bounds values in an object built in code.</summary>
     public abstract void Check(TOwner owner, string path, ConfigErrors errors);
 
-    /// <summary>Calls <paramref name="visit"/> for this key and its descendants, taking the defaults from <paramref name="owner"/>.</summary>
+    /// <summary>
+    /// Calls <paramref name="visit"/> for this key and its descendants, taking the defaults from
+    /// <paramref name="owner"/>.
+    /// </summary>
     public abstract void Describe(TOwner owner, string path, Action<KeyDescription> visit);
 
-    /// <summary>Calls <paramref name="visit"/> with the path and the value in <paramref name="owner"/> of this key or its descendants.</summary>
-    public virtual void List(TOwner owner, string path, Action<string, string> visit) => Describe(owner, path, key => visit(key.Path, key.Default ?? ""));
+    /// <summary>
+    /// Calls <paramref name="visit"/> with the path and the value in <paramref name="owner"/> of this key or its
+    /// descendants.
+    /// </summary>
+    public virtual void List(TOwner owner, string path, Action<string, string> visit) =>
+        Describe(owner, path, key => visit(key.Path, key.Default ?? ""));
 
-    /// <summary>Binds a mapping's children to the owner's <paramref name="keys"/>, and reports unknown and missing keys.</summary>
-    public static void BindAll(IReadOnlyList<ConfigKey<TOwner>> keys, TOwner owner, RawNode mapping, string path, ConfigErrors errors)
+    /// <summary>
+    /// Binds a mapping's children to the owner's <paramref name="keys"/>, and reports unknown and missing keys.
+    /// </summary>
+    public static void BindAll(
+        IReadOnlyList<ConfigKey<TOwner>> keys,
+        TOwner owner,
+        RawNode mapping,
+        string path,
+        ConfigErrors errors
+    )
     {
         foreach (var (name, child) in mapping.Children)
         {
@@ -69,14 +89,18 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
             errors.SetOrigin(childPath, child.Origin);
             if (key is not null && key.Name != name && mapping.Children.ContainsKey(key.Name))
                 errors.Add(child.Origin, childPath, $"duplicate key; remove its alias '{name}'");
-            else if (key is not null) key.Bind(owner, child, childPath, errors);
-            else if (FollowsPassword(mapping, child)) errors.Add(child.Origin, path, "unknown key after the password; quote a password that has a comma");
-            else errors.Add(child.Origin, childPath, "unknown key" + Suggestion.Hint(name, NamesOf(keys)));
+            else if (key is not null)
+                key.Bind(owner, child, childPath, errors);
+            else if (FollowsPassword(mapping, child))
+                errors.Add(child.Origin, path, "unknown key after the password; quote a password that has a comma");
+            else
+                errors.Add(child.Origin, childPath, "unknown key" + Suggestion.Hint(name, NamesOf(keys)));
         }
 
         foreach (var key in keys)
         {
-            if (key.IsRequired && !mapping.Children.ContainsKey(key.Name)) errors.Add(mapping.Origin, Join(path, key.Name), "is required");
+            if (key.IsRequired && !mapping.Children.ContainsKey(key.Name))
+                errors.Add(mapping.Origin, Join(path, key.Name), "is required");
         }
     }
 
@@ -85,7 +109,9 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     /// <summary>In <c>{ password: a,b }</c>, YAML reads the rest of the password as a key.</summary>
     private static bool FollowsPassword(RawNode mapping, RawNode child) =>
         mapping.Children.GetValueOrDefault("password")?.Origin is { Source: ConfigSource.File } password
-        && child.Origin.Source == ConfigSource.File && child.Origin.Line == password.Line && child.Origin.Column > password.Column;
+        && child.Origin.Source == ConfigSource.File
+        && child.Origin.Line == password.Line
+        && child.Origin.Column > password.Column;
 
     private static string[] NamesOf(IReadOnlyList<ConfigKey<TOwner>> keys) =>
         [.. keys.Where(k => k.Shape != KeyShape.NotSupported).Select(k => k.Name)];
@@ -97,14 +123,28 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
 /// <param name="Default">The default in configuration syntax; null for a required key.</param>
 /// <param name="Bounds">A description of the allowed values; empty if the key's description covers them.</param>
 /// <param name="Doc">The key's description, in one or two sentences.</param>
-/// <param name="JsonSchema">The JSON schema of the value. For a list, the schema of its single-string form, if any.</param>
+/// <param name="JsonSchema">
+/// The JSON schema of the value. For a list, the schema of its single-string form, if any.
+/// </param>
 /// <param name="Alias">The name that earlier releases used, if any.</param>
-internal sealed record KeyDescription(string Path, KeyShape Shape, string? Default, string Bounds, string Doc, string JsonSchema, string? Alias = null);
+internal sealed record KeyDescription(
+    string Path,
+    KeyShape Shape,
+    string? Default,
+    string Bounds,
+    string Doc,
+    string JsonSchema,
+    string? Alias = null
+);
 
 /// <summary>A key with one value.</summary>
 internal sealed class ValueKey<TOwner, TValue>(
-    string name, ValueType<TValue> type, Func<TOwner, TValue> get, Action<TOwner, TValue> set, string doc)
-    : ConfigKey<TOwner>(name, doc)
+    string name,
+    ValueType<TValue> type,
+    Func<TOwner, TValue> get,
+    Action<TOwner, TValue> set,
+    string doc
+) : ConfigKey<TOwner>(name, doc)
 {
     public override KeyShape Shape => KeyShape.Value;
 
@@ -133,19 +173,34 @@ internal sealed class ValueKey<TOwner, TValue>(
 
     public override void Check(TOwner owner, string path, ConfigErrors errors)
     {
-        if (type.ProblemWith(get(owner)) is { } problem) errors.Add(path, problem);
+        if (type.ProblemWith(get(owner)) is { } problem)
+            errors.Add(path, problem);
     }
 
     public override void Describe(TOwner owner, string path, Action<KeyDescription> visit) =>
-        visit(new KeyDescription(path, Shape, IsRequired ? null : type.Format(get(owner)), type.Bounds ?? "", Doc, type.JsonSchema, Alias));
+        visit(
+            new KeyDescription(
+                path,
+                Shape,
+                IsRequired ? null : type.Format(get(owner)),
+                type.Bounds ?? "",
+                Doc,
+                type.JsonSchema,
+                Alias
+            )
+        );
 
-    public override void List(TOwner owner, string path, Action<string, string> visit) => visit(path, type.Format(get(owner)));
+    public override void List(TOwner owner, string path, Action<string, string> visit) =>
+        visit(path, type.Format(get(owner)));
 }
 
 /// <summary>A key with a fixed set of keys below it.</summary>
 internal sealed class SectionKey<TOwner, TSection>(
-    string name, Func<TOwner, TSection> get, string doc, params ConfigKey<TSection>[] keys)
-    : ConfigKey<TOwner>(name, doc)
+    string name,
+    Func<TOwner, TSection> get,
+    string doc,
+    params ConfigKey<TSection>[] keys
+) : ConfigKey<TOwner>(name, doc)
 {
     public override KeyShape Shape => KeyShape.Section;
 
@@ -153,14 +208,18 @@ internal sealed class SectionKey<TOwner, TSection>(
 
     public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors)
     {
-        if (node.Kind == RawKind.Null) return;
-        if (node.Kind == RawKind.Mapping) ConfigKey<TSection>.BindAll(keys, get(owner), node, path, errors);
-        else errors.Add(node.Origin, path, $"expected a section of keys, found {node.Kind.Describe()}");
+        if (node.Kind == RawKind.Null)
+            return;
+        if (node.Kind == RawKind.Mapping)
+            ConfigKey<TSection>.BindAll(keys, get(owner), node, path, errors);
+        else
+            errors.Add(node.Origin, path, $"expected a section of keys, found {node.Kind.Describe()}");
     }
 
     public override void Check(TOwner owner, string path, ConfigErrors errors)
     {
-        foreach (var key in keys) key.Check(get(owner), Join(path, key.Name), errors);
+        foreach (var key in keys)
+            key.Check(get(owner), Join(path, key.Name), errors);
     }
 
     public override void Describe(TOwner owner, string path, Action<KeyDescription> visit)
@@ -168,20 +227,25 @@ internal sealed class SectionKey<TOwner, TSection>(
         visit(new KeyDescription(path, Shape, "", "", Doc, ""));
         foreach (var key in keys)
         {
-            if (key.Shape != KeyShape.NotSupported) key.Describe(get(owner), Join(path, key.Name), visit);
+            if (key.Shape != KeyShape.NotSupported)
+                key.Describe(get(owner), Join(path, key.Name), visit);
         }
     }
 
     public override void List(TOwner owner, string path, Action<string, string> visit)
     {
-        foreach (var key in keys) key.List(get(owner), Join(path, key.Name), visit);
+        foreach (var key in keys)
+            key.List(get(owner), Join(path, key.Name), visit);
     }
 }
 
 /// <summary>A key with numbered items below it.</summary>
 internal sealed class ListKey<TOwner, TItem>(
-    string name, Func<TOwner, List<TItem>> get, string doc, params ConfigKey<TItem>[] keys)
-    : ConfigKey<TOwner>(name, doc)
+    string name,
+    Func<TOwner, List<TItem>> get,
+    string doc,
+    params ConfigKey<TItem>[] keys
+) : ConfigKey<TOwner>(name, doc)
     where TItem : new()
 {
     public override KeyShape Shape => KeyShape.List;
@@ -190,7 +254,9 @@ internal sealed class ListKey<TOwner, TItem>(
 
     public int ItemsMin { get; init; }
 
-    /// <summary>The number of items in the default list. An override may set the next index without defining these items.</summary>
+    /// <summary>
+    /// The number of items in the default list. An override may set the next index without defining these items.
+    /// </summary>
     public int ItemsByDefault { get; init; }
 
     /// <summary>Parses the whole list from one string; null if the list has no such form.</summary>
@@ -207,8 +273,10 @@ internal sealed class ListKey<TOwner, TItem>(
                 break;
             case RawKind.Scalar when ReadText is not null:
                 var (items, problem) = ReadText(node.Text);
-                if (items is null) errors.Add(node.Origin, path, problem);
-                else Replace(get(owner), items);
+                if (items is null)
+                    errors.Add(node.Origin, path, problem);
+                else
+                    Replace(get(owner), items);
                 break;
             default:
                 errors.Add(node.Origin, path, $"expected a list, found {node.Kind.Describe()}");
@@ -221,7 +289,8 @@ internal sealed class ListKey<TOwner, TItem>(
         var items = get(owner);
         for (var i = 0; i < items.Count; i++)
         {
-            foreach (var key in keys) key.Check(items[i], $"{path}.{i}.{key.Name}", errors);
+            foreach (var key in keys)
+                key.Check(items[i], $"{path}.{i}.{key.Name}", errors);
         }
     }
 
@@ -231,7 +300,8 @@ internal sealed class ListKey<TOwner, TItem>(
         visit(new KeyDescription(path, Shape, "", "", Doc, textForm));
         foreach (var key in keys)
         {
-            if (key.Shape != KeyShape.NotSupported) key.Describe(new TItem(), Join(path + ".N", key.Name), visit);
+            if (key.Shape != KeyShape.NotSupported)
+                key.Describe(new TItem(), Join(path + ".N", key.Name), visit);
         }
     }
 
@@ -239,30 +309,39 @@ internal sealed class ListKey<TOwner, TItem>(
     {
         foreach (var (index, item) in get(owner).Index())
         {
-            foreach (var key in keys) key.List(item, $"{path}.{index}.{key.Name}", visit);
+            foreach (var key in keys)
+                key.List(item, $"{path}.{index}.{key.Name}", visit);
         }
     }
 
     private void BindItems(List<TItem> list, RawNode node, string path, ConfigErrors errors)
     {
-        if (node.Items.Count < ItemsMin) errors.Add(node.Origin, path, $"needs at least {ItemsMin} item");
+        if (node.Items.Count < ItemsMin)
+            errors.Add(node.Origin, path, $"needs at least {ItemsMin} item");
 
         var bound = new List<TItem>();
         foreach (var (index, itemNode) in node.Items)
         {
             var itemPath = $"{path}.{index}";
             errors.SetOrigin(itemPath, itemNode.Origin);
-            while (bound.Count < index && bound.Count < ItemsByDefault) bound.Add(new TItem());
+            while (bound.Count < index && bound.Count < ItemsByDefault)
+                bound.Add(new TItem());
             if (index != bound.Count)
             {
-                errors.Add(itemNode.Origin, itemPath, $"there is no {path}.{bound.Count} before it; number items from 0 without gaps");
+                errors.Add(
+                    itemNode.Origin,
+                    itemPath,
+                    $"there is no {path}.{bound.Count} before it; number items from 0 without gaps"
+                );
                 return;
             }
 
             var item = new TItem();
             bound.Add(item);
-            if (itemNode.Kind == RawKind.Mapping) ConfigKey<TItem>.BindAll(keys, item, itemNode, itemPath, errors);
-            else errors.Add(itemNode.Origin, itemPath, $"expected a section of keys, found {itemNode.Kind.Describe()}");
+            if (itemNode.Kind == RawKind.Mapping)
+                ConfigKey<TItem>.BindAll(keys, item, itemNode, itemPath, errors);
+            else
+                errors.Add(itemNode.Origin, itemPath, $"expected a section of keys, found {itemNode.Kind.Describe()}");
         }
 
         Replace(list, bound);

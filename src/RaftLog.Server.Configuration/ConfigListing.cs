@@ -9,15 +9,20 @@ internal static class ConfigListing
     public static List<(string Key, string Value, string? Source)> Of(BrokerConfiguration configuration)
     {
         var entries = new List<(string, string, string?)>();
-        foreach (var key in BrokerKeys.Root(rules: null)) key.List(configuration.Options, key.Name, Add);
+        foreach (var key in BrokerKeys.Root(rules: null))
+            key.List(configuration.Options, key.Name, Add);
         return entries;
 
         void Add(string path, string value)
         {
             // Seeds given as one string have no per-item origins, so fall back to the parent key's.
-            var origin = path.StartsWith("cluster.seeds.", StringComparison.Ordinal) ? configuration.Origins?.OriginOf(path) : configuration.Origins?.ExactOriginOf(path);
+            var origin = path.StartsWith("cluster.seeds.", StringComparison.Ordinal)
+                ? configuration.Origins?.OriginOf(path)
+                : configuration.Origins?.ExactOriginOf(path);
             var isSecret = origin is not null && path.EndsWith(".password", StringComparison.Ordinal);
-            entries.Add((path, isSecret ? Hidden : value, origin?.Source == ConfigSource.CommandLine ? "--set" : origin?.Text));
+            entries.Add(
+                (path, isSecret ? Hidden : value, origin?.Source == ConfigSource.CommandLine ? "--set" : origin?.Text)
+            );
         }
     }
 }

@@ -8,7 +8,9 @@ namespace RaftLog.Server.Configuration;
 /// <summary>Generates the reference documentation and JSON schema from the key table.</summary>
 internal static class ConfigurationReference
 {
-    /// <summary>The table of <c>docs/reference/configuration.md</c>: every key with its default, its bounds and what it does.</summary>
+    /// <summary>
+    /// The table of <c>docs/reference/configuration.md</c>: every key with its default, its bounds and what it does.
+    /// </summary>
     public static string Markdown()
     {
         var text = new StringBuilder();
@@ -40,13 +42,21 @@ internal static class ConfigurationReference
             var node = NodeOf(key);
             var (container, name) = (containers[dot < 0 ? "" : key.Path[..dot]], key.Path[(dot + 1)..]);
             container.Add(name, node);
-            if (key.Alias is { } alias) container.Add(alias, NodeOf(key with { Doc = $"Alias of `{name}`." }));
-            if (key.Shape == KeyShape.Section) containers.Add(key.Path, PropertiesOf(node));
-            if (key.Shape == KeyShape.List) containers.Add(key.Path + ".N", PropertiesOf(node["items"]!.AsObject()));
+            if (key.Alias is { } alias)
+                container.Add(alias, NodeOf(key with { Doc = $"Alias of `{name}`." }));
+            if (key.Shape == KeyShape.Section)
+                containers.Add(key.Path, PropertiesOf(node));
+            if (key.Shape == KeyShape.List)
+                containers.Add(key.Path + ".N", PropertiesOf(node["items"]!.AsObject()));
         });
 
         // The schema is read by editors and never embedded in HTML, so '<' needs no escaping.
-        var options = new JsonSerializerOptions { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+        var options = new JsonSerializerOptions
+        {
+            WriteIndented = true,
+            NewLine = "\n",
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        };
         return root.ToJsonString(options) + "\n";
     }
 
@@ -57,14 +67,25 @@ internal static class ConfigurationReference
             case KeyShape.Section:
                 return Section(key.Doc);
             case KeyShape.List:
-                var types = key.JsonSchema.Length == 0 ? new JsonArray("array", "null") : new JsonArray("array", "string", "null");
-                return new JsonObject { ["description"] = key.Doc, ["type"] = types, ["items"] = Section("One item.") };
+                var types =
+                    key.JsonSchema.Length == 0
+                        ? new JsonArray("array", "null")
+                        : new JsonArray("array", "string", "null");
+                return new JsonObject
+                {
+                    ["description"] = key.Doc,
+                    ["type"] = types,
+                    ["items"] = Section("One item."),
+                };
             case KeyShape.KafkaConfigs:
                 return new JsonObject
                 {
                     ["description"] = key.Doc,
                     ["type"] = new JsonArray("object", "null"),
-                    ["additionalProperties"] = new JsonObject { ["type"] = new JsonArray("string", "number", "boolean", "null") },
+                    ["additionalProperties"] = new JsonObject
+                    {
+                        ["type"] = new JsonArray("string", "number", "boolean", "null"),
+                    },
                 };
             default:
                 var node = JsonNode.Parse(key.JsonSchema)!.AsObject();
@@ -73,13 +94,14 @@ internal static class ConfigurationReference
         }
     }
 
-    private static JsonObject Section(string doc) => new()
-    {
-        ["description"] = doc,
-        ["type"] = new JsonArray("object", "null"),
-        ["properties"] = new JsonObject(),
-        ["additionalProperties"] = false,
-    };
+    private static JsonObject Section(string doc) =>
+        new()
+        {
+            ["description"] = doc,
+            ["type"] = new JsonArray("object", "null"),
+            ["properties"] = new JsonObject(),
+            ["additionalProperties"] = false,
+        };
 
     private static JsonObject PropertiesOf(JsonObject section) => section["properties"]!.AsObject();
 }

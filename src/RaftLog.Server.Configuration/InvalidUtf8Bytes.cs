@@ -4,8 +4,8 @@ using YamlDotNet.Core.Events;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// Represents invalid bytes in UTF-8 text as lone surrogates. Valid text never contains those, so the bytes can be located later and tolerated in
-/// comments.
+/// Represents invalid bytes in UTF-8 text as lone surrogates. Valid text never contains those, so the bytes can be
+/// located later and tolerated in comments.
 /// </summary>
 internal static class InvalidUtf8Bytes
 {
@@ -14,31 +14,48 @@ internal static class InvalidUtf8Bytes
     /// <summary>Returns the lone surrogate that represents an invalid byte.</summary>
     internal static char ToChar(byte invalidByte) => (char)(First + invalidByte);
 
-    /// <summary>Returns the index of the first invalid byte at or after <paramref name="start"/>, or -1 if there is none.</summary>
+    /// <summary>
+    /// Returns the index of the first invalid byte at or after <paramref name="start"/>, or -1 if there is none.
+    /// </summary>
     internal static int IndexIn(string text, int start)
     {
         for (var i = start; i < text.Length; i++)
         {
-            if (text[i] is >= (char)(First + 0x80) and <= (char)(First + 0xff) && (i == 0 || !char.IsHighSurrogate(text[i - 1]))) return i;
+            if (
+                text[i] is >= (char)(First + 0x80) and <= (char)(First + 0xff)
+                && (i == 0 || !char.IsHighSurrogate(text[i - 1]))
+            )
+                return i;
         }
 
         return -1;
     }
 
     /// <summary>Rejects invalid bytes in YAML keys and values.</summary>
-    /// <exception cref="UnreadableTextException">A key or value has an invalid byte. The exception gives the position and the fix.</exception>
+    /// <exception cref="UnreadableTextException">
+    /// A key or value has an invalid byte. The exception gives the position and the fix.
+    /// </exception>
     internal static void RejectOutsideComments(string yaml)
     {
-        if (IndexIn(yaml, 0) < 0) return;
+        if (IndexIn(yaml, 0) < 0)
+            return;
         var parser = new Parser(new StringReader(yaml));
         try
         {
             while (parser.MoveNext())
             {
-                if (parser.Current is Scalar scalar && IndexIn(scalar.Value, 0) >= 0) throw ErrorAt(yaml, IndexIn(yaml, (int)scalar.Start.Index));
+                if (parser.Current is Scalar scalar && IndexIn(scalar.Value, 0) >= 0)
+                    throw ErrorAt(yaml, IndexIn(yaml, (int)scalar.Start.Index));
             }
         }
-        catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException or IndexOutOfRangeException or OverflowException)
+        catch (Exception e)
+            when (e
+                    is YamlException
+                        or InvalidOperationException
+                        or ArgumentException
+                        or IndexOutOfRangeException
+                        or OverflowException
+            )
         {
             // Invalid YAML is reported later, when the file is parsed.
         }
@@ -53,6 +70,9 @@ internal static class InvalidUtf8Bytes
         // Most such files are Latin-1 or Windows-1252, which agree in this range.
         var hint = invalidByte >= 0xa0 ? $" (in Windows-1252 it is '{(char)invalidByte}')" : "";
         return new UnreadableTextException(
-            before.Count('\n') + 1, index - before.LastIndexOf('\n'), $"the byte 0x{invalidByte:X2} is not UTF-8{hint}; save the file as UTF-8");
+            before.Count('\n') + 1,
+            index - before.LastIndexOf('\n'),
+            $"the byte 0x{invalidByte:X2} is not UTF-8{hint}; save the file as UTF-8"
+        );
     }
 }

@@ -4,7 +4,10 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>A section of Kafka's config names with their values, such as <c>topicDefaults</c>.</summary>
-/// <remarks><see cref="IKafkaConfigRules"/> validates names and values. This class converts values with units to Kafka's plain numbers.</remarks>
+/// <remarks>
+/// <see cref="IKafkaConfigRules"/> validates names and values. This class converts values with units to Kafka's plain
+/// numbers.
+/// </remarks>
 /// <param name="name">The section name.</param>
 /// <param name="kind">The term for the section's configs in messages, such as <c>topic config</c>.</param>
 /// <param name="get">Returns the dictionary that receives the values.</param>
@@ -17,7 +20,8 @@ internal sealed class KafkaConfigsKey(
     Func<BrokerOptions, Dictionary<string, string>> get,
     Func<IKafkaConfigRules, IReadOnlyCollection<string>> namesOf,
     IKafkaConfigRules? rules,
-    string doc) : ConfigKey<BrokerOptions>(name, doc)
+    string doc
+) : ConfigKey<BrokerOptions>(name, doc)
 {
     /// <summary>The allowed config names; empty if validation is disabled.</summary>
     internal IReadOnlyCollection<string> ConfigNames => rules is null ? [] : namesOf(rules);
@@ -26,7 +30,8 @@ internal sealed class KafkaConfigsKey(
 
     public override void Bind(BrokerOptions owner, RawNode node, string path, ConfigErrors errors)
     {
-        if (node.Kind == RawKind.Null) return;
+        if (node.Kind == RawKind.Null)
+            return;
         if (node.Kind != RawKind.Mapping)
         {
             errors.Add(node.Origin, path, $"expected a section of keys, found {node.Kind.Describe()}");
@@ -46,7 +51,11 @@ internal sealed class KafkaConfigsKey(
                     BindConfig(owner, config, child, childPath, errors);
                     break;
                 default:
-                    errors.Add(child.Origin, childPath, $"expected a value, found {child.Kind.Describe()}; write the name with its dots, as Kafka does");
+                    errors.Add(
+                        child.Origin,
+                        childPath,
+                        $"expected a value, found {child.Kind.Describe()}; write the name with its dots, as Kafka does"
+                    );
                     break;
             }
         }
@@ -56,7 +65,8 @@ internal sealed class KafkaConfigsKey(
     {
         foreach (var (config, value) in get(owner))
         {
-            if (ProblemWith(config, value) is { } problem) errors.Add(Join(path, config), problem);
+            if (ProblemWith(config, value) is { } problem)
+                errors.Add(Join(path, config), problem);
         }
     }
 
@@ -65,22 +75,29 @@ internal sealed class KafkaConfigsKey(
 
     public override void List(BrokerOptions owner, string path, Action<string, string> visit)
     {
-        foreach (var (config, value) in get(owner)) visit(Join(path, config), value);
+        foreach (var (config, value) in get(owner))
+            visit(Join(path, config), value);
     }
 
     private void BindConfig(BrokerOptions owner, string config, RawNode child, string path, ConfigErrors errors)
     {
         var value = WithoutUnit(config, child.Text);
-        if (ProblemWith(config, value) is { } problem) errors.Add(child.Origin, path, problem);
-        else get(owner)[config] = value;
+        if (ProblemWith(config, value) is { } problem)
+            errors.Add(child.Origin, path, problem);
+        else
+            get(owner)[config] = value;
     }
 
     private string? ProblemWith(string config, string value)
     {
-        if (rules is null) return null;
-        if (namesOf(rules).Contains(config)) return rules.ProblemWith(config, value);
-        if (SectionOf(config, rules) is { } other) return $"is not a {kind}; it belongs under '{other}'";
-        return $"unknown {kind}" + (Suggestion.For(config, namesOf(rules)) is { } near ? $"; did you mean '{near}'?" : "");
+        if (rules is null)
+            return null;
+        if (namesOf(rules).Contains(config))
+            return rules.ProblemWith(config, value);
+        if (SectionOf(config, rules) is { } other)
+            return $"is not a {kind}; it belongs under '{other}'";
+        return $"unknown {kind}"
+            + (Suggestion.For(config, namesOf(rules)) is { } near ? $"; did you mean '{near}'?" : "");
     }
 
     /// <summary>Returns the section that a config belongs in, for the error about a misplaced config.</summary>
@@ -90,7 +107,10 @@ internal sealed class KafkaConfigsKey(
         : rules.TransactionNames.Contains(config) ? "transactions"
         : null;
 
-    /// <summary>Converts a size or duration with a unit to the plain number that Kafka expects. Other values are returned unchanged.</summary>
+    /// <summary>
+    /// Converts a size or duration with a unit to the plain number that Kafka expects. Other values are returned
+    /// unchanged.
+    /// </summary>
     internal static string WithoutUnit(string config, string text)
     {
         if (config.EndsWith(".ms", StringComparison.Ordinal) && Units.TryParseMilliseconds(text, out var milliseconds))

@@ -17,12 +17,15 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         foreach (var (name, value) in variables.OrderBy(v => v.Key, StringComparer.Ordinal))
         {
             var origin = new ConfigOrigin(ConfigSource.Environment, ++order, 0, name);
-            var segments = name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) ? name[Prefix.Length..].Split(VariableNames.Separator) : [];
+            var segments = name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
+                ? name[Prefix.Length..].Split(VariableNames.Separator)
+                : [];
             var isKnown = segments.Length > 0 && Find(root, segments[0], isEnvironment: true) is not null;
             if (!isKnown && VariableNames.FindIntended(root, name) is { } intended)
             {
                 // Kubernetes sets RAFTLOG_ADMIN_PORT=tcp://10.0.0.1:9644 for a service that is called raftlog-admin.
-                if (!value.Contains("://", StringComparison.Ordinal)) _misspelt.Add((RawNode.Override(origin, value), intended));
+                if (!value.Contains("://", StringComparison.Ordinal))
+                    _misspelt.Add((RawNode.Override(origin, value), intended));
             }
             else if (segments.Length > 0)
             {
@@ -39,15 +42,24 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         {
             var equals = setting.IndexOf('=');
             var origin = new ConfigOrigin(ConfigSource.CommandLine, ++order, 0, "--set " + WithoutSecret(setting));
-            if (equals <= 0) errors.Add(origin, "", "expected key=value");
-            else Apply(setting[..equals].Split('.'), RawNode.Override(origin, setting[(equals + 1)..]), isEnvironment: false);
+            if (equals <= 0)
+                errors.Add(origin, "", "expected key=value");
+            else
+                Apply(
+                    setting[..equals].Split('.'),
+                    RawNode.Override(origin, setting[(equals + 1)..]),
+                    isEnvironment: false
+                );
         }
     }
 
     /// <summary>Applies one value that was translated from another setting at <paramref name="origin"/>.</summary>
-    public void Apply(string key, string value, ConfigOrigin origin) => Apply(key.Split('.'), RawNode.Scalar(origin, value), isEnvironment: false);
+    public void Apply(string key, string value, ConfigOrigin origin) =>
+        Apply(key.Split('.'), RawNode.Scalar(origin, value), isEnvironment: false);
 
-    /// <summary>Applies a section of an application's configuration. Its keys are colon-separated and case-insensitive.</summary>
+    /// <summary>
+    /// Applies a section of an application's configuration. Its keys are colon-separated and case-insensitive.
+    /// </summary>
     public void ApplySection(string section, IEnumerable<KeyValuePair<string, string>> keys)
     {
         var order = 0;
@@ -59,26 +71,33 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     }
 
     /// <summary>
-    /// Reports variables that name a key with the wrong separators and would have changed its value. Call this last: a script may use such a variable
-    /// itself and pass the value on through a valid override or the file.
+    /// Reports variables that name a key with the wrong separators and would have changed its value. Call this last: a
+    /// script may use such a variable itself and pass the value on through a valid override or the file.
     /// </summary>
     public void ReportMisspeltVariables()
     {
         foreach (var (value, intended) in _misspelt)
         {
             var key = intended[Prefix.Length..];
-            if (_applied.Contains(VariableNames.Normalize(key)) || Find(key)?.Text == value.Text) continue;
-            errors.Add(value.Origin, "", $"is not recognized; did you mean {intended}? Separate the parts with two underscores");
+            if (_applied.Contains(VariableNames.Normalize(key)) || Find(key)?.Text == value.Text)
+                continue;
+            errors.Add(
+                value.Origin,
+                "",
+                $"is not recognized; did you mean {intended}? Separate the parts with two underscores"
+            );
         }
     }
 
     /// <summary>
-    /// Formats a setting for error messages, which are logged. Omits a value that may be a password, even if its key is misspelled.
+    /// Formats a setting for error messages, which are logged. Omits a value that may be a password, even if its key is
+    /// misspelled.
     /// </summary>
     private static string WithoutSecret(string setting)
     {
         var end = setting.AsSpan().IndexOfAny('=', ':', ' ');
-        if (end <= 0) return setting;
+        if (end <= 0)
+            return setting;
         var key = setting[..end];
         return SecretKeys.Contains(key) ? key : setting;
     }
@@ -91,15 +110,22 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         {
             var below = int.TryParse(segment, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
                 ? node.Items.GetValueOrDefault(index)
-                : node.Children.FirstOrDefault(child => VariableNames.Normalize(child.Key) == VariableNames.Normalize(segment)).Value;
-            if (below is null) return null;
+                : node
+                    .Children.FirstOrDefault(child =>
+                        VariableNames.Normalize(child.Key) == VariableNames.Normalize(segment)
+                    )
+                    .Value;
+            if (below is null)
+                return null;
             node = below;
         }
 
         return node;
     }
 
-    /// <summary>Walks the key table and the tree one path segment at a time, and stores the value at the last segment.</summary>
+    /// <summary>
+    /// Walks the key table and the tree one path segment at a time, and stores the value at the last segment.
+    /// </summary>
     private void Apply(string[] segments, RawNode value, bool isEnvironment)
     {
         _applied.Add(VariableNames.Normalize(string.Concat(segments)));
@@ -112,7 +138,11 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
             path = Join(path, key?.Name ?? Display(segments[i], isEnvironment));
             if (key is null)
             {
-                errors.Add(value.Origin, Rest(path, segments, i, isEnvironment), "unknown key" + Suggestion.Hint(Display(segments[i], isEnvironment), Names(keys)));
+                errors.Add(
+                    value.Origin,
+                    Rest(path, segments, i, isEnvironment),
+                    "unknown key" + Suggestion.Hint(Display(segments[i], isEnvironment), Names(keys))
+                );
                 return;
             }
 
@@ -127,9 +157,13 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
             {
                 // Application configuration delivers a list one indexed item at a time.
                 var wordPath = Rest(path, segments, i, isEnvironment);
-                if (i == segments.Length - 2 && int.TryParse(segments[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var at))
+                if (
+                    i == segments.Length - 2
+                    && int.TryParse(segments[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var at)
+                )
                     Enter(parent, key.Name, RawKind.List, path, value.Origin).Items[at] = value;
-                else errors.Add(value.Origin, wordPath, $"'{segments[i + 1]}' is not a list index (0, 1, ...)");
+                else
+                    errors.Add(value.Origin, wordPath, $"'{segments[i + 1]}' is not a list index (0, 1, ...)");
                 return;
             }
 
@@ -150,30 +184,52 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
             // A list: the next segment is the item's index.
             i++;
             var itemPath = Join(path, segments[i]);
-            if (!TryReadIndex(segments, i, itemPath, keys, value.Origin, out var index)) return;
-            parent = EnterItem(Enter(parent, key.Name, RawKind.List, path, value.Origin), index, itemPath, value.Origin);
+            if (!TryReadIndex(segments, i, itemPath, keys, value.Origin, out var index))
+                return;
+            parent = EnterItem(
+                Enter(parent, key.Name, RawKind.List, path, value.Origin),
+                index,
+                itemPath,
+                value.Origin
+            );
             path = itemPath;
         }
     }
 
-    private bool TryReadIndex(string[] segments, int at, string path, IReadOnlyList<ConfigKey> keys, ConfigOrigin origin, out int index)
+    private bool TryReadIndex(
+        string[] segments,
+        int at,
+        string path,
+        IReadOnlyList<ConfigKey> keys,
+        ConfigOrigin origin,
+        out int index
+    )
     {
         var isNumber = int.TryParse(segments[at], NumberStyles.None, CultureInfo.InvariantCulture, out index);
         var isLast = at == segments.Length - 1;
-        if (!isNumber) errors.Add(origin, path, $"'{segments[at]}' is not a list index (0, 1, ...)");
-        else if (isLast) errors.Add(origin, path, "is a section, not a value" + SectionHint(keys));
+        if (!isNumber)
+            errors.Add(origin, path, $"'{segments[at]}' is not a list index (0, 1, ...)");
+        else if (isLast)
+            errors.Add(origin, path, "is a section, not a value" + SectionHint(keys));
         return isNumber && !isLast;
     }
 
     private void Put(RawNode parent, ConfigKey key, bool isLast, string path, RawNode value)
     {
-        if (key.Alias is { } alias) parent.Children.Remove(alias); // an override replaces the file's value under either name
-        if (!isLast && key.Shape == KeyShape.Value) errors.Add(value.Origin, path, "is a value and has no subkeys");
-        else if (key.Shape is KeyShape.Section or KeyShape.KafkaConfigs) errors.Add(value.Origin, path, "is a section, not a value" + SectionHint(key.Children));
-        else parent.Children[key.Name] = value;
+        // an override replaces the file's value under either name
+        if (key.Alias is { } alias)
+            parent.Children.Remove(alias);
+        if (!isLast && key.Shape == KeyShape.Value)
+            errors.Add(value.Origin, path, "is a value and has no subkeys");
+        else if (key.Shape is KeyShape.Section or KeyShape.KafkaConfigs)
+            errors.Add(value.Origin, path, "is a section, not a value" + SectionHint(key.Children));
+        else
+            parent.Children[key.Name] = value;
     }
 
-    /// <summary>Returns the child section or list, creating it if missing. A node of the wrong kind is reported and replaced.</summary>
+    /// <summary>
+    /// Returns the child section or list, creating it if missing. A node of the wrong kind is reported and replaced.
+    /// </summary>
     private RawNode Enter(RawNode parent, string name, RawKind kind, string path, ConfigOrigin origin)
     {
         parent.Children.TryGetValue(name, out var child);
@@ -192,7 +248,8 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
 
     private RawNode Usable(RawNode? child, RawKind kind, string path, ConfigOrigin origin)
     {
-        if (child?.Kind == kind) return child;
+        if (child?.Kind == kind)
+            return child;
         if (child is not null && child.Kind != RawKind.Null)
         {
             errors.Add(child.Origin, path, $"expected {kind.Describe()}, found {child.Kind.Describe()}");
@@ -202,15 +259,16 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     }
 
     private static ConfigKey? Find(IReadOnlyList<ConfigKey> keys, string segment, bool isEnvironment) =>
-        keys.FirstOrDefault(k => k.AcceptedNames.Contains(segment, isEnvironment ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal));
+        keys.FirstOrDefault(k =>
+            k.AcceptedNames.Contains(segment, isEnvironment ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal)
+        );
 
     /// <summary>Shell variable names cannot contain dots, so they spell Kafka config names with underscores.</summary>
     private static string KafkaConfigName(string[] segments, bool isEnvironment) =>
-        isEnvironment
-            ? string.Join('.', segments).ToLowerInvariant().Replace('_', '.')
-            : string.Join('.', segments);
+        isEnvironment ? string.Join('.', segments).ToLowerInvariant().Replace('_', '.') : string.Join('.', segments);
 
-    private static string Display(string segment, bool isEnvironment) => isEnvironment ? segment.ToLowerInvariant() : segment;
+    private static string Display(string segment, bool isEnvironment) =>
+        isEnvironment ? segment.ToLowerInvariant() : segment;
 
     private static string Rest(string path, string[] segments, int from, bool isEnvironment) =>
         string.Join('.', [path, .. segments[(from + 1)..].Select(s => Display(s, isEnvironment))]);

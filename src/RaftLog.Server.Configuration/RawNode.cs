@@ -34,7 +34,9 @@ internal sealed class RawNode
 
     public static RawNode List(ConfigOrigin origin) => new(RawKind.List, origin, "");
 
-    /// <summary>Creates a node for an environment or command-line value. An empty string and <c>null</c> both mean null.</summary>
+    /// <summary>
+    /// Creates a node for an environment or command-line value. An empty string and <c>null</c> both mean null.
+    /// </summary>
     public static RawNode Override(ConfigOrigin origin, string text) =>
         text.Length == 0 || text == "null" ? Null(origin) : Scalar(origin, text);
 }
@@ -51,12 +53,13 @@ internal enum RawKind
 /// <summary>Describes node kinds for error messages.</summary>
 internal static class RawKindNames
 {
-    public static string Describe(this RawKind kind) => kind switch
-    {
-        RawKind.Null => "nothing",
-        RawKind.Scalar => "a value",
-        RawKind.Mapping => "a section of keys",
-        RawKind.List => "a list",
-        _ => kind.ToString(),
-    };
+    public static string Describe(this RawKind kind) =>
+        kind switch
+        {
+            RawKind.Null => "nothing",
+            RawKind.Scalar => "a value",
+            RawKind.Mapping => "a section of keys",
+            RawKind.List => "a list",
+            _ => kind.ToString(),
+        };
 }

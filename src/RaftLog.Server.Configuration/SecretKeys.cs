@@ -1,6 +1,9 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Recognizes keys whose values may be secrets, even if misspelled. Errors are logged, so they must not include such values.</summary>
+/// <summary>
+/// Recognizes keys whose values may be secrets, even if misspelled. Errors are logged, so they must not include such
+/// values.
+/// </summary>
 internal static class SecretKeys
 {
     private static readonly string[] Words = ["password", "secret"];

@@ -3,52 +3,162 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The configuration keys for authentication and authorization.</summary>
 internal static class SecurityKeys
 {
-    internal static SectionKey<BrokerOptions, SecurityOptions> Root() => new("security", o => o.Security, "Authentication, authorization and auditing.",
-        new SectionKey<SecurityOptions, AdministratorOptions>("administrator", o => o.Administrator,
-            "A bootstrap user for a cluster without users. A stored user of the same name replaces these credentials.",
-            Text<AdministratorOptions>("name", "a name", o => o.Name, (o, v) => o.Name = v,
-                "The user name. Null for no such administrator."),
-            Text<AdministratorOptions>("password", "a password", o => o.Password, (o, v) => o.Password = v,
-                "The password. Better kept in a file, or in the environment."),
-            Text<AdministratorOptions>("passwordFile", "a file", o => o.PasswordFile, (o, v) => o.PasswordFile = v,
-                "A file with the password.")),
-        new SectionKey<SecurityOptions, AuditOptions>("audit", o => o.Audit, "A destination for audit events, in addition to the broker log.",
-            Text<AuditOptions>("topic", "a topic", o => o.Topic, (o, v) => o.Topic = v, "A topic that receives authentications, denials and cluster changes as JSON. Null for none.")),
-        new ValueKey<SecurityOptions, AuthorizerKind>("authorizer",
-            new OneOf<AuthorizerKind>(("none", AuthorizerKind.None), ("observe", AuthorizerKind.Observe), ("acl", AuthorizerKind.Acl)),
-            o => o.Authorizer, (o, v) => o.Authorizer = v,
-            "ACL enforcement. `acl` denies any operation that no ACL allows. `observe` allows it, and logs the denial as a dry run. `none` allows everything."),
-        new NamesKey<SecurityOptions>("superUsers", o => o.SuperUsers,
-            "The principals that bypass ACLs, such as `[admin, 'User:CN=ops,O=Acme']`. The administrator always does."),
-        new ValueKey<SecurityOptions, bool>("allowEveryoneIfNoAcl", new TrueOrFalse(), o => o.AllowEveryoneIfNoAcl, (o, v) => o.AllowEveryoneIfNoAcl = v,
-            "Opens every resource that no ACL matches to all clients: Kafka's `allow.everyone.if.no.acl.found`. That includes the cluster, and with it the ACLs."));
+    internal static SectionKey<BrokerOptions, SecurityOptions> Root() =>
+        new(
+            "security",
+            o => o.Security,
+            "Authentication, authorization and auditing.",
+            new SectionKey<SecurityOptions, AdministratorOptions>(
+                "administrator",
+                o => o.Administrator,
+                "A bootstrap user for a cluster without users. A stored user of the same name replaces these credentials.",
+                Text<AdministratorOptions>(
+                    "name",
+                    "a name",
+                    o => o.Name,
+                    (o, v) => o.Name = v,
+                    "The user name. Null for no such administrator."
+                ),
+                Text<AdministratorOptions>(
+                    "password",
+                    "a password",
+                    o => o.Password,
+                    (o, v) => o.Password = v,
+                    "The password. Better kept in a file, or in the environment."
+                ),
+                Text<AdministratorOptions>(
+                    "passwordFile",
+                    "a file",
+                    o => o.PasswordFile,
+                    (o, v) => o.PasswordFile = v,
+                    "A file with the password."
+                )
+            ),
+            new SectionKey<SecurityOptions, AuditOptions>(
+                "audit",
+                o => o.Audit,
+                "A destination for audit events, in addition to the broker log.",
+                Text<AuditOptions>(
+                    "topic",
+                    "a topic",
+                    o => o.Topic,
+                    (o, v) => o.Topic = v,
+                    "A topic that receives authentications, denials and cluster changes as JSON. Null for none."
+                )
+            ),
+            new ValueKey<SecurityOptions, AuthorizerKind>(
+                "authorizer",
+                new OneOf<AuthorizerKind>(
+                    ("none", AuthorizerKind.None),
+                    ("observe", AuthorizerKind.Observe),
+                    ("acl", AuthorizerKind.Acl)
+                ),
+                o => o.Authorizer,
+                (o, v) => o.Authorizer = v,
+                "ACL enforcement. `acl` denies any operation that no ACL allows. `observe` allows it, and logs the denial as a dry run. `none` allows everything."
+            ),
+            new NamesKey<SecurityOptions>(
+                "superUsers",
+                o => o.SuperUsers,
+                "The principals that bypass ACLs, such as `[admin, 'User:CN=ops,O=Acme']`. The administrator always does."
+            ),
+            new ValueKey<SecurityOptions, bool>(
+                "allowEveryoneIfNoAcl",
+                new TrueOrFalse(),
+                o => o.AllowEveryoneIfNoAcl,
+                (o, v) => o.AllowEveryoneIfNoAcl = v,
+                "Opens every resource that no ACL matches to all clients: Kafka's `allow.everyone.if.no.acl.found`. That includes the cluster, and with it the ACLs."
+            )
+        );
 
-    internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() => new("sasl", o => o.Sasl,
-        "SASL authentication. Only with `security: saslTls` or `saslPlaintext`.",
-        new EnumListKey<ListenerSaslOptions, ListenerSaslMechanism>("mechanisms",
-            new OneOf<ListenerSaslMechanism>(
-                ("PLAIN", ListenerSaslMechanism.Plain), ("SCRAM-SHA-256", ListenerSaslMechanism.ScramSha256), ("SCRAM-SHA-512", ListenerSaslMechanism.ScramSha512),
-                ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer))
-            { NotSupported = ["GSSAPI"] },
-            o => o.Mechanisms,
-            "The enabled SASL mechanisms. With `PLAIN` the password itself crosses the network."),
-        new ValueKey<ListenerSaslOptions, TimeSpan?>("sessionLifetime", new Optional<TimeSpan>(new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365))),
-            o => o.SessionLifetime, (o, v) => o.SessionLifetime = v,
-            "The time until a client must re-authenticate with its current credentials (KIP-368); clients that cannot do this reconnect. Null for as long as the connection."),
-        new SectionKey<ListenerSaslOptions, ListenerOAuthOptions>("oauth", o => o.OAuth,
-            "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `jwksFile` and `jwksUrl`, OpenID Connect discovery at the issuer finds the keys.",
-            Text<ListenerOAuthOptions>("issuer", "an issuer", o => o.Issuer, (o, v) => o.Issuer = v, "The required `iss` claim."),
-            Text<ListenerOAuthOptions>("audience", "an audience", o => o.Audience, (o, v) => o.Audience = v, "The required `aud` claim."),
-            new NamesKey<ListenerOAuthOptions>("audiences", o => o.Audiences, "Several audiences, beside or instead of `audience`. A token must name one of them."),
-            Text<ListenerOAuthOptions>("jwksFile", "a file", o => o.JwksFile, (o, v) => o.JwksFile = v,
-                "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds.", alias: "keysFile"),
-            Text<ListenerOAuthOptions>("jwksUrl", "an address", o => o.JwksUrl, (o, v) => o.JwksUrl = v,
-                "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine.", alias: "keysUrl"),
-            new ValueKey<ListenerOAuthOptions, string>("nameClaim", new Text("a claim"), o => o.NameClaim, (o, v) => o.NameClaim = v,
-                "The claim that holds the user's name."),
-            new ValueKey<ListenerOAuthOptions, TimeSpan>("clockSkew", new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)), o => o.ClockSkew, (o, v) => o.ClockSkew = v,
-                "The tolerated clock skew between the issuer and the broker.")));
+    internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() =>
+        new(
+            "sasl",
+            o => o.Sasl,
+            "SASL authentication. Only with `security: saslTls` or `saslPlaintext`.",
+            new EnumListKey<ListenerSaslOptions, ListenerSaslMechanism>(
+                "mechanisms",
+                new OneOf<ListenerSaslMechanism>(
+                    ("PLAIN", ListenerSaslMechanism.Plain),
+                    ("SCRAM-SHA-256", ListenerSaslMechanism.ScramSha256),
+                    ("SCRAM-SHA-512", ListenerSaslMechanism.ScramSha512),
+                    ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer)
+                )
+                {
+                    NotSupported = ["GSSAPI"],
+                },
+                o => o.Mechanisms,
+                "The enabled SASL mechanisms. With `PLAIN` the password itself crosses the network."
+            ),
+            new ValueKey<ListenerSaslOptions, TimeSpan?>(
+                "sessionLifetime",
+                new Optional<TimeSpan>(new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365))),
+                o => o.SessionLifetime,
+                (o, v) => o.SessionLifetime = v,
+                "The time until a client must re-authenticate with its current credentials (KIP-368); clients that cannot do this reconnect. Null for as long as the connection."
+            ),
+            new SectionKey<ListenerSaslOptions, ListenerOAuthOptions>(
+                "oauth",
+                o => o.OAuth,
+                "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `jwksFile` and `jwksUrl`, OpenID Connect discovery at the issuer finds the keys.",
+                Text<ListenerOAuthOptions>(
+                    "issuer",
+                    "an issuer",
+                    o => o.Issuer,
+                    (o, v) => o.Issuer = v,
+                    "The required `iss` claim."
+                ),
+                Text<ListenerOAuthOptions>(
+                    "audience",
+                    "an audience",
+                    o => o.Audience,
+                    (o, v) => o.Audience = v,
+                    "The required `aud` claim."
+                ),
+                new NamesKey<ListenerOAuthOptions>(
+                    "audiences",
+                    o => o.Audiences,
+                    "Several audiences, beside or instead of `audience`. A token must name one of them."
+                ),
+                Text<ListenerOAuthOptions>(
+                    "jwksFile",
+                    "a file",
+                    o => o.JwksFile,
+                    (o, v) => o.JwksFile = v,
+                    "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds.",
+                    alias: "keysFile"
+                ),
+                Text<ListenerOAuthOptions>(
+                    "jwksUrl",
+                    "an address",
+                    o => o.JwksUrl,
+                    (o, v) => o.JwksUrl = v,
+                    "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine.",
+                    alias: "keysUrl"
+                ),
+                new ValueKey<ListenerOAuthOptions, string>(
+                    "nameClaim",
+                    new Text("a claim"),
+                    o => o.NameClaim,
+                    (o, v) => o.NameClaim = v,
+                    "The claim that holds the user's name."
+                ),
+                new ValueKey<ListenerOAuthOptions, TimeSpan>(
+                    "clockSkew",
+                    new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)),
+                    o => o.ClockSkew,
+                    (o, v) => o.ClockSkew = v,
+                    "The tolerated clock skew between the issuer and the broker."
+                )
+            )
+        );
 
-    private static ValueKey<TOwner, string?> Text<TOwner>(string name, string label, Func<TOwner, string?> get, Action<TOwner, string?> set, string doc, string? alias = null) =>
-        new(name, new OptionalText(new Text(label)), get, set, doc) { Alias = alias };
+    private static ValueKey<TOwner, string?> Text<TOwner>(
+        string name,
+        string label,
+        Func<TOwner, string?> get,
+        Action<TOwner, string?> set,
+        string doc,
+        string? alias = null
+    ) => new(name, new OptionalText(new Text(label)), get, set, doc) { Alias = alias };
 }

@@ -11,12 +11,20 @@ internal static class SeedText
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries))
         {
             var at = part.IndexOf('@');
-            var isSeed = at > 0
+            var isSeed =
+                at > 0
                 && int.TryParse(part.AsSpan(0, at), NumberStyles.None, CultureInfo.InvariantCulture, out _)
                 && HostAddress.TrySplit(part[(at + 1)..], out _, out _);
-            if (!isSeed) return (null, $"'{part}' is not id@host:port");
+            if (!isSeed)
+                return (null, $"'{part}' is not id@host:port");
 
-            seeds.Add(new SeedOptions { Id = int.Parse(part.AsSpan(0, at), CultureInfo.InvariantCulture), Address = part[(at + 1)..] });
+            seeds.Add(
+                new SeedOptions
+                {
+                    Id = int.Parse(part.AsSpan(0, at), CultureInfo.InvariantCulture),
+                    Address = part[(at + 1)..],
+                }
+            );
         }
 
         return (seeds, "");

@@ -5,8 +5,8 @@ using System.Text.Unicode;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// Decodes user-written files as UTF-8, or as the encoding of their byte order mark. Invalid bytes are an error: replacing them would silently change
-/// a name, which might then refer to something else.
+/// Decodes user-written files as UTF-8, or as the encoding of their byte order mark. Invalid bytes are an error:
+/// replacing them would silently change a name, which might then refer to something else.
 /// </summary>
 internal static class TextDecoder
 {
@@ -20,7 +20,9 @@ internal static class TextDecoder
     ];
 
     /// <summary>Decodes <paramref name="bytes"/> and strips any byte order mark.</summary>
-    /// <exception cref="UnreadableTextException">The bytes are not valid text. The exception gives the position and the fix.</exception>
+    /// <exception cref="UnreadableTextException">
+    /// The bytes are not valid text. The exception gives the position and the fix.
+    /// </exception>
     internal static string Decode(ReadOnlySpan<byte> bytes)
     {
         var text = DecodeKeepingInvalidBytes(bytes);
@@ -29,14 +31,16 @@ internal static class TextDecoder
     }
 
     /// <summary>
-    /// Like <see cref="Decode"/>, but keeps invalid UTF-8 bytes as <see cref="InvalidUtf8Bytes"/>, for files with ignorable parts such as comments.
+    /// Like <see cref="Decode"/>, but keeps invalid UTF-8 bytes as <see cref="InvalidUtf8Bytes"/>, for files with
+    /// ignorable parts such as comments.
     /// </summary>
     /// <exception cref="UnreadableTextException">The file as a whole cannot be decoded.</exception>
     internal static string DecodeKeepingInvalidBytes(ReadOnlySpan<byte> bytes)
     {
         foreach (var encoding in BomEncodings)
         {
-            if (bytes.StartsWith(encoding.Preamble)) return DecodeAfterBom(bytes[encoding.Preamble.Length..], encoding);
+            if (bytes.StartsWith(encoding.Preamble))
+                return DecodeAfterBom(bytes[encoding.Preamble.Length..], encoding);
         }
 
         return DecodeUtf8(bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes);
@@ -50,27 +54,44 @@ internal static class TextDecoder
         }
         catch (DecoderFallbackException)
         {
-            throw new UnreadableTextException(1, 1, $"has a {encoding.WebName} byte order mark but is not valid {encoding.WebName}; save the file as UTF-8");
+            throw new UnreadableTextException(
+                1,
+                1,
+                $"has a {encoding.WebName} byte order mark but is not valid {encoding.WebName}; save the file as UTF-8"
+            );
         }
     }
 
     private static string DecodeUtf8(ReadOnlySpan<byte> bytes)
     {
-        if (LooksLikeUtf16(bytes)) throw new UnreadableTextException(1, 1, "every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8");
+        if (LooksLikeUtf16(bytes))
+            throw new UnreadableTextException(
+                1,
+                1,
+                "every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8"
+            );
         var chars = new char[bytes.Length];
         var length = 0;
         while (true)
         {
-            var status = Utf8.ToUtf16(bytes, chars.AsSpan(length), out var read, out var written, replaceInvalidSequences: false);
+            var status = Utf8.ToUtf16(
+                bytes,
+                chars.AsSpan(length),
+                out var read,
+                out var written,
+                replaceInvalidSequences: false
+            );
             length += written;
-            if (status == OperationStatus.Done) return new string(chars, 0, length);
+            if (status == OperationStatus.Done)
+                return new string(chars, 0, length);
             chars[length++] = InvalidUtf8Bytes.ToChar(bytes[read]);
             bytes = bytes[(read + 1)..];
         }
     }
 
     /// <summary>Detects UTF-16 by its alternating zero bytes, since ASCII text in UTF-16 is also valid UTF-8.</summary>
-    private static bool LooksLikeUtf16(ReadOnlySpan<byte> bytes) => bytes.Length >= 4 && (bytes[0] == 0) != (bytes[1] == 0) && (bytes[2] == 0) != (bytes[3] == 0);
+    private static bool LooksLikeUtf16(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= 4 && (bytes[0] == 0) != (bytes[1] == 0) && (bytes[2] == 0) != (bytes[3] == 0);
 }
 
 /// <summary>A file's bytes are not valid in its text encoding.</summary>

@@ -32,20 +32,24 @@ internal abstract class ValueType<T>
 /// <summary>A whole number between two bounds, both inclusive.</summary>
 internal sealed class WholeNumber(int min, int max = int.MaxValue) : ValueType<int>
 {
-    public override string Label => max == int.MaxValue ? $"a whole number, at least {min}" : $"a whole number from {min} to {max}";
+    public override string Label =>
+        max == int.MaxValue ? $"a whole number, at least {min}" : $"a whole number from {min} to {max}";
 
     public override string Bounds => max == int.MaxValue ? $"at least {min}" : $"{min} to {max}";
 
     public override string JsonSchema => SchemaOf(allowsNull: false);
 
-    /// <summary>True if the value often contains the <c>{node.id}</c> placeholder. The JSON schema then also accepts a string.</summary>
+    /// <summary>
+    /// True if the value often contains the <c>{node.id}</c> placeholder. The JSON schema then also accepts a string.
+    /// </summary>
     public bool TakesNodeId { get; init; }
 
     public override bool TryParse(string text, out int value, out string problem)
     {
         value = 0;
         problem = InvalidValueMessage(text, Label);
-        if (!BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)) return false;
+        if (!BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+            return false;
 
         if (number < min || number > max)
         {
@@ -64,8 +68,10 @@ internal sealed class WholeNumber(int min, int max = int.MaxValue) : ValueType<i
     public string SchemaOf(bool allowsNull)
     {
         List<string> types = ["integer"];
-        if (TakesNodeId) types.Add("string");
-        if (allowsNull) types.Add("null");
+        if (TakesNodeId)
+            types.Add("string");
+        if (allowsNull)
+            types.Add("null");
         var type = types.Count == 1 ? "\"integer\"" : $"[{string.Join(", ", types.Select(t => $"\"{t}\""))}]";
         var bounds = max == int.MaxValue ? $"\"minimum\": {min}" : $"\"minimum\": {min}, \"maximum\": {max}";
         var pattern = TakesNodeId ? ", \"pattern\": \"^[0-9]*[{]node[.]id[}][0-9]*$\"" : "";
@@ -73,17 +79,21 @@ internal sealed class WholeNumber(int min, int max = int.MaxValue) : ValueType<i
     }
 
     private string OutOfRange(BigInteger value) =>
-        max == int.MaxValue && value < min ? $"must be at least {min}, is {value}" : $"must be between {min} and {max}, is {value}";
+        max == int.MaxValue && value < min
+            ? $"must be at least {min}, is {value}"
+            : $"must be between {min} and {max}, is {value}";
 }
 
 /// <summary>Bytes between two bounds, both inclusive.</summary>
 internal sealed class Size(long min, long max) : ValueType<long>
 {
-    public override string Label => $"a size from {Units.FormatSize(min)} to {Units.FormatSize(max)} (units: {Units.OfSizes})";
+    public override string Label =>
+        $"a size from {Units.FormatSize(min)} to {Units.FormatSize(max)} (units: {Units.OfSizes})";
 
     public override string Bounds => $"{Units.FormatSize(min)} to {Units.FormatSize(max)}";
 
-    public override string JsonSchema => """{ "type": ["integer", "string"], "pattern": "^[0-9.]+ ?(B|KiB|MiB|GiB|TiB)?$" }""";
+    public override string JsonSchema =>
+        """{ "type": ["integer", "string"], "pattern": "^[0-9.]+ ?(B|KiB|MiB|GiB|TiB)?$" }""";
 
     public override bool TryParse(string text, out long value, out string problem)
     {
@@ -112,10 +122,14 @@ internal sealed class Duration(TimeSpan min, TimeSpan max) : ValueType<TimeSpan>
     {
         value = TimeSpan.Zero;
         problem = InvalidValueMessage(text, Label);
-        if (!Units.TryParseMilliseconds(text, out var milliseconds)) return false;
+        if (!Units.TryParseMilliseconds(text, out var milliseconds))
+            return false;
 
         // Saturate values that overflow a TimeSpan, so that they are reported as out of range.
-        value = milliseconds > (long)TimeSpan.MaxValue.TotalMilliseconds ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(milliseconds);
+        value =
+            milliseconds > (long)TimeSpan.MaxValue.TotalMilliseconds
+                ? TimeSpan.MaxValue
+                : TimeSpan.FromMilliseconds(milliseconds);
         problem = ProblemWith(value) ?? "";
         return problem.Length == 0;
     }
@@ -146,11 +160,13 @@ internal sealed class TrueOrFalse : ValueType<bool>
 internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueType<T>
     where T : struct, Enum
 {
-    public override string Label => choices.Length == 1 ? choices[0].Word : "one of " + string.Join(", ", choices.Select(c => c.Word));
+    public override string Label =>
+        choices.Length == 1 ? choices[0].Word : "one of " + string.Join(", ", choices.Select(c => c.Word));
 
     public override string Bounds => string.Join(", ", choices.Select(c => c.Word));
 
-    public override string JsonSchema => $$"""{ "enum": [{{string.Join(", ", choices.Select(c => $"\"{c.Word}\""))}}] }""";
+    public override string JsonSchema =>
+        $$"""{ "enum": [{{string.Join(", ", choices.Select(c => $"\"{c.Word}\""))}}] }""";
 
     /// <summary>Keywords that are recognized but rejected as unsupported in this version.</summary>
     public IReadOnlyList<string> NotSupported { get; init; } = [];
@@ -159,7 +175,8 @@ internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueT
     {
         foreach (var choice in choices)
         {
-            if (!choice.Word.Equals(text, StringComparison.OrdinalIgnoreCase)) continue;
+            if (!choice.Word.Equals(text, StringComparison.OrdinalIgnoreCase))
+                continue;
             value = choice.Value;
             problem = "";
             return true;
@@ -172,7 +189,8 @@ internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueT
         return false;
     }
 
-    public override string? ProblemWith(T value) => choices.Any(c => c.Value.Equals(value)) ? null : $"'{value}' is not {Label}";
+    public override string? ProblemWith(T value) =>
+        choices.Any(c => c.Value.Equals(value)) ? null : $"'{value}' is not {Label}";
 
     public override string Format(T value) => choices.First(c => c.Value.Equals(value)).Word;
 
@@ -198,7 +216,8 @@ internal sealed class Text(string label, Func<string, bool>? isValid = null) : V
 
     public override string? ProblemWith(string value)
     {
-        if (string.IsNullOrEmpty(value)) return $"needs a value: {label}";
+        if (string.IsNullOrEmpty(value))
+            return $"needs a value: {label}";
         return isValid is null || isValid(value) ? null : InvalidValueMessage(value, label);
     }
 
@@ -234,9 +253,10 @@ internal sealed class Optional<T>(ValueType<T> inner) : ValueType<T?>
 
     public override string Bounds => inner.Bounds + ", or null";
 
-    public override string JsonSchema => inner is WholeNumber number
-        ? number.SchemaOf(allowsNull: true)
-        : inner.JsonSchema.Replace("\"string\"]", "\"string\", \"null\"]", StringComparison.Ordinal);
+    public override string JsonSchema =>
+        inner is WholeNumber number
+            ? number.SchemaOf(allowsNull: true)
+            : inner.JsonSchema.Replace("\"string\"]", "\"string\", \"null\"]", StringComparison.Ordinal);
 
     public override bool AllowsNull => true;
 

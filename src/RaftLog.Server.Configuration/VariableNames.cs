@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Recognizes environment variables with wrong separators, such as <c>RAFTLOG_NODE_ID</c> for <c>RAFTLOG__NODE__ID</c>.</summary>
+/// <summary>
+/// Recognizes environment variables with wrong separators, such as <c>RAFTLOG_NODE_ID</c> for <c>RAFTLOG__NODE__ID</c>.
+/// </summary>
 internal static class VariableNames
 {
     /// <summary>The prefix of all RaftLog variables. Many unrelated variables share it.</summary>
@@ -11,18 +13,27 @@ internal static class VariableNames
     internal const string Separator = "__";
 
     /// <summary>Reduces a name to lowercase letters and digits, for comparisons that ignore separators.</summary>
-    internal static string Normalize(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
+    internal static string Normalize(string name) =>
+        string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 
-    /// <summary>Returns the correct variable for the key that <paramref name="name"/> matches, or null if it matches none.</summary>
+    /// <summary>
+    /// Returns the correct variable for the key that <paramref name="name"/> matches, or null if it matches none.
+    /// </summary>
     internal static string? FindIntended(IReadOnlyList<ConfigKey> root, string name) =>
-        name.StartsWith(Product, StringComparison.OrdinalIgnoreCase) && Find(root, Normalize(name[Product.Length..])) is { } key ? Product + key : null;
+        name.StartsWith(Product, StringComparison.OrdinalIgnoreCase)
+        && Find(root, Normalize(name[Product.Length..])) is { } key
+            ? Product + key
+            : null;
 
     private static string? Find(IReadOnlyList<ConfigKey> keys, string normalized)
     {
         foreach (var (key, name) in keys.SelectMany(static k => k.AcceptedNames, static (k, n) => (k, n)))
         {
             var own = Normalize(name);
-            if (normalized.StartsWith(own, StringComparison.Ordinal) && FindSuffix(key, normalized[own.Length..]) is { } rest)
+            if (
+                normalized.StartsWith(own, StringComparison.Ordinal)
+                && FindSuffix(key, normalized[own.Length..]) is { } rest
+            )
             {
                 return Separator + name.ToUpperInvariant() + rest;
             }
@@ -31,7 +42,10 @@ internal static class VariableNames
         return null;
     }
 
-    /// <summary>Returns the part of the correct variable name after <paramref name="key"/>, or null if no descendant key matches.</summary>
+    /// <summary>
+    /// Returns the part of the correct variable name after <paramref name="key"/>, or null if no descendant key
+    /// matches.
+    /// </summary>
     private static string? FindSuffix(ConfigKey key, string normalized)
     {
         switch (key)
@@ -42,10 +56,14 @@ internal static class VariableNames
                 return Find(key.Children, normalized);
             case { Shape: KeyShape.List }:
                 var index = string.Concat(normalized.TakeWhile(char.IsAsciiDigit));
-                return index.Length > 0 && Find(key.Children, normalized[index.Length..]) is { } rest ? Separator + index + rest : null;
+                return index.Length > 0 && Find(key.Children, normalized[index.Length..]) is { } rest
+                    ? Separator + index + rest
+                    : null;
             case KafkaConfigsKey configs:
                 var config = configs.ConfigNames.FirstOrDefault(c => Normalize(c) == normalized);
-                return config is null ? null : Separator + config.ToUpper(CultureInfo.InvariantCulture).Replace('.', '_');
+                return config is null
+                    ? null
+                    : Separator + config.ToUpper(CultureInfo.InvariantCulture).Replace('.', '_');
             default:
                 return null;
         }

@@ -2,27 +2,35 @@ using YamlDotNet.Core;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Handles invisible whitespace that YAML rejects: tab indentation, and no-break spaces copied from web pages.</summary>
+/// <summary>
+/// Handles invisible whitespace that YAML rejects: tab indentation, and no-break spaces copied from web pages.
+/// </summary>
 internal static class WhiteSpace
 {
     private const char NoBreakSpace = '\u00a0';
 
     /// <summary>
-    /// Replaces leading tabs with spaces on comment lines and blank lines. YAML allows tabs there, but YamlDotNet does not. Positions are preserved.
+    /// Replaces leading tabs with spaces on comment lines and blank lines. YAML allows tabs there, but YamlDotNet does
+    /// not. Positions are preserved.
     /// </summary>
     internal static string ReplaceHarmlessTabs(string yaml)
     {
-        if (!yaml.Contains('\t')) return yaml;
+        if (!yaml.Contains('\t'))
+            return yaml;
         var text = yaml.ToCharArray();
         foreach (var (start, end) in Indentations(yaml))
         {
-            if (end == yaml.Length || yaml[end] is '\r' or '\n' or '#') text.AsSpan(start..end).Replace('\t', ' ');
+            if (end == yaml.Length || yaml[end] is '\r' or '\n' or '#')
+                text.AsSpan(start..end).Replace('\t', ' ');
         }
 
         return new string(text);
     }
 
-    /// <summary>Finds the whitespace that caused a syntax error. YamlDotNet reports such errors at the preceding or following token.</summary>
+    /// <summary>
+    /// Finds the whitespace that caused a syntax error. YamlDotNet reports such errors at the preceding or following
+    /// token.
+    /// </summary>
     /// <param name="yaml">The file's text.</param>
     /// <param name="error">The error.</param>
     /// <param name="lineRead">The line of the last successfully parsed event.</param>
@@ -41,7 +49,8 @@ internal static class WhiteSpace
                 return (line, tab + 1, "a tab cannot indent a line; write spaces instead");
             }
 
-            if (line < lineRead || line > error.End.Line) continue;
+            if (line < lineRead || line > error.End.Line)
+                continue;
             var colon = yaml.AsSpan(start).IndexOfAny('\n', ':');
             if (colon >= 0 && yaml.AsSpan(start + colon) is [':', NoBreakSpace, ..])
             {
@@ -55,10 +64,11 @@ internal static class WhiteSpace
     /// <summary>Returns the range of each line's leading whitespace.</summary>
     private static IEnumerable<(int Start, int End)> Indentations(string yaml)
     {
-        for (var start = 0; start < yaml.Length;)
+        for (var start = 0; start < yaml.Length; )
         {
             var end = start;
-            while (end < yaml.Length && yaml[end] is ' ' or '\t') end++;
+            while (end < yaml.Length && yaml[end] is ' ' or '\t')
+                end++;
             yield return (start, end);
             var newLine = yaml.IndexOf('\n', end);
             start = newLine < 0 ? yaml.Length : newLine + 1;

@@ -5,14 +5,16 @@ namespace RaftLog.Server.Configuration;
 
 /// <summary>Reads YAML into <see cref="RawNode"/>s from YamlDotNet's events.</summary>
 /// <remarks>
-/// The library's document model throws on the first duplicate key. Reading events allows duplicates to be reported along with other errors. A syntax
-/// error stops parsing, but the content before it is still validated.
+/// The library's document model throws on the first duplicate key. Reading events allows duplicates to be reported
+/// along with other errors. A syntax error stops parsing, but the content before it is still validated.
 /// </remarks>
 internal sealed class YamlReader
 {
     private const int DepthMax = 32;
 
-    /// <summary>Limits alias expansion. Each alias is copied, so a few lines of nested aliases could otherwise exhaust memory.</summary>
+    /// <summary>
+    /// Limits alias expansion. Each alias is copied, so a few lines of nested aliases could otherwise exhaust memory.
+    /// </summary>
     private const int CopiesMax = 10_000;
 
     private const string MergeKey = "<<";
@@ -48,10 +50,16 @@ internal sealed class YamlReader
         {
             reader.AddSyntaxError(e);
         }
-        catch (Exception e) when (e is InvalidOperationException or ArgumentException or IndexOutOfRangeException or OverflowException)
+        catch (Exception e)
+            when (e is InvalidOperationException or ArgumentException or IndexOutOfRangeException or OverflowException)
         {
-            // For some malformed text, such as a key inside an unclosed '[', the scanner throws an exception without a position.
-            errors.Add(reader.At(reader._parser.Current?.End ?? Mark.Empty), "", "not valid YAML after this position; is a bracket or quote not closed?");
+            // For some malformed text, such as a key inside an unclosed '[', the scanner throws an exception without a
+            // position.
+            errors.Add(
+                reader.At(reader._parser.Current?.End ?? Mark.Empty),
+                "",
+                "not valid YAML after this position; is a bracket or quote not closed?"
+            );
         }
 
         return root;
@@ -72,7 +80,8 @@ internal sealed class YamlReader
     private void ReadDocument(RawNode root)
     {
         _parser.Consume<StreamStart>();
-        if (!_parser.TryConsume<DocumentStart>(out _)) return;
+        if (!_parser.TryConsume<DocumentStart>(out _))
+            return;
 
         if (_parser.TryConsume<MappingStart>(out _))
         {
@@ -81,23 +90,37 @@ internal sealed class YamlReader
         else
         {
             var node = ReadNode(At(_parser.Current?.Start ?? Mark.Empty), "", depth: 1);
-            if (node.Kind != RawKind.Null) _errors.Add(node.Origin, "", $"the file must be a mapping of keys, not {node.Kind.Describe()}");
+            if (node.Kind != RawKind.Null)
+                _errors.Add(node.Origin, "", $"the file must be a mapping of keys, not {node.Kind.Describe()}");
         }
 
         _parser.Consume<DocumentEnd>();
-        if (_parser.TryConsume<DocumentStart>(out var second)) _errors.Add(At(second.Start), "", "multiple YAML documents are not supported; remove the '---'");
+        if (_parser.TryConsume<DocumentStart>(out var second))
+            _errors.Add(At(second.Start), "", "multiple YAML documents are not supported; remove the '---'");
     }
 
     private RawNode ReadNode(ConfigOrigin origin, string path, int depth)
     {
-        if (depth > DepthMax) throw new YamlException(_parser.Current!.Start, _parser.Current.End, $"nested deeper than {DepthMax} levels");
+        if (depth > DepthMax)
+            throw new YamlException(
+                _parser.Current!.Start,
+                _parser.Current.End,
+                $"nested deeper than {DepthMax} levels"
+            );
 
-        if (_parser.TryConsume<Scalar>(out var scalar)) return Anchored(scalar.Anchor, OfScalar(origin, scalar));
+        if (_parser.TryConsume<Scalar>(out var scalar))
+            return Anchored(scalar.Anchor, OfScalar(origin, scalar));
         if (_parser.TryConsume<AnchorAlias>(out var alias))
         {
             return _anchors.TryGetValue(alias.Value, out var target)
                 ? Copy(target, origin, alias, depth)
-                : throw new YamlException(alias.Start, alias.End, SecretKeys.Contains(path) ? "unknown anchor; quote a value that starts with *" : $"unknown anchor '{alias.Value}'");
+                : throw new YamlException(
+                    alias.Start,
+                    alias.End,
+                    SecretKeys.Contains(path)
+                        ? "unknown anchor; quote a value that starts with *"
+                        : $"unknown anchor '{alias.Value}'"
+                );
         }
 
         if (_parser.TryConsume<MappingStart>(out var mapping))
@@ -117,13 +140,22 @@ internal sealed class YamlReader
         return Anchored(sequence.Anchor, list);
     }
 
-    /// <summary>Expands an alias as a deep copy, so that an override can change the original and the copy independently.</summary>
+    /// <summary>
+    /// Expands an alias as a deep copy, so that an override can change the original and the copy independently.
+    /// </summary>
     private RawNode Copy(RawNode node, ConfigOrigin origin, AnchorAlias alias, int depth)
     {
-        if (depth > DepthMax || ++_copies > CopiesMax) throw new YamlException(alias.Start, alias.End, $"alias '{alias.Value}' expands to too many nodes or levels");
+        if (depth > DepthMax || ++_copies > CopiesMax)
+            throw new YamlException(
+                alias.Start,
+                alias.End,
+                $"alias '{alias.Value}' expands to too many nodes or levels"
+            );
         var copy = node.WithoutContent(origin);
-        foreach (var (name, child) in node.Children) copy.Children.Add(name, Copy(child, origin, alias, depth + 1));
-        foreach (var (index, item) in node.Items) copy.Items.Add(index, Copy(item, origin, alias, depth + 1));
+        foreach (var (name, child) in node.Children)
+            copy.Children.Add(name, Copy(child, origin, alias, depth + 1));
+        foreach (var (index, item) in node.Items)
+            copy.Items.Add(index, Copy(item, origin, alias, depth + 1));
         return copy;
     }
 
@@ -142,7 +174,8 @@ internal sealed class YamlReader
             var value = ReadNode(at, keyPath, depth);
             if (key is { Value: MergeKey, Style: ScalarStyle.Plain })
             {
-                if (merged is not null) _errors.Add(at, keyPath, "duplicate key; <<: [*one, *other] merges several sections");
+                if (merged is not null)
+                    _errors.Add(at, keyPath, "duplicate key; <<: [*one, *other] merges several sections");
                 merged ??= value;
             }
             else if (mapping.Children.TryGetValue(key.Value, out var first))
@@ -155,24 +188,33 @@ internal sealed class YamlReader
             }
         }
 
-        if (merged is not null) Merge(mapping, merged, Join(path, MergeKey));
+        if (merged is not null)
+            Merge(mapping, merged, Join(path, MergeKey));
     }
 
     /// <summary>
-    /// Adds the keys of <paramref name="merged"/>, a section or a list of sections, that the mapping lacks. The first occurrence of a key wins.
+    /// Adds the keys of <paramref name="merged"/>, a section or a list of sections, that the mapping lacks. The first
+    /// occurrence of a key wins.
     /// </summary>
     private void Merge(RawNode mapping, RawNode merged, string path)
     {
         foreach (var section in merged.Kind == RawKind.List ? merged.Items.Values : (IEnumerable<RawNode>)[merged])
         {
-            if (section.Kind != RawKind.Mapping) _errors.Add(section.Origin, path, $"can only merge a section (<<: *name), but found {section.Kind.Describe()}");
-            foreach (var (name, child) in section.Children) mapping.Children.TryAdd(name, child);
+            if (section.Kind != RawKind.Mapping)
+                _errors.Add(
+                    section.Origin,
+                    path,
+                    $"can only merge a section (<<: *name), but found {section.Kind.Describe()}"
+                );
+            foreach (var (name, child) in section.Children)
+                mapping.Children.TryAdd(name, child);
         }
     }
 
     private RawNode Anchored(AnchorName anchor, RawNode node)
     {
-        if (!anchor.IsEmpty) _anchors[anchor] = node;
+        if (!anchor.IsEmpty)
+            _anchors[anchor] = node;
         return node;
     }
 
@@ -184,7 +226,8 @@ internal sealed class YamlReader
 
     private ConfigOrigin At(Mark mark) => At((int)Math.Max(1, mark.Line), (int)Math.Max(1, mark.Column));
 
-    private ConfigOrigin At(int line, int column) => new(ConfigSource.File, line, column, $"{_fileName}:{line}:{column}");
+    private ConfigOrigin At(int line, int column) =>
+        new(ConfigSource.File, line, column, $"{_fileName}:{line}:{column}");
 
     private static string Join(string path, string key) => path.Length == 0 ? key : $"{path}.{key}";
 

@@ -5,13 +5,21 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// The records of one or more decisions, appended as one batch. Decisions from one mailbox drain share a batch, so a busy coordinator appends fewer,
-/// larger entries.
+/// The records of one or more decisions, appended as one batch. Decisions from one mailbox drain share a batch, so a
+/// busy coordinator appends fewer, larger entries.
 /// </summary>
 internal sealed class AppendBatch(CoordinatorShard shard, ITransactionWriter? writer = null) : PendingAppend(shard)
 {
     private readonly RecordBatchBuilder _builder = new(
-        writer is null ? null : new RecordBatchOptions { ProducerId = writer.ProducerId, ProducerEpoch = writer.ProducerEpoch, IsTransactional = true });
+        writer is null
+            ? null
+            : new RecordBatchOptions
+            {
+                ProducerId = writer.ProducerId,
+                ProducerEpoch = writer.ProducerEpoch,
+                IsTransactional = true,
+            }
+    );
 
     /// <summary>The transactional request that the records belong to; null if they are not transactional.</summary>
     internal ITransactionWriter? Writer => writer;

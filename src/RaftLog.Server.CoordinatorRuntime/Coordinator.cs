@@ -10,18 +10,23 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// This broker's group or transaction coordinators: one shard per local replica of the internal topic. Routes keys to shards, creates the topic on
-/// first use, and manages the shards' lifecycle.
+/// This broker's group or transaction coordinators: one shard per local replica of the internal topic. Routes keys to
+/// shards, creates the topic on first use, and manages the shards' lifecycle.
 /// </summary>
 internal class Coordinator : IDisposable
 {
     /// <summary>The interval at which shards poll for work that no event triggers.</summary>
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The first sweep runs early, so that a starting broker loads its shards before client requests arrive.</summary>
+    /// <summary>
+    /// The first sweep runs early, so that a starting broker loads its shards before client requests arrive.
+    /// </summary>
     private static readonly TimeSpan FirstSweep = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The maximum time FindCoordinator waits for shards to load, to avoid directing a client to a coordinator that is not ready.</summary>
+    /// <summary>
+    /// The maximum time FindCoordinator waits for shards to load, to avoid directing a client to a coordinator that is
+    /// not ready.
+    /// </summary>
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(1);
 
     private readonly CoordinatorServices _services;
@@ -35,40 +40,56 @@ internal class Coordinator : IDisposable
     internal Coordinator(CoordinatorServices services, CoordinatorKind kind)
     {
         (_services, _kind) = (services, kind);
-        _sweeps = services.Time.CreateTimer(static self => ((Coordinator)self!).Sweep(), this, FirstSweep, SweepInterval);
+        _sweeps = services.Time.CreateTimer(
+            static self => ((Coordinator)self!).Sweep(),
+            this,
+            FirstSweep,
+            SweepInterval
+        );
     }
 
     /// <summary>The shards whose partition this broker leads, loaded or not.</summary>
-    internal IEnumerable<CoordinatorShard> LeaderShards => _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
+    internal IEnumerable<CoordinatorShard> LeaderShards =>
+        _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
 
-    /// <summary>Posts a call to the key's shard. Fails it with NOT_COORDINATOR if the shard is not on this broker.</summary>
+    /// <summary>
+    /// Posts a call to the key's shard. Fails it with NOT_COORDINATOR if the shard is not on this broker.
+    /// </summary>
     internal void Post(string key, ShardCall call)
     {
-        if (TryLocate(key, out var partition)) Post(partition, call);
-        else call.Fail(ErrorCode.NotCoordinator);
+        if (TryLocate(key, out var partition))
+            Post(partition, call);
+        else
+            call.Fail(ErrorCode.NotCoordinator);
     }
 
     /// <summary>Posts a call to the shard of a partition of the internal topic.</summary>
     internal void Post(RaftGroupId partition, ShardCall call)
     {
-        if (!_isStopped && TryFindShard(partition, out var shard)) shard.Post(call);
-        else call.Fail(ErrorCode.NotCoordinator);
+        if (!_isStopped && TryFindShard(partition, out var shard))
+            shard.Post(call);
+        else
+            call.Fail(ErrorCode.NotCoordinator);
     }
 
     /// <summary>Finds the partition for a key. Returns false if the internal topic does not exist yet.</summary>
     internal bool TryLocate(string key, out RaftGroupId partition)
     {
         partition = default;
-        if (!_services.Cluster.Image.TryGetTopic(_kind.Topic, out var topic)) return false;
+        if (!_services.Cluster.Image.TryGetTopic(_kind.Topic, out var topic))
+            return false;
         partition = PartitionOf(topic, key);
         return true;
     }
 
     /// <summary>
-    /// Finds the partitions for keys. Waits without a timeout for the internal topic to be created, then briefly for local shards to load.
+    /// Finds the partitions for keys. Waits without a timeout for the internal topic to be created, then briefly for
+    /// local shards to load.
     /// </summary>
     /// <returns>The partitions' Raft groups in key order, or an error.</returns>
-    internal async Task<(IReadOnlyList<RaftGroupId> Partitions, ErrorCode Error)> LocateAsync(IReadOnlyCollection<string> keys)
+    internal async Task<(IReadOnlyList<RaftGroupId> Partitions, ErrorCode Error)> LocateAsync(
+        IReadOnlyCollection<string> keys
+    )
     {
         if (!_services.Cluster.Image.TryGetTopic(_kind.Topic, out var topic))
         {
@@ -85,7 +106,8 @@ internal class Coordinator : IDisposable
     /// <summary>Sweeps every shard now. Completes when the due timers have fired.</summary>
     internal Task SweepAsync()
     {
-        foreach (var shard in _shards.Values) shard.Sweep();
+        foreach (var shard in _shards.Values)
+            shard.Sweep();
         return Task.WhenAll(_shards.Values.Select(static shard => shard.WaitForLoadAsync()));
     }
 
@@ -94,7 +116,8 @@ internal class Coordinator : IDisposable
     {
         _isStopped = true;
         _sweeps.Dispose();
-        foreach (var shard in _shards.Values) shard.Detach();
+        foreach (var shard in _shards.Values)
+            shard.Detach();
     }
 
     /// <summary>Called on each sweep, before the shards are swept. Never called concurrently.</summary>
@@ -103,18 +126,23 @@ internal class Coordinator : IDisposable
         // Override for work that affects all shards.
     }
 
-    private static RaftGroupId PartitionOf(TopicImage topic, string key) => topic.GroupOf(KeyPartitioner.PartitionOf(key, topic.Partitions.Length));
+    private static RaftGroupId PartitionOf(TopicImage topic, string key) =>
+        topic.GroupOf(KeyPartitioner.PartitionOf(key, topic.Partitions.Length));
 
-    /// <summary>Waits for shards to load. Loading takes milliseconds, and not all admin clients retry after an error.</summary>
+    /// <summary>
+    /// Waits for shards to load. Loading takes milliseconds, and not all admin clients retry after an error.
+    /// </summary>
     private async Task WaitForLoadsAsync(IEnumerable<RaftGroupId> partitions)
     {
         var loads = new List<Task>();
         foreach (var id in partitions)
         {
-            if (!_isStopped && TryFindShard(id, out var shard) && shard.State != ShardState.Active) loads.Add(shard.WaitForLoadAsync());
+            if (!_isStopped && TryFindShard(id, out var shard) && shard.State != ShardState.Active)
+                loads.Add(shard.WaitForLoadAsync());
         }
 
-        if (loads.Count == 0) return;
+        if (loads.Count == 0)
+            return;
         try
         {
             await Task.WhenAll(loads).WaitAsync(LoadTimeout, _services.Time);
@@ -127,25 +155,32 @@ internal class Coordinator : IDisposable
 
     private bool TryFindShard(RaftGroupId id, [NotNullWhen(true)] out CoordinatorShard? shard)
     {
-        if (_shards.TryGetValue(id, out shard)) return true;
-        if (!_services.Partitions.TryGet(id, out var partition)) return false;
+        if (_shards.TryGetValue(id, out shard))
+            return true;
+        if (!_services.Partitions.TryGet(id, out var partition))
+            return false;
         var made = new CoordinatorShard(_services, _kind, partition);
         shard = _shards.GetOrAdd(id, made);
-        if (ReferenceEquals(shard, made)) shard.Attach();
+        if (ReferenceEquals(shard, made))
+            shard.Attach();
         return true;
     }
 
     private void Sweep()
     {
         // Skip this sweep if the previous one is still running.
-        if (_isStopped || Interlocked.Exchange(ref _isSweeping, 1) != 0) return;
+        if (_isStopped || Interlocked.Exchange(ref _isSweeping, 1) != 0)
+            return;
         try
         {
             var image = _services.Cluster.Image;
-            if (image.TryGetTopic(_kind.Topic, out var topic)) AttachAll(topic);
-            if (topic is not null) WarnIfNotCompacted(image);
+            if (image.TryGetTopic(_kind.Topic, out var topic))
+                AttachAll(topic);
+            if (topic is not null)
+                WarnIfNotCompacted(image);
             OnSweep(image);
-            foreach (var shard in _shards.Values) shard.Sweep();
+            foreach (var shard in _shards.Values)
+                shard.Sweep();
         }
         finally
         {
@@ -155,21 +190,28 @@ internal class Coordinator : IDisposable
 
     private void WarnIfNotCompacted(MetadataImage image)
     {
-        if (_hasWarnedNotCompacted || image.FormatLevel >= ClusterFeatures.CompactionLevel) return;
-        var behind = image.Brokers.Values.Where(broker => broker.Id != _services.Cluster.SelfId && broker.FormatLevelMax < ClusterFeatures.CompactionLevel);
+        if (_hasWarnedNotCompacted || image.FormatLevel >= ClusterFeatures.CompactionLevel)
+            return;
+        var behind = image.Brokers.Values.Where(broker =>
+            broker.Id != _services.Cluster.SelfId && broker.FormatLevelMax < ClusterFeatures.CompactionLevel
+        );
         var brokers = string.Join(", ", behind.Select(static broker => broker.Id));
         _hasWarnedNotCompacted = brokers.Length > 0;
-        if (_hasWarnedNotCompacted) Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
+        if (_hasWarnedNotCompacted)
+            Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
     }
 
     private void AttachAll(TopicImage topic)
     {
-        foreach (var partition in topic.Partitions) TryFindShard(topic.GroupOf(partition.Index), out _);
+        foreach (var partition in topic.Partitions)
+            TryFindShard(topic.GroupOf(partition.Index), out _);
         foreach (var (id, shard) in _shards)
         {
             // Remove a shard whose replica was closed. A reopened replica needs a new shard.
-            if (_services.Partitions.TryGet(id, out var present) && ReferenceEquals(present, shard.Partition)) continue;
-            if (_shards.TryRemove(id, out _)) shard.Detach();
+            if (_services.Partitions.TryGet(id, out var present) && ReferenceEquals(present, shard.Partition))
+                continue;
+            if (_shards.TryRemove(id, out _))
+                shard.Detach();
         }
     }
 
@@ -178,7 +220,13 @@ internal class Coordinator : IDisposable
         try
         {
             var result = await _services.Cluster.CreateInternalTopicAsync(_kind.Topic, CancellationToken.None);
-            if (result.Error != ErrorCode.None) Log.TopicNotCreated(_services.Logger, _kind.Subject, _kind.Topic, result.Message ?? result.Error.ToString());
+            if (result.Error != ErrorCode.None)
+                Log.TopicNotCreated(
+                    _services.Logger,
+                    _kind.Subject,
+                    _kind.Topic,
+                    result.Message ?? result.Error.ToString()
+                );
             return result.Error;
         }
         catch (MetadataUnavailableException e)

@@ -27,5 +27,9 @@ internal sealed record CoordinatorServices
     public required ILogger Logger { get; init; }
 
     /// <summary>The current wall-clock and monotonic time.</summary>
-    internal DecisionTime Now => new(Time.GetUtcNow().ToUnixTimeMilliseconds(), Time.GetTimestamp() / (Time.TimestampFrequency / 1000)) { IsDateTrusted = IsDateTrusted() };
+    internal DecisionTime Now =>
+        new(Time.GetUtcNow().ToUnixTimeMilliseconds(), Time.GetTimestamp() / (Time.TimestampFrequency / 1000))
+        {
+            IsDateTrusted = IsDateTrusted(),
+        };
 }

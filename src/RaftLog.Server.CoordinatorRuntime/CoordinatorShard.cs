@@ -11,31 +11,39 @@ using RaftLog.Replication.Time;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// The coordinator for one partition of an internal topic, active while this broker leads it. Loads the state, passes requests to the state machine,
-/// appends the resulting records, and sends responses once they are committed. Discards the state when leadership ends.
+/// The coordinator for one partition of an internal topic, active while this broker leads it. Loads the state, passes
+/// requests to the state machine, appends the resulting records, and sends responses once they are committed. Discards
+/// the state when leadership ends.
 /// </summary>
 /// <remarks>
-/// All work runs in the mailbox's drain loop, on a posting thread: a socket thread, a pump that completed an append, a timer or a loader. The loop
-/// never blocks. Records are replayed before they commit, so that the next decision sees them. If an append fails, the later decisions are invalid,
-/// and the shard reloads its state.
+/// All work runs in the mailbox's drain loop, on a posting thread: a socket thread, a pump that completed an append, a
+/// timer or a loader. The loop never blocks. Records are replayed before they commit, so that the next decision sees
+/// them. If an append fails, the later decisions are invalid, and the shard reloads its state.
 /// </remarks>
 internal sealed class CoordinatorShard : IPartitionWatcher
 {
-    /// <summary>The number of operations a posting thread runs before handing the drain loop to the thread pool.</summary>
+    /// <summary>
+    /// The number of operations a posting thread runs before handing the drain loop to the thread pool.
+    /// </summary>
     private const int OperationsPerDrainMax = 64;
 
-    /// <summary>A batch of this size is closed between two requests, so that the records of one request commit together.</summary>
+    /// <summary>
+    /// A batch of this size is closed between two requests, so that the records of one request commit together.
+    /// </summary>
     private const int BatchBytesTarget = 256 << 10;
 
     /// <summary>The size at which even one request's records are split. A single record may exceed it.</summary>
     private const int BatchBytesMax = 1_000_000;
 
     /// <summary>
-    /// Requests are rejected with a retriable error while more than this many bytes are uncommitted. Well below the partition's own limit.
+    /// Requests are rejected with a retriable error while more than this many bytes are uncommitted. Well below the
+    /// partition's own limit.
     /// </summary>
     private const long InFlightBytesMax = 16L << 20;
 
-    /// <summary>Timers further away than this are left to the coordinator's sweep, so that an idle shard has no timer armed.</summary>
+    /// <summary>
+    /// Timers further away than this are left to the coordinator's sweep, so that an idle shard has no timer armed.
+    /// </summary>
     internal const long TimerHorizonMs = 2000;
 
     private readonly CoordinatorServices _services;
@@ -78,12 +86,14 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>The next timer's deadline, in ms of uptime. Thread-safe.</summary>
     internal long NextTimerMs => Volatile.Read(ref _nextTimerMs);
 
-    /// <summary>The leader epoch for which the state was loaded. Records are appended only in this epoch. Drain loop only.</summary>
+    /// <summary>
+    /// The leader epoch for which the state was loaded. Records are appended only in this epoch. Drain loop only.
+    /// </summary>
     internal Term Term => _term;
 
     /// <summary>
-    /// Completes when the shard is active, or when this broker does not lead the partition. A new leader must commit its first entry and then load
-    /// before it is active. Thread-safe.
+    /// Completes when the shard is active, or when this broker does not lead the partition. A new leader must commit
+    /// its first entry and then load before it is active. Thread-safe.
     /// </summary>
     internal Task WaitForLoadAsync()
     {
@@ -109,10 +119,14 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>Posts an operation, and runs the drain loop if no other thread is running it.</summary>
     internal void Post(ShardOperation operation)
     {
-        if (_mailbox.Post(operation)) Drain();
+        if (_mailbox.Post(operation))
+            Drain();
     }
 
-    /// <summary>Runs <paramref name="work"/> in the drain loop, unless <paramref name="machine"/> has been unloaded by then. Thread-safe.</summary>
+    /// <summary>
+    /// Runs <paramref name="work"/> in the drain loop, unless <paramref name="machine"/> has been unloaded by then.
+    /// Thread-safe.
+    /// </summary>
     internal void Post(HostedMachine machine, Action work) => Post(new MachineWork(machine, work));
 
     /// <inheritdoc/>
@@ -121,7 +135,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         // This is called on every commit, but only leadership changes matter.
         var status = partition.Status;
         var servable = IsServable(status) ? status.LeaderEpoch.Value : -1;
-        if (servable != Volatile.Read(ref _servedTerm)) Post(new Reconcile());
+        if (servable != Volatile.Read(ref _servedTerm))
+            Post(new Reconcile());
     }
 
     /// <summary>Polls for work that no event triggers: distant timers and load retries.</summary>
@@ -132,10 +147,15 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>Serves a request, or fails it if the shard is inactive or overloaded.</summary>
     internal void Serve(ShardCall call)
     {
-        if (State == ShardState.Idle) ReconcileNow();
+        if (State == ShardState.Idle)
+            ReconcileNow();
         if (State != ShardState.Active)
         {
-            call.Fail(State == ShardState.Loading || _partition.Status.IsLeader ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator);
+            call.Fail(
+                State == ShardState.Loading || _partition.Status.IsLeader
+                    ? ErrorCode.CoordinatorLoadInProgress
+                    : ErrorCode.NotCoordinator
+            );
             return;
         }
 
@@ -147,24 +167,29 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
 
         ApplyMetadata();
-        if (_open?.Bytes >= BatchBytesTarget) Flush();
+        if (_open?.Bytes >= BatchBytesTarget)
+            Flush();
         call.Serve(_machine!, _services.Now); // non-null while active
     }
 
     /// <summary>
-    /// Appends a record, which the state machine replays immediately. Records from one drain share a batch, except that each transactional
-    /// <paramref name="writer"/> gets a separate batch.
+    /// Appends a record, which the state machine replays immediately. Records from one drain share a batch, except that
+    /// each transactional <paramref name="writer"/> gets a separate batch.
     /// </summary>
     internal void Append(byte[] key, byte[]? value, long timestampMs, ITransactionWriter? writer = null)
     {
-        if (_open is { } open && (open.Writer != writer || open.Bytes + key.Length + (value?.Length ?? 0) > BatchBytesMax)) Flush();
+        if (
+            _open is { } open
+            && (open.Writer != writer || open.Bytes + key.Length + (value?.Length ?? 0) > BatchBytesMax)
+        )
+            Flush();
         _open ??= new AppendBatch(this, writer);
         _open.Add(key, value, timestampMs);
     }
 
     /// <summary>
-    /// Appends a marker after all records so far. <paramref name="completed"/> is called in the drain loop once the marker is committed or rejected,
-    /// unless the state machine is unloaded first.
+    /// Appends a marker after all records so far. <paramref name="completed"/> is called in the drain loop once the
+    /// marker is committed or rejected, unless the state machine is unloaded first.
     /// </summary>
     internal void AppendMarker(in TransactionMarker marker, MarkerKind kind, Action<ProduceOutcome> completed)
     {
@@ -176,22 +201,28 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>
-    /// Sends a response once all records so far are committed, and a quorum has confirmed that this broker was still leader after the decision.
+    /// Sends a response once all records so far are committed, and a quorum has confirmed that this broker was still
+    /// leader after the decision.
     /// </summary>
     internal void Respond(ShardCall call, object response)
     {
         // The open batch is submitted after this decision, so its commit satisfies both conditions.
-        if (_open is { } open) open.AddResponse(new CoordinatorResponse(call, response));
-        else _unconfirmed.Add(new CoordinatorResponse(call, response), _inFlight.Newest);
+        if (_open is { } open)
+            open.AddResponse(new CoordinatorResponse(call, response));
+        else
+            _unconfirmed.Add(new CoordinatorResponse(call, response), _inFlight.Newest);
     }
 
     /// <summary>
-    /// Calls <paramref name="action"/> in the drain loop once all records so far are committed, unless the state machine is unloaded first.
+    /// Calls <paramref name="action"/> in the drain loop once all records so far are committed, unless the state
+    /// machine is unloaded first.
     /// </summary>
     internal void WhenCommitted(Action action)
     {
-        if (LastPending() is { } batch) batch.Committed += action;
-        else action();
+        if (LastPending() is { } batch)
+            batch.Committed += action;
+        else
+            action();
     }
 
     /// <summary>The state machine; null unless the shard is active.</summary>
@@ -203,7 +234,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>Handles a finished or failed load.</summary>
     internal void Loaded(ShardLoader loader)
     {
-        if (!IsWaitingFor(loader)) return;
+        if (!IsWaitingFor(loader))
+            return;
         Volatile.Write(ref _loader, null);
         if (loader.HasFailed)
         {
@@ -212,11 +244,20 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             return;
         }
 
-        if (loader.SkippedCount > 0) Log.RecordsSkipped(_services.Logger, _partition.Name, loader.SkippedCount, _kind.Subject);
+        if (loader.SkippedCount > 0)
+            Log.RecordsSkipped(_services.Logger, _partition.Name, loader.SkippedCount, _kind.Subject);
         var tookMs = _services.Now.UptimeMs - _loadingSinceMs;
         var machine = loader.Machine;
         var level = LevelOf(machine);
-        Log.Loaded(_services.Logger, level, _kind.Subject, _partition.Name, machine.Contents, loader.RecordsCount, tookMs);
+        Log.Loaded(
+            _services.Logger,
+            level,
+            _kind.Subject,
+            _partition.Name,
+            machine.Contents,
+            loader.RecordsCount,
+            tookMs
+        );
         BeginLeading(machine);
     }
 
@@ -225,8 +266,10 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         if (!_inFlight.MarkCompleted(batch))
         {
-            // The batch belongs to an unloaded state machine, whose requests have already failed. Reload once no such batch remains.
-            if (_inFlight.AllCompleted) ReconcileNow();
+            // The batch belongs to an unloaded state machine, whose requests have already failed. Reload once no such
+            // batch remains.
+            if (_inFlight.AllCompleted)
+                ReconcileNow();
             return;
         }
 
@@ -253,18 +296,21 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>Handles the result of a quorum check that this broker still leads in the loaded term.</summary>
     internal void Confirmed(UnconfirmedResponses.Round round)
     {
-        if (!_unconfirmed.TryTake(round)) return;
+        if (!_unconfirmed.TryTake(round))
+            return;
 
-        // Leadership within a term is continuous. If this broker still leads the term, it got the confirmation as leader, not as a follower of
-        // another leader.
+        // Leadership within a term is continuous. If this broker still leads the term, it got the confirmation as
+        // leader, not as a follower of another leader.
         var status = _partition.Status;
         if (!round.IsConfirmed || !IsServable(status) || status.LeaderEpoch != _term)
         {
-            foreach (var pending in round.Responses) ((ShardCall)pending.Handle).Fail(ErrorCode.NotCoordinator);
+            foreach (var pending in round.Responses)
+                ((ShardCall)pending.Handle).Fail(ErrorCode.NotCoordinator);
         }
         else if (round.After is { } batch && _inFlight.All.Contains(batch))
         {
-            foreach (var pending in round.Responses) batch.AddResponse(pending);
+            foreach (var pending in round.Responses)
+                batch.AddResponse(pending);
         }
         else
         {
@@ -276,24 +322,32 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     internal void FireTimers()
     {
         var now = _services.Now;
-        for (var i = 0; i < OperationsPerDrainMax && IsTimerDue(now); i++) _machine!.FireNextTimer(now); // a due timer implies an active shard
-        if (IsTimerDue(now)) Post(new MoreTimers());
+        // a due timer implies an active shard
+        for (var i = 0; i < OperationsPerDrainMax && IsTimerDue(now); i++)
+            _machine!.FireNextTimer(now);
+        if (IsTimerDue(now))
+            Post(new MoreTimers());
     }
 
-    private bool IsTimerDue(in DecisionTime now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs; // non-null while active
+    // non-null while active
+    private bool IsTimerDue(in DecisionTime now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs;
 
     private static bool IsServable(in PartitionStatus status) =>
-        status.IsLeader && status.CanServe && status.Health is not (ReplicaHealth.Failed or ReplicaHealth.Damaged or ReplicaHealth.Closed);
+        status.IsLeader
+        && status.CanServe
+        && status.Health is not (ReplicaHealth.Failed or ReplicaHealth.Damaged or ReplicaHealth.Closed);
 
-    private static ErrorCode ErrorOf(ProduceStatus status) => status switch
-    {
-        ProduceStatus.NotEnoughReplicas or ProduceStatus.Overloaded => ErrorCode.CoordinatorNotAvailable,
-        _ => ErrorCode.NotCoordinator,
-    };
+    private static ErrorCode ErrorOf(ProduceStatus status) =>
+        status switch
+        {
+            ProduceStatus.NotEnoughReplicas or ProduceStatus.Overloaded => ErrorCode.CoordinatorNotAvailable,
+            _ => ErrorCode.NotCoordinator,
+        };
 
     private static void Deliver(IReadOnlyList<CoordinatorResponse> responses)
     {
-        foreach (var pending in responses) ((ShardCall)pending.Handle).Respond(pending.Response);
+        foreach (var pending in responses)
+            ((ShardCall)pending.Handle).Respond(pending.Response);
     }
 
     private void Drain()
@@ -306,7 +360,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
                 // Flush this drain's records as one batch. That may post more operations or completions.
                 EndDrain();
                 operation = _mailbox.TakeOrRelease();
-                if (operation is null) return;
+                if (operation is null)
+                    return;
             }
 
             Run(operation);
@@ -325,7 +380,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     private void ContinueDrain()
     {
-        if (_mailbox.TakeOrRelease() is not { } operation) return;
+        if (_mailbox.TakeOrRelease() is not { } operation)
+            return;
         Run(operation);
         Drain();
     }
@@ -336,12 +392,14 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         {
             operation.Execute(this);
         }
-#pragma warning disable CA1031 // The shard's fault boundary: a broken invariant reloads the shard instead of crashing the broker.
+        // The shard's fault boundary: a broken invariant reloads the shard instead of crashing the broker.
+#pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031
         {
             Log.ShardBroke(_services.Logger, _kind.Subject, _partition.Name, e);
-            if (operation is ShardCall call) call.Fail(ErrorCode.UnknownServerError);
+            if (operation is ShardCall call)
+                call.Fail(ErrorCode.UnknownServerError);
             Unload(ErrorCode.NotCoordinator, reason: null);
         }
     }
@@ -350,16 +408,20 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         var status = _partition.Status;
         var isServable = !_isStopped && IsServable(status);
-        if (State != ShardState.Idle && (!isServable || status.LeaderEpoch != _term)) Unload(ErrorCode.NotCoordinator, ReasonOf(status));
-        if (State != ShardState.Idle && HasMissedRecords(status)) Unload(ErrorCode.CoordinatorLoadInProgress, reason: null);
-        if (State == ShardState.Idle && isServable && _inFlight.AllCompleted) BeginLoading(status);
-        if (State == ShardState.Idle && (_isStopped || !status.IsLeader)) CompleteLoadWaiters();
+        if (State != ShardState.Idle && (!isServable || status.LeaderEpoch != _term))
+            Unload(ErrorCode.NotCoordinator, ReasonOf(status));
+        if (State != ShardState.Idle && HasMissedRecords(status))
+            Unload(ErrorCode.CoordinatorLoadInProgress, reason: null);
+        if (State == ShardState.Idle && isServable && _inFlight.AllCompleted)
+            BeginLoading(status);
+        if (State == ShardState.Idle && (_isStopped || !status.IsLeader))
+            CompleteLoadWaiters();
         Volatile.Write(ref _servedTerm, State == ShardState.Idle ? -1 : _term.Value);
     }
 
     /// <summary>
-    /// True if records were committed that the load did not read. An append that failed on a full disk stays in the log beyond the next load's end
-    /// offset, and commits once there is space.
+    /// True if records were committed that the load did not read. An append that failed on a full disk stays in the log
+    /// beyond the next load's end offset, and commits once there is space.
     /// </summary>
     private bool HasMissedRecords(in PartitionStatus status) => status.HighWatermark > _unreadFrom;
 
@@ -378,7 +440,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         Volatile.Write(ref _loader, loader);
         _loadingSinceMs = _services.Now.UptimeMs;
         State = ShardState.Loading;
-        if (loader.TryStart()) return;
+        if (loader.TryStart())
+            return;
         Volatile.Write(ref _loader, null);
         BecomeIdle();
     }
@@ -396,23 +459,30 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>Logs empty shards at Debug level, because most shards of a small cluster are empty.</summary>
     private static LogLevel LevelOf(HostedMachine machine) => machine.Count > 0 ? LogLevel.Information : LogLevel.Debug;
 
-    private static string? ReasonOf(ProduceStatus rejection, in PartitionStatus status) => rejection switch
-    {
-        ProduceStatus.NotEnoughReplicas => "the partition has too few in-sync replicas (ISR) to accept writes; clients will retry",
-        ProduceStatus.Overloaded => "the partition has too much uncommitted data; clients will retry",
-        ProduceStatus.InvalidProducerEpoch or ProduceStatus.InvalidTransactionState => "the partition rejected a transactional batch; reloading the coordinator state",
-        _ => ReasonOf(status),
-    };
+    private static string? ReasonOf(ProduceStatus rejection, in PartitionStatus status) =>
+        rejection switch
+        {
+            ProduceStatus.NotEnoughReplicas =>
+                "the partition has too few in-sync replicas (ISR) to accept writes; clients will retry",
+            ProduceStatus.Overloaded => "the partition has too much uncommitted data; clients will retry",
+            ProduceStatus.InvalidProducerEpoch or ProduceStatus.InvalidTransactionState =>
+                "the partition rejected a transactional batch; reloading the coordinator state",
+            _ => ReasonOf(status),
+        };
 
-    private static string? ReasonOf(in PartitionStatus status) => status switch
-    {
-        { Health: ReplicaHealth.Closed } => null,
-        { Health: ReplicaHealth.Failed or ReplicaHealth.Damaged } => "the local replica is corrupt or has failed (see earlier log messages); clients will look for a new coordinator",
-        { IsLeader: true } => "it was re-elected as the partition leader; reloading the coordinator state",
-        _ => "it is no longer the partition leader; clients will find the new coordinator",
-    };
+    private static string? ReasonOf(in PartitionStatus status) =>
+        status switch
+        {
+            { Health: ReplicaHealth.Closed } => null,
+            { Health: ReplicaHealth.Failed or ReplicaHealth.Damaged } =>
+                "the local replica is corrupt or has failed (see earlier log messages); clients will look for a new coordinator",
+            { IsLeader: true } => "it was re-elected as the partition leader; reloading the coordinator state",
+            _ => "it is no longer the partition leader; clients will find the new coordinator",
+        };
 
-    /// <summary>Unloads the state. Pending requests fail with an error that makes clients retry or rediscover the coordinator.</summary>
+    /// <summary>
+    /// Unloads the state. Pending requests fail with an error that makes clients retry or rediscover the coordinator.
+    /// </summary>
     /// <param name="error">The error for pending requests.</param>
     /// <param name="reason">The reason to log; null to log nothing.</param>
     private void Unload(ErrorCode error, string? reason)
@@ -421,10 +491,12 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _machine?.Unload(error);
         foreach (var batch in _inFlight.All.Append(_open).OfType<PendingAppend>())
         {
-            foreach (var pending in batch.Responses) ((ShardCall)pending.Handle).Fail(error);
+            foreach (var pending in batch.Responses)
+                ((ShardCall)pending.Handle).Fail(error);
         }
 
-        foreach (var pending in _unconfirmed.TakeAll()) ((ShardCall)pending.Handle).Fail(error);
+        foreach (var pending in _unconfirmed.TakeAll())
+            ((ShardCall)pending.Handle).Fail(error);
         if (reason is not null && _machine is { } machine)
         {
             var level = LevelOf(machine);
@@ -446,7 +518,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     private void CompleteLoadWaiters()
     {
-        foreach (var pending in _loadWaiters) pending.TrySetResult();
+        foreach (var pending in _loadWaiters)
+            pending.TrySetResult();
         _loadWaiters.Clear();
     }
 
@@ -455,7 +528,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private void Flush()
     {
         _unconfirmed.Confirm();
-        if (_open is not { } batch) return;
+        if (_open is not { } batch)
+            return;
         _open = null;
         _inFlight.Add(batch);
         batch.Produce(_partition, _services.Payloads, _term);
@@ -463,18 +537,24 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     private void ArmTimer()
     {
-        var next = State == ShardState.Active ? _machine!.NextTimerMs ?? long.MaxValue : long.MaxValue; // non-null while active
+        // non-null while active
+        var next = State == ShardState.Active ? _machine!.NextTimerMs ?? long.MaxValue : long.MaxValue;
         Volatile.Write(ref _nextTimerMs, next);
-        if (next == long.MaxValue) return;
+        if (next == long.MaxValue)
+            return;
         var delayMs = next - _services.Now.UptimeMs;
-        if (delayMs < TimerHorizonMs) _wake.Arm(_services.Deadlines, next, Math.Max(delayMs, 0));
+        if (delayMs < TimerHorizonMs)
+            _wake.Arm(_services.Deadlines, next, Math.Max(delayMs, 0));
     }
 
-    /// <summary>Refreshes the metadata, so that a request sees every topic and config committed before it arrived.</summary>
+    /// <summary>
+    /// Refreshes the metadata, so that a request sees every topic and config committed before it arrived.
+    /// </summary>
     private void ApplyMetadata()
     {
         var image = _services.Cluster.Image;
-        if (ReferenceEquals(image, _appliedImage) || _machine is null) return;
+        if (ReferenceEquals(image, _appliedImage) || _machine is null)
+            return;
         _appliedImage = image;
         _machine.ApplyMetadata(image);
     }
@@ -491,7 +571,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         internal override void Execute(CoordinatorShard shard)
         {
-            if (ReferenceEquals(shard._machine, machine)) work();
+            if (ReferenceEquals(shard._machine, machine))
+                work();
         }
     }
 
@@ -534,7 +615,9 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         internal override void Execute(CoordinatorShard shard) => shard.SweepNow();
     }
 
-    /// <summary>The shard's single entry in the broker's deadline wheel, rescheduled for the state machine's next timer.</summary>
+    /// <summary>
+    /// The shard's single entry in the broker's deadline wheel, rescheduled for the state machine's next timer.
+    /// </summary>
     private sealed class TimerWake(CoordinatorShard shard) : Deadline
     {
         private long _dueMs;
@@ -545,7 +628,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             if (_isArmed)
             {
                 // If the entry is already firing, the drain loop rearms it after handling the expiry.
-                if (_dueMs <= dueMs || !wheel.Cancel(this)) return;
+                if (_dueMs <= dueMs || !wheel.Cancel(this))
+                    return;
             }
 
             (_isArmed, _dueMs) = (true, dueMs);

@@ -6,9 +6,9 @@ using RaftLog.Records;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// A shard's interface to a decide-and-replay state machine (ADR 0009). An instance is loaded, activated and unloaded within one leader term. It
-/// executes decisions with <see cref="CoordinatorShard.Append"/>, <see cref="CoordinatorShard.Respond"/> and
-/// <see cref="CoordinatorShard.WhenCommitted"/>.
+/// A shard's interface to a decide-and-replay state machine (ADR 0009). An instance is loaded, activated and unloaded
+/// within one leader term. It executes decisions with <see cref="CoordinatorShard.Append"/>,
+/// <see cref="CoordinatorShard.Respond"/> and <see cref="CoordinatorShard.WhenCommitted"/>.
 /// </summary>
 /// <remarks>Not thread-safe. Owned first by the loader, then by the shard's drain loop, which must not block.</remarks>
 internal abstract class HostedMachine
@@ -19,7 +19,9 @@ internal abstract class HostedMachine
     /// <summary>A summary for log messages, such as "3 groups with 12 committed offsets".</summary>
     internal abstract string Contents { get; }
 
-    /// <summary>When to call <see cref="FireNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.</summary>
+    /// <summary>
+    /// When to call <see cref="FireNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.
+    /// </summary>
     internal abstract long? NextTimerMs { get; }
 
     /// <summary>True while a change of the coordinator would restart work in progress.</summary>
@@ -36,7 +38,8 @@ internal abstract class HostedMachine
     }
 
     /// <summary>
-    /// Updates settings and topics from the metadata. Called before activation, and before a call or sweep if the metadata has changed.
+    /// Updates settings and topics from the metadata. Called before activation, and before a call or sweep if the
+    /// metadata has changed.
     /// </summary>
     internal abstract void ApplyMetadata(MetadataImage image);
 
@@ -46,6 +49,8 @@ internal abstract class HostedMachine
     /// <summary>Fires the next due timer.</summary>
     internal abstract void FireNextTimer(in DecisionTime now);
 
-    /// <summary>Unloads the state machine: fails its pending calls with <paramref name="error"/>, and stops its background work.</summary>
+    /// <summary>
+    /// Unloads the state machine: fails its pending calls with <paramref name="error"/>, and stops its background work.
+    /// </summary>
     internal abstract void Unload(ErrorCode error);
 }

@@ -9,6 +9,9 @@ internal interface ITransactionWriter
 
     short ProducerEpoch { get; }
 
-    /// <summary>Called when the partition rejects the records, before the shard fails all pending requests with a retriable error.</summary>
+    /// <summary>
+    /// Called when the partition rejects the records, before the shard fails all pending requests with a retriable
+    /// error.
+    /// </summary>
     void Rejected(ProduceStatus status);
 }

@@ -3,12 +3,12 @@ using System.Diagnostics.CodeAnalysis;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// Tracks a shard's batches from append to commit. Completions arrive on arbitrary threads and may be reordered. This class releases batches in
-/// append order, which is also commit order.
+/// Tracks a shard's batches from append to commit. Completions arrive on arbitrary threads and may be reordered. This
+/// class releases batches in append order, which is also commit order.
 /// </summary>
 /// <remarks>
-/// Each load of the shard starts a new incarnation (<c>Generation</c>). Batches of earlier incarnations are counted until they complete, but no request
-/// waits for them. Not thread-safe; only the shard's drain loop calls it.
+/// Each load of the shard starts a new incarnation (<c>Generation</c>). Batches of earlier incarnations are counted
+/// until they complete, but no request waits for them. Not thread-safe; only the shard's drain loop calls it.
 /// </remarks>
 internal sealed class InFlightBatches
 {
@@ -51,9 +51,11 @@ internal sealed class InFlightBatches
     /// <summary>Removes the oldest batch if it has completed.</summary>
     internal bool TryTakeOldest([NotNullWhen(true)] out PendingAppend? batch)
     {
-        if (!_batches.TryPeek(out batch) || !batch.IsCompleted) return false;
+        if (!_batches.TryPeek(out batch) || !batch.IsCompleted)
+            return false;
         _batches.Dequeue();
-        if (_batches.Count == 0) _newest = null;
+        if (_batches.Count == 0)
+            _newest = null;
         Bytes -= batch.Bytes;
         return true;
     }

@@ -6,21 +6,63 @@ namespace RaftLog.Server.CoordinatorRuntime;
 /// <summary>Log messages shared by group and transaction coordinators. Event ids 4200-4205 and 4211.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(EventId = 4200, Message = "This broker coordinates the {Subject} of {Partition}: {Contents}, read from {Records} records in {Milliseconds} ms")]
-    internal static partial void Loaded(ILogger logger, LogLevel level, string subject, TopicPartition partition, string contents, long records, long milliseconds);
+    [LoggerMessage(
+        EventId = 4200,
+        Message = "This broker coordinates the {Subject} of {Partition}: {Contents}, read from {Records} records in {Milliseconds} ms"
+    )]
+    internal static partial void Loaded(
+        ILogger logger,
+        LogLevel level,
+        string subject,
+        TopicPartition partition,
+        string contents,
+        long records,
+        long milliseconds
+    );
 
-    [LoggerMessage(EventId = 4201, Message = "This broker no longer coordinates the {Subject} of {Partition} ({Contents}): {Reason}")]
-    internal static partial void LetGo(ILogger logger, LogLevel level, string subject, TopicPartition partition, string contents, string reason);
+    [LoggerMessage(
+        EventId = 4201,
+        Message = "This broker no longer coordinates the {Subject} of {Partition} ({Contents}): {Reason}"
+    )]
+    internal static partial void LetGo(
+        ILogger logger,
+        LogLevel level,
+        string subject,
+        TopicPartition partition,
+        string contents,
+        string reason
+    );
 
-    [LoggerMessage(4202, LogLevel.Warning, "Skipped unreadable records in {Partition}: {Records} records about {Subject}. They are kept but ignored; they may be corrupt, or written by a newer release")]
+    [LoggerMessage(
+        4202,
+        LogLevel.Warning,
+        "Skipped unreadable records in {Partition}: {Records} records about {Subject}. They are kept but ignored; they may be corrupt, or written by a newer release"
+    )]
     internal static partial void RecordsSkipped(ILogger logger, TopicPartition partition, long records, string subject);
 
-    [LoggerMessage(4203, LogLevel.Error, "Unexpected error in the coordinator for the {Subject} of {Partition}; reloading its state. This is a bug in RaftLog: please report it")]
-    internal static partial void ShardBroke(ILogger logger, string subject, TopicPartition partition, Exception exception);
+    [LoggerMessage(
+        4203,
+        LogLevel.Error,
+        "Unexpected error in the coordinator for the {Subject} of {Partition}; reloading its state. This is a bug in RaftLog: please report it"
+    )]
+    internal static partial void ShardBroke(
+        ILogger logger,
+        string subject,
+        TopicPartition partition,
+        Exception exception
+    );
 
-    [LoggerMessage(4211, LogLevel.Warning, "{Topic} is not compacted and keeps growing until every broker supports format level {FormatLevel}. Upgrade or unregister these brokers: {Brokers}")]
+    [LoggerMessage(
+        4211,
+        LogLevel.Warning,
+        "{Topic} is not compacted and keeps growing until every broker supports format level {FormatLevel}. Upgrade or unregister these brokers: {Brokers}"
+    )]
     internal static partial void NotCompacted(ILogger logger, string topic, int formatLevel, string brokers);
 
-    [LoggerMessage(4205, LogLevel.Warning, "Clients cannot use {Subject} yet, because the topic {Topic} cannot be created: {Reason}. Creation is retried on each client request")]
+    [LoggerMessage(
+        4205,
+        LogLevel.Warning,
+        "Clients cannot use {Subject} yet, because the topic {Topic} cannot be created: {Reason}. Creation is retried on each client request"
+    )]
     internal static partial void TopicNotCreated(ILogger logger, string subject, string topic, string reason);
 }

@@ -10,6 +10,12 @@ internal sealed class MarkerAppend(CoordinatorShard shard) : PendingAppend(shard
     internal override int Bytes => RecordBatchHeader.Bytes;
 
     /// <summary>A marker is replayed only after it commits, so a rejected marker leaves nothing to undo.</summary>
-    internal override bool HasFailed => Outcome.Status
-        is not (ProduceStatus.Ok or ProduceStatus.CoordinatorFenced or ProduceStatus.InvalidProducerEpoch or ProduceStatus.InvalidTransactionState);
+    internal override bool HasFailed =>
+        Outcome.Status
+            is not (
+                ProduceStatus.Ok
+                or ProduceStatus.CoordinatorFenced
+                or ProduceStatus.InvalidProducerEpoch
+                or ProduceStatus.InvalidTransactionState
+            );
 }

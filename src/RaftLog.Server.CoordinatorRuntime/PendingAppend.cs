@@ -11,7 +11,9 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
     /// <summary>The batch size in bytes.</summary>
     internal abstract int Bytes { get; }
 
-    /// <summary>True if the append failed, so the state machine may differ from the log. Valid after completion.</summary>
+    /// <summary>
+    /// True if the append failed, so the state machine may differ from the log. Valid after completion.
+    /// </summary>
     internal abstract bool HasFailed { get; }
 
     /// <summary>The result of the append. Valid after completion.</summary>

@@ -7,11 +7,13 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// Rebuilds a coordinator's state by reading its whole partition in chunks, on I/O threads. The loader owns the state machine until it finishes.
+/// Rebuilds a coordinator's state by reading its whole partition in chunks, on I/O threads. The loader owns the state
+/// machine until it finishes.
 /// </summary>
 /// <remarks>
-/// Compaction may run concurrently, because a removed record has a later record with the same key. But compaction could also remove a tombstone or
-/// marker for records that were already read, so the load is abandoned if the compaction horizon advances.
+/// Compaction may run concurrently, because a removed record has a later record with the same key. But compaction could
+/// also remove a tombstone or marker for records that were already read, so the load is abandoned if the compaction
+/// horizon advances.
 /// </remarks>
 internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
 {
@@ -26,9 +28,22 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     private readonly MissingMarkers _missing;
     private Offset _next;
 
-    internal ShardLoader(CoordinatorShard shard, Partition partition, IBlockingThreads threads, HostedMachine machine, in PartitionStatus status)
+    internal ShardLoader(
+        CoordinatorShard shard,
+        Partition partition,
+        IBlockingThreads threads,
+        HostedMachine machine,
+        in PartitionStatus status
+    )
     {
-        (_shard, _partition, _threads, Machine, _next, _end) = (shard, partition, threads, machine, status.LogStartOffset, status.HighWatermark);
+        (_shard, _partition, _threads, Machine, _next, _end) = (
+            shard,
+            partition,
+            threads,
+            machine,
+            status.LogStartOffset,
+            status.HighWatermark
+        );
         _missing = new MissingMarkers(status.LastStableOffset);
         _horizon = partition.CompactionHorizon;
     }
@@ -56,13 +71,15 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
             HasFailed = !TryReadChunk() || _partition.CompactionHorizon != _horizon;
             if (HasFailed || _next >= _end)
             {
-                foreach (var abort in _missing.Aborts) Machine.LoadMarker(abort);
+                foreach (var abort in _missing.Aborts)
+                    Machine.LoadMarker(abort);
                 _shard.Post(this);
                 return;
             }
 
             // The I/O queue is full. Read the next piece here instead of dropping what was read before.
-            if (_threads.TryRun(this)) return;
+            if (_threads.TryRun(this))
+                return;
         }
     }
 
@@ -75,14 +92,17 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         using var batches = read.Batches;
         if (read.Status == ReadStatus.Corrupt)
         {
-            // Skip the corrupt range, which no replica can repair. Failing the load would cost groups all their offsets instead of a few.
+            // Skip the corrupt range, which no replica can repair. Failing the load would cost groups all their offsets
+            // instead of a few.
             SkippedCount++;
             _next = read.CorruptRangeEnd;
             return true;
         }
 
-        if (read.Status != ReadStatus.Ok || batches is null || batches.Batches.Count == 0) return false;
-        foreach (var batch in batches.Batches) Load(batch.Span);
+        if (read.Status != ReadStatus.Ok || batches is null || batches.Batches.Count == 0)
+            return false;
+        foreach (var batch in batches.Batches)
+            Load(batch.Span);
         _next = batches.EndOffset;
         return true;
     }
@@ -93,20 +113,24 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         _missing.Track(header);
         if (header.IsControl)
         {
-            if (ControlBatch.TryRead(batch, out var marker)) Machine.LoadMarker(marker);
+            if (ControlBatch.TryRead(batch, out var marker))
+                Machine.LoadMarker(marker);
             return;
         }
 
         using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
         var records = reader.Records;
-        while (records.MoveNext()) Load(header, records.Current);
-        if (reader.Fault != RecordFault.None || records.Fault != RecordFault.None) SkippedCount++;
+        while (records.MoveNext())
+            Load(header, records.Current);
+        if (reader.Fault != RecordFault.None || records.Fault != RecordFault.None)
+            SkippedCount++;
     }
 
     private void Load(in RecordBatchHeader header, in RecordView view)
     {
         RecordsCount++;
-        if (view.Key.IsNull || !TryLoad(header, view)) SkippedCount++;
+        if (view.Key.IsNull || !TryLoad(header, view))
+            SkippedCount++;
     }
 
     private bool TryLoad(in RecordBatchHeader header, in RecordView view)

@@ -1,11 +1,12 @@
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// A shard's FIFO queue of operations. The thread that finds the shard free drains the mailbox; other threads only enqueue
-/// (docs/internals/group-coordinator.md, The shell).
+/// A shard's FIFO queue of operations. The thread that finds the shard free drains the mailbox; other threads only
+/// enqueue (docs/internals/group-coordinator.md, The shell).
 /// </summary>
 /// <remarks>
-/// The size is bounded by the posters: the in-flight requests of each connection, plus the shard's own completions, load and timer.
+/// The size is bounded by the posters: the in-flight requests of each connection, plus the shard's own completions,
+/// load and timer.
 /// </remarks>
 internal sealed class ShardMailbox
 {
@@ -20,10 +21,13 @@ internal sealed class ShardMailbox
         lock (_lock)
         {
             operation.Next = null;
-            if (_tail is null) _head = operation;
-            else _tail.Next = operation;
+            if (_tail is null)
+                _head = operation;
+            else
+                _tail.Next = operation;
             _tail = operation;
-            if (_isDrained) return false;
+            if (_isDrained)
+                return false;
             _isDrained = true;
             return true;
         }
@@ -34,7 +38,8 @@ internal sealed class ShardMailbox
     {
         lock (_lock)
         {
-            if (_head is null) _isDrained = false;
+            if (_head is null)
+                _isDrained = false;
             return Take();
         }
     }
@@ -42,14 +47,17 @@ internal sealed class ShardMailbox
     /// <summary>Dequeues the oldest operation, or returns null.</summary>
     internal ShardOperation? TryTake()
     {
-        lock (_lock) return Take();
+        lock (_lock)
+            return Take();
     }
 
     private ShardOperation? Take()
     {
-        if (_head is not { } operation) return null;
+        if (_head is not { } operation)
+            return null;
         _head = operation.Next;
-        if (_head is null) _tail = null;
+        if (_head is null)
+            _tail = null;
         operation.Next = null;
         return operation;
     }

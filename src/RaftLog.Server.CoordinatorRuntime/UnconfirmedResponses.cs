@@ -5,8 +5,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// Holds read-only responses until a quorum confirms leadership. They have no commit to prove that this broker still leads, and a new coordinator may
-/// have changed the state (trap 17). One quorum check covers all responses from one mailbox drain.
+/// Holds read-only responses until a quorum confirms leadership. They have no commit to prove that this broker still
+/// leads, and a new coordinator may have changed the state (trap 17). One quorum check covers all responses from one
+/// mailbox drain.
 /// </summary>
 /// <remarks>Not thread-safe; only the shard's drain loop calls it.</remarks>
 internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition partition)
@@ -14,7 +15,9 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     private readonly List<Round> _inFlight = [];
     private Round? _open;
 
-    /// <summary>Holds a response until <see cref="Confirm"/> succeeds and <paramref name="after"/> is committed.</summary>
+    /// <summary>
+    /// Holds a response until <see cref="Confirm"/> succeeds and <paramref name="after"/> is committed.
+    /// </summary>
     internal void Add(in CoordinatorResponse response, PendingAppend? after)
     {
         _open ??= new Round(shard);
@@ -23,11 +26,13 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     }
 
     /// <summary>
-    /// Starts a quorum check for the responses added since the last call. It completes immediately if the partition needs no round trip.
+    /// Starts a quorum check for the responses added since the last call. It completes immediately if the partition
+    /// needs no round trip.
     /// </summary>
     internal void Confirm()
     {
-        if (_open is not { } round) return;
+        if (_open is not { } round)
+            return;
         _open = null;
         _inFlight.Add(round);
         round.Start(partition);
@@ -40,7 +45,11 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     /// <summary>Removes and returns all held responses.</summary>
     internal IReadOnlyList<CoordinatorResponse> TakeAll()
     {
-        List<CoordinatorResponse> all = [.. _inFlight.SelectMany(static round => round.Responses), .. _open?.Responses ?? []];
+        List<CoordinatorResponse> all =
+        [
+            .. _inFlight.SelectMany(static round => round.Responses),
+            .. _open?.Responses ?? [],
+        ];
         _inFlight.Clear();
         _open = null;
         return all;
@@ -52,7 +61,9 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
         /// <summary>The responses, in decision order.</summary>
         internal List<CoordinatorResponse> Responses { get; } = [];
 
-        /// <summary>The newest in-flight batch that the responses may depend on; null if everything was committed.</summary>
+        /// <summary>
+        /// The newest in-flight batch that the responses may depend on; null if everything was committed.
+        /// </summary>
         internal PendingAppend? After { get; set; }
 
         /// <summary>True if a quorum confirmed this broker's leadership after the responses were generated.</summary>
@@ -61,8 +72,10 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
         internal void Start(Partition partition)
         {
             var read = partition.ConfirmReadAsync();
-            if (read.IsCompletedSuccessfully) End(read.Result);
-            else _ = EndAsync(read);
+            if (read.IsCompletedSuccessfully)
+                End(read.Result);
+            else
+                _ = EndAsync(read);
         }
 
         /// <inheritdoc/>

@@ -1,6 +1,8 @@
 namespace RaftLog.Server.Launcher;
 
-/// <summary>Runs this process as a broker, and sets up its standard streams, socket completions and signal handlers.</summary>
+/// <summary>
+/// Runs this process as a broker, and sets up its standard streams, socket completions and signal handlers.
+/// </summary>
 internal static class BrokerProcess
 {
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
@@ -13,14 +15,18 @@ internal static class BrokerProcess
     {
         StandardStreams.ReserveClosedDescriptors();
 
-        // Run socket completions inline on the polling thread, which saves a thread switch per request. The runtime reads this variable when the
-        // first socket is created. A value set by the user is kept.
-        if (Environment.GetEnvironmentVariable(InlineCompletions) is null) Environment.SetEnvironmentVariable(InlineCompletions, "1");
+        // Run socket completions inline on the polling thread, which saves a thread switch per request. The runtime
+        // reads this variable when the first socket is created. A value set by the user is kept.
+        if (Environment.GetEnvironmentVariable(InlineCompletions) is null)
+            Environment.SetEnvironmentVariable(InlineCompletions, "1");
 
         using var signals = new StopSignals();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, stop);
         var errors = StandardStreams.IgnoreWriteErrors();
-        var program = new BrokerProgram(Console.Out, Console.Error, RunningServer.StartAsync, TimeProvider.System) { LogOutput = errors };
+        var program = new BrokerProgram(Console.Out, Console.Error, RunningServer.StartAsync, TimeProvider.System)
+        {
+            LogOutput = errors,
+        };
         return await program.RunAsync(arguments, either.Token);
     }
 }

@@ -16,19 +16,27 @@ namespace RaftLog.Server.Launcher;
 internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartBroker start, TimeProvider time)
 {
     /// <summary>
-    /// The time allowed for in-flight requests to finish. Together with <see cref="StopTimeout"/>, it keeps shutdown within the promised 15 s.
+    /// The time allowed for in-flight requests to finish. Together with <see cref="StopTimeout"/>, it keeps shutdown
+    /// within the promised 15 s.
     /// </summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(13);
 
-    /// <summary>The drain before a restart that follows a metadata recovery. It is short, because the broker serves outdated metadata meanwhile.</summary>
+    /// <summary>
+    /// The drain before a restart that follows a metadata recovery. It is short, because the broker serves outdated
+    /// metadata meanwhile.
+    /// </summary>
     private static readonly TimeSpan RejoinDrainTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Read before the broker opens its files: on Linux it needs a file descriptor, and none may be left afterwards.</summary>
+    /// <summary>
+    /// Read before the broker opens its files: on Linux it needs a file descriptor, and none may be left afterwards.
+    /// </summary>
     private readonly DateTime _processStart = Process.GetCurrentProcess().StartTime.ToUniversalTime();
 
-    /// <summary>The stream that receives the logs, or null if unknown. A warning is logged after this stream has dropped lines.</summary>
+    /// <summary>
+    /// The stream that receives the logs, or null if unknown. A warning is logged after this stream has dropped lines.
+    /// </summary>
     internal BestEffortStream? LogOutput { get; init; }
 
     /// <summary>Notifies the service manager that started the process.</summary>
@@ -39,7 +47,8 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
     public async Task<int> RunAsync(string[] arguments, CancellationToken stop)
     {
         var commandLine = BrokerCommandLine.Parse(arguments);
-        if (commandLine.Problem is not null) return await ReportUsageErrorsAsync([commandLine.Problem], "see raftlog-broker --help");
+        if (commandLine.Problem is not null)
+            return await ReportUsageErrorsAsync([commandLine.Problem], "see raftlog-broker --help");
 
         switch (commandLine.Verb)
         {
@@ -51,10 +60,17 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
                 return ExitCode.Stopped;
             default:
                 var configuration = BrokerConfiguration.Load(
-                    commandLine.ConfigFile, ReadEnvironment(), commandLine.Settings, new KafkaConfigRules());
+                    commandLine.ConfigFile,
+                    ReadEnvironment(),
+                    commandLine.Settings,
+                    new KafkaConfigRules()
+                );
                 return configuration.IsValid
                     ? await RunBrokerAsync(configuration, stop)
-                    : await ReportUsageErrorsAsync(configuration.Errors.Select(e => e.ToString()), "reference: docs/reference/configuration.md");
+                    : await ReportUsageErrorsAsync(
+                        configuration.Errors.Select(e => e.ToString()),
+                        "reference: docs/reference/configuration.md"
+                    );
         }
     }
 
@@ -63,25 +79,43 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         var options = configuration.Options;
         using var loggers = BrokerLogging.CreateFactory(options.Logging, options.Node.Id, time);
         var logger = loggers.CreateLogger("RaftLog.Broker");
-        if (LogOutput is not null) LogOutput.Restored = (failures, reason) => Log.LinesLost(logger, failures, reason);
+        if (LogOutput is not null)
+            LogOutput.Restored = (failures, reason) => Log.LinesLost(logger, failures, reason);
         Log.Starting(logger, BuildIdentity.Version, options.Cluster.Name, options.Node.DataDir, Environment.ProcessId);
-        foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(options))) Log.ConfigurationWarning(logger, warning);
+        foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(options)))
+            Log.ConfigurationWarning(logger, warning);
 
         var manager = new ServiceManager(Notifier, time, logger);
         while (true)
         {
-            if (await RunOnceAsync(options, loggers, logger, manager, stop) is { } exitCode) return exitCode;
+            if (await RunOnceAsync(options, loggers, logger, manager, stop) is { } exitCode)
+                return exitCode;
         }
     }
 
     /// <returns>The exit code, or null if the broker has stopped and must be restarted.</returns>
-    private async Task<int?> RunOnceAsync(BrokerOptions options, ILoggerFactory loggers, ILogger logger, ServiceManager manager, CancellationToken stop)
+    private async Task<int?> RunOnceAsync(
+        BrokerOptions options,
+        ILoggerFactory loggers,
+        ILogger logger,
+        ServiceManager manager,
+        CancellationToken stop
+    )
     {
         IRunningBroker broker;
         try
         {
             using var extension = manager.ExtendStart();
-            broker = await start(options, new BrokerDependencies { LoggerFactory = loggers, Time = time, OwnsProcess = true }, stop);
+            broker = await start(
+                options,
+                new BrokerDependencies
+                {
+                    LoggerFactory = loggers,
+                    Time = time,
+                    OwnsProcess = true,
+                },
+                stop
+            );
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -102,14 +136,32 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         var startup = time.GetUtcNow().UtcDateTime - _processStart;
         var kafka = ReadyLine.Reachable(broker.KafkaEndpoints.First());
         Log.Ready(logger, kafka, (int)startup.TotalMilliseconds);
-        await stdout.WriteLineAsync(ReadyLine.Format(broker.KafkaEndpoints, broker.AdminEndpoint, options.Node.Id, startup, options.Admin.Tls.Certificate is not null));
+        await stdout.WriteLineAsync(
+            ReadyLine.Format(
+                broker.KafkaEndpoints,
+                broker.AdminEndpoint,
+                options.Node.Id,
+                startup,
+                options.Admin.Tls.Certificate is not null
+            )
+        );
         await stdout.FlushAsync();
-        if (!broker.IsFirstStart) return;
-        if (broker.AdminEndpoint is not null) Log.FirstStartUrls(logger, ReadyLine.AdminUrl(broker.AdminEndpoint, options.Admin.Tls.Certificate is not null));
+        if (!broker.IsFirstStart)
+            return;
+        if (broker.AdminEndpoint is not null)
+            Log.FirstStartUrls(
+                logger,
+                ReadyLine.AdminUrl(broker.AdminEndpoint, options.Admin.Tls.Certificate is not null)
+            );
         Log.FirstStartTryIt(logger, kafka);
     }
 
-    private async Task<int?> WaitAsync(ILogger logger, ServiceManager manager, IRunningBroker broker, CancellationToken stop)
+    private async Task<int?> WaitAsync(
+        ILogger logger,
+        ServiceManager manager,
+        IRunningBroker broker,
+        CancellationToken stop
+    )
     {
         var stopping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Register(() => stopping.TrySetResult());
@@ -161,7 +213,8 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
 
     private async Task<int> ReportUsageErrorsAsync(IEnumerable<string> problems, string hint)
     {
-        foreach (var problem in problems) await stderr.WriteLineAsync(problem);
+        foreach (var problem in problems)
+            await stderr.WriteLineAsync(problem);
         await stderr.WriteLineAsync(hint);
         return ExitCode.WrongUsage;
     }

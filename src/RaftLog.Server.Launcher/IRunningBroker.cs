@@ -20,7 +20,11 @@ internal interface IRunningBroker
 }
 
 /// <summary>Starts a broker. The task completes once Kafka clients can be served.</summary>
-internal delegate Task<IRunningBroker> StartBroker(BrokerOptions options, BrokerDependencies dependencies, CancellationToken cancellationToken);
+internal delegate Task<IRunningBroker> StartBroker(
+    BrokerOptions options,
+    BrokerDependencies dependencies,
+    CancellationToken cancellationToken
+);
 
 /// <summary>The production implementation, backed by <c>BrokerServer</c>.</summary>
 internal sealed class RunningServer(BrokerServer server) : IRunningBroker
@@ -33,8 +37,11 @@ internal sealed class RunningServer(BrokerServer server) : IRunningBroker
 
     public Task Completion => server.Completion;
 
-    public static async Task<IRunningBroker> StartAsync(BrokerOptions options, BrokerDependencies dependencies, CancellationToken cancellationToken) =>
-        new RunningServer(await BrokerServer.StartAsync(options, dependencies, cancellationToken));
+    public static async Task<IRunningBroker> StartAsync(
+        BrokerOptions options,
+        BrokerDependencies dependencies,
+        CancellationToken cancellationToken
+    ) => new RunningServer(await BrokerServer.StartAsync(options, dependencies, cancellationToken));
 
     public Task StopAsync(TimeSpan drain) => server.StopAsync(drain);
 }

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Launcher;
 
 /// <summary>
-/// Reports the broker's state to systemd, or to any service manager that sets <c>NOTIFY_SOCKET</c>. A failed notification is logged and is not fatal.
-/// Thread-safe.
+/// Reports the broker's state to systemd, or to any service manager that sets <c>NOTIFY_SOCKET</c>. A failed
+/// notification is logged and is not fatal. Thread-safe.
 /// </summary>
 internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider time, ILogger logger)
 {
@@ -18,20 +18,22 @@ internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider tim
     private int _isFailureLogged;
 
     /// <summary>
-    /// Keeps extending the startup timeout until the result is disposed. Startup may have to wait for the other seeds or recover a large log, and a
-    /// broker killed by the timeout would have to start over.
+    /// Keeps extending the startup timeout until the result is disposed. Startup may have to wait for the other seeds
+    /// or recover a large log, and a broker killed by the timeout would have to start over.
     /// </summary>
     /// <returns>Null if notifications are not enabled.</returns>
     internal IDisposable? ExtendStart()
     {
-        if (!notifier.IsEnabled) return null;
+        if (!notifier.IsEnabled)
+            return null;
         var state = new ServiceState($"EXTEND_TIMEOUT_USEC={(long)StartTimeoutExtension.TotalMicroseconds}");
         return time.CreateTimer(_ => Notify(state), null, TimeSpan.Zero, ReportInterval);
     }
 
     internal void Notify(ServiceState state)
     {
-        if (!notifier.IsEnabled) return;
+        if (!notifier.IsEnabled)
+            return;
         try
         {
             notifier.Notify(state);
@@ -39,7 +41,8 @@ internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider tim
         catch (Exception e)
         {
             // Catch everything: the socket address comes from the environment, and the broker does not depend on it.
-            if (Interlocked.Exchange(ref _isFailureLogged, 1) == 0) Log.ServiceManagerNotTold(logger, e.Message);
+            if (Interlocked.Exchange(ref _isFailureLogged, 1) == 0)
+                Log.ServiceManagerNotTold(logger, e.Message);
         }
     }
 }

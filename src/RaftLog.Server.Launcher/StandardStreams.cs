@@ -8,19 +8,22 @@ internal static class StandardStreams
 {
     private const int StderrDescriptor = 2;
 
-    /// <summary>Large enough to write most lines in one call, so they do not interleave with the output of other processes.</summary>
+    /// <summary>
+    /// Large enough to write most lines in one call, so they do not interleave with the output of other processes.
+    /// </summary>
     private const int BufferChars = 4096;
 
     /// <summary>Never closed: a file that reused one of these descriptors would receive console output.</summary>
     private static readonly List<SafeFileHandle> Placeholders = [];
 
     /// <summary>
-    /// Opens /dev/null for each standard stream that was closed at process start. Otherwise the next file or socket would get that descriptor and
-    /// receive log lines. Must be called before anything is opened.
+    /// Opens /dev/null for each standard stream that was closed at process start. Otherwise the next file or socket
+    /// would get that descriptor and receive log lines. Must be called before anything is opened.
     /// </summary>
     internal static void ReserveClosedDescriptors()
     {
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         while (true)
         {
             var handle = File.OpenHandle("/dev/null", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
@@ -44,5 +47,6 @@ internal static class StandardStreams
         return errors;
     }
 
-    private static StreamWriter WriterOf(Stream stream, Encoding encoding) => new(stream, encoding, BufferChars) { AutoFlush = true };
+    private static StreamWriter WriterOf(Stream stream, Encoding encoding) =>
+        new(stream, encoding, BufferChars) { AutoFlush = true };
 }

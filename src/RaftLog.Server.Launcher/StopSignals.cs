@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace RaftLog.Server.Launcher;
 
 /// <summary>
-/// Turns the first SIGTERM or SIGINT into a shutdown request. A second signal terminates the process as usual. SIGHUP is ignored: closing the
-/// terminal must not stop a broker, and renewed certificates are reloaded automatically.
+/// Turns the first SIGTERM or SIGINT into a shutdown request. A second signal terminates the process as usual. SIGHUP
+/// is ignored: closing the terminal must not stop a broker, and renewed certificates are reloaded automatically.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
@@ -33,7 +33,8 @@ internal sealed class StopSignals : IDisposable
 
     private void Handle(PosixSignalContext context)
     {
-        if (_stop.IsCancellationRequested) return;
+        if (_stop.IsCancellationRequested)
+            return;
         context.Cancel = true;
         _stop.Cancel();
     }

@@ -7,7 +7,10 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Maps the admin endpoint: <c>/metrics</c>, <c>/healthz</c>, <c>/readyz</c>, <c>/startupz</c>, <c>/restartz</c> and an index at <c>/</c>.</summary>
+/// <summary>
+/// Maps the admin endpoint: <c>/metrics</c>, <c>/healthz</c>, <c>/readyz</c>, <c>/startupz</c>, <c>/restartz</c> and an
+/// index at <c>/</c>.
+/// </summary>
 public static class AdminEndpoints
 {
     private const string Index = """
@@ -31,7 +34,11 @@ public static class AdminEndpoints
     /// <param name="metrics">The metrics exported at <c>/metrics</c>.</param>
     /// <param name="health">The source for the health checks.</param>
     /// <returns><paramref name="endpoints"/>.</returns>
-    public static IEndpointRouteBuilder MapAdminEndpoints(this IEndpointRouteBuilder endpoints, BrokerMetrics metrics, IBrokerHealth health)
+    public static IEndpointRouteBuilder MapAdminEndpoints(
+        this IEndpointRouteBuilder endpoints,
+        BrokerMetrics metrics,
+        IBrokerHealth health
+    )
     {
         // Plain RequestDelegates: binding by delegate signature would compile expressions at every start.
         endpoints.MapMethods("/", ReadMethods, context => Respond(context, StatusCodes.Status200OK, Index));
@@ -43,9 +50,13 @@ public static class AdminEndpoints
         return endpoints;
     }
 
-    /// <summary>True for health probe requests. Probes cannot authenticate, so their responses contain only a status and never topic names.</summary>
+    /// <summary>
+    /// True for health probe requests. Probes cannot authenticate, so their responses contain only a status and never
+    /// topic names.
+    /// </summary>
     internal static bool IsProbe(HttpRequest request) =>
-        request.Path.Value is "/healthz" or "/startupz" or "/readyz" or "/restartz" && !request.Query.ContainsKey(Verbose);
+        request.Path.Value is "/healthz" or "/startupz" or "/readyz" or "/restartz"
+        && !request.Query.ContainsKey(Verbose);
 
     /// <summary>Omits details from the response, for an unauthenticated client.</summary>
     internal static void HideDetails(HttpContext context) => context.Items[Hidden] = Hidden;
@@ -63,52 +74,68 @@ public static class AdminEndpoints
         var text = new StringBuilder();
         if (context.Request.Query.ContainsKey(Verbose))
         {
-            text.Append(state == BrokerState.Ready ? "[+] " : "[-] ").Append("state: ").Append(NameOf(state)).Append('\n');
-            foreach (var check in checks) text.Append(MarkOf(check)).Append(check.Name).Append(": ").Append(check.Detail).Append('\n');
+            text.Append(state == BrokerState.Ready ? "[+] " : "[-] ")
+                .Append("state: ")
+                .Append(NameOf(state))
+                .Append('\n');
+            foreach (var check in checks)
+                text.Append(MarkOf(check)).Append(check.Name).Append(": ").Append(check.Detail).Append('\n');
         }
 
         text.Append(Summary(isReady, state)).Append('\n');
-        return Respond(context, isReady ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, text.ToString());
+        return Respond(
+            context,
+            isReady ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable,
+            text.ToString()
+        );
     }
 
     private static Task RespondRestart(HttpContext context, IBrokerHealth health)
     {
         const int ReasonsMax = 20;
         var reasons = health.ReasonsAgainstRestart();
-        if (reasons.Count == 0) return Respond(context, StatusCodes.Status200OK, "ok\n");
+        if (reasons.Count == 0)
+            return Respond(context, StatusCodes.Status200OK, "ok\n");
         var text = new StringBuilder("not now\n");
-        if (context.Items.ContainsKey(Hidden)) return Respond(context, StatusCodes.Status503ServiceUnavailable, text.ToString());
-        foreach (var reason in reasons.Take(ReasonsMax)) text.Append(reason).Append('\n');
-        if (reasons.Count > ReasonsMax) text.Append(CultureInfo.InvariantCulture, $"and {reasons.Count - ReasonsMax} more\n");
+        if (context.Items.ContainsKey(Hidden))
+            return Respond(context, StatusCodes.Status503ServiceUnavailable, text.ToString());
+        foreach (var reason in reasons.Take(ReasonsMax))
+            text.Append(reason).Append('\n');
+        if (reasons.Count > ReasonsMax)
+            text.Append(CultureInfo.InvariantCulture, $"and {reasons.Count - ReasonsMax} more\n");
         return Respond(context, StatusCodes.Status503ServiceUnavailable, text.ToString());
     }
 
     private static string MarkOf(in HealthCheck check)
     {
-        if (check.IsPassed) return "[+] ";
+        if (check.IsPassed)
+            return "[+] ";
         return check.IsRequired ? "[-] " : "[!] ";
     }
 
     private static string Summary(bool isReady, BrokerState state)
     {
-        if (isReady) return "ok";
+        if (isReady)
+            return "ok";
         return state == BrokerState.Ready ? "not ready" : NameOf(state);
     }
 
-    private static string NameOf(BrokerState state) => state switch
-    {
-        BrokerState.Starting => "starting",
-        BrokerState.Ready => "ready",
-        BrokerState.Draining => "draining",
-        _ => state.ToString(),
-    };
+    private static string NameOf(BrokerState state) =>
+        state switch
+        {
+            BrokerState.Starting => "starting",
+            BrokerState.Ready => "ready",
+            BrokerState.Draining => "draining",
+            _ => state.ToString(),
+        };
 
     private static Task Respond(HttpContext context, int status, string text)
     {
         context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain; charset=utf-8";
         context.Response.Headers.CacheControl = "no-store";
-        if (HttpMethods.IsHead(context.Request.Method)) return Task.CompletedTask;
+        if (HttpMethods.IsHead(context.Request.Method))
+            return Task.CompletedTask;
         return context.Response.WriteAsync(text, context.RequestAborted);
     }
 }

@@ -18,7 +18,9 @@ internal sealed record BrokerEvent(BrokerEventKind Kind, LogLevel Level)
     /// <summary>The log line. Empty for an election, whose message is formatted on request.</summary>
     internal string Text { get; init; } = "";
 
-    /// <summary>True for a routine or redundant event, which is listed only if its kind is requested explicitly.</summary>
+    /// <summary>
+    /// True for a routine or redundant event, which is listed only if its kind is requested explicitly.
+    /// </summary>
     internal bool IsRoutine { get; init; }
 
     /// <summary>The topic that the line names.</summary>

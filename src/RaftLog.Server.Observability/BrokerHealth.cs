@@ -1,6 +1,8 @@
 namespace RaftLog.Server.Observability;
 
-/// <summary>The broker state for the health endpoints. Implementations read from memory, without I/O or blocking.</summary>
+/// <summary>
+/// The broker state for the health endpoints. Implementations read from memory, without I/O or blocking.
+/// </summary>
 public interface IBrokerHealth
 {
     /// <summary>The broker's lifecycle state.</summary>
@@ -10,7 +12,8 @@ public interface IBrokerHealth
     IReadOnlyList<HealthCheck> Checks();
 
     /// <summary>
-    /// Returns this broker's reasons against restarting the next broker now, as human-readable clauses. Empty if a restart is safe. Thread-safe.
+    /// Returns this broker's reasons against restarting the next broker now, as human-readable clauses. Empty if a
+    /// restart is safe. Thread-safe.
     /// </summary>
     IReadOnlyList<string> ReasonsAgainstRestart() => ["restart safety is unknown"];
 }
@@ -32,5 +35,7 @@ public enum BrokerState
 /// <param name="Name">A short stable name: <c>storage</c>, <c>metadata</c>, <c>listeners</c>.</param>
 /// <param name="IsPassed">Whether the check passed.</param>
 /// <param name="Detail">A human-readable clause describing the result or the pending condition.</param>
-/// <param name="IsRequired">False for an advisory check, whose failure needs attention but does not affect readiness.</param>
+/// <param name="IsRequired">
+/// False for an advisory check, whose failure needs attention but does not affect readiness.
+/// </param>
 public readonly record struct HealthCheck(string Name, bool IsPassed, string Detail, bool IsRequired = true);

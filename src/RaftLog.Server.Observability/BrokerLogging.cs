@@ -6,7 +6,9 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Creates the broker executable's logger factory. A host that embeds a broker supplies its own factory.</summary>
+/// <summary>
+/// Creates the broker executable's logger factory. A host that embeds a broker supplies its own factory.
+/// </summary>
 public static class BrokerLogging
 {
     private const string FormatterName = "raftlog";
@@ -26,19 +28,25 @@ public static class BrokerLogging
             // A full stderr pipe must not block the threads that log.
             QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite,
         };
-        var provider = new ConsoleLoggerProvider(new Fixed<ConsoleLoggerOptions>(consoleOptions), [CreateFormatter(options.Format, nodeId, time)]);
+        var provider = new ConsoleLoggerProvider(
+            new Fixed<ConsoleLoggerOptions>(consoleOptions),
+            [CreateFormatter(options.Format, nodeId, time)]
+        );
         var filter = new LoggerFilterOptions { MinLevel = options.Level };
 
         // ASP.NET Core logs every request at info level, which is useful only for debugging.
-        if (options.Level is LogLevel.Information) filter.Rules.Add(new LoggerFilterRule(null, "Microsoft.*", LogLevel.Warning, null));
+        if (options.Level is LogLevel.Information)
+            filter.Rules.Add(new LoggerFilterRule(null, "Microsoft.*", LogLevel.Warning, null));
         return new LoggerFactory([provider], filter);
     }
 
     /// <summary>Resolves <see cref="LogFormat.Auto"/> for this process. Other formats are returned unchanged.</summary>
     public static LogFormat Resolve(LogFormat format)
     {
-        if (format != LogFormat.Auto) return format;
-        if (JournalStream.IsStandardError()) return LogFormat.Systemd;
+        if (format != LogFormat.Auto)
+            return format;
+        if (JournalStream.IsStandardError())
+            return LogFormat.Systemd;
         return Console.IsErrorRedirected ? LogFormat.Json : LogFormat.Text;
     }
 
@@ -51,7 +59,9 @@ public static class BrokerLogging
     }
 
     /// <summary>Options that never change.</summary>
-    private sealed class Fixed<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(T value) : IOptionsMonitor<T>
+    private sealed class Fixed<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T
+    >(T value) : IOptionsMonitor<T>
     {
         public T CurrentValue => value;
 

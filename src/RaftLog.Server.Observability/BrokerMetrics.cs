@@ -4,16 +4,36 @@ using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>All metrics of one broker. Each broker has a separate registry, so several can run in one process.</summary>
+/// <summary>
+/// All metrics of one broker. Each broker has a separate registry, so several can run in one process.
+/// </summary>
 /// <remarks>
-/// Each property exposes one area's metrics. Their recording methods are thread-safe, do not block, and do not allocate once a label value has been
-/// seen. Partition and disk gauges are read from <see cref="IBrokerMetricsSource"/> at scrape time.
+/// Each property exposes one area's metrics. Their recording methods are thread-safe, do not block, and do not allocate
+/// once a label value has been seen. Partition and disk gauges are read from <see cref="IBrokerMetricsSource"/> at
+/// scrape time.
 /// </remarks>
 public sealed class BrokerMetrics
 {
     /// <summary>16 buckets from 0.1 ms to 10 s, covering both an in-memory append and a stalled disk.</summary>
     internal static readonly double[] DurationBuckets =
-        [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+    [
+        0.0001,
+        0.00025,
+        0.0005,
+        0.001,
+        0.0025,
+        0.005,
+        0.01,
+        0.025,
+        0.05,
+        0.1,
+        0.25,
+        0.5,
+        1,
+        2.5,
+        5,
+        10,
+    ];
 
     /// <summary>Creates the registry and all series that do not depend on runtime label values.</summary>
     /// <param name="options">The <c>metrics</c> section.</param>
@@ -39,7 +59,9 @@ public sealed class BrokerMetrics
         Compaction = new CompactionMetrics(factory, Registry);
         Resources = new ResourceMetrics(factory, Registry);
         Raft = new RaftMetrics(factory);
-        KafkaNames = options.KafkaNames ? new KafkaNamedMetrics(factory, Topics, Connections, options.PerPartition) : null;
+        KafkaNames = options.KafkaNames
+            ? new KafkaNamedMetrics(factory, Topics, Connections, options.PerPartition)
+            : null;
         Groups = new GroupMetrics(factory, Registry, options.PerPartition, KafkaNames);
         Transactions = new TransactionMetrics(factory, Registry);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
@@ -47,7 +69,10 @@ public sealed class BrokerMetrics
         // Process metrics: CPU, memory, handles, threads, garbage collections.
         DotNetStats.Register(Registry);
         ProcessMetrics.Register(factory, Registry);
-        var allocated = factory.CreateCounter("dotnet_gc_heap_total_allocated_bytes_total", "Bytes allocated on the managed heap since the start.");
+        var allocated = factory.CreateCounter(
+            "dotnet_gc_heap_total_allocated_bytes_total",
+            "Bytes allocated on the managed heap since the start."
+        );
         Registry.AddBeforeCollectCallback(() => allocated.IncTo(GC.GetTotalAllocatedBytes()));
     }
 
@@ -99,6 +124,8 @@ public sealed class BrokerMetrics
     /// <summary>Gauges read at each scrape: partitions, health, disks.</summary>
     public StateMetrics State { get; }
 
-    /// <summary>The same values under the names of Kafka's exporters; null unless <c>metrics.kafkaNames</c> is enabled.</summary>
+    /// <summary>
+    /// The same values under the names of Kafka's exporters; null unless <c>metrics.kafkaNames</c> is enabled.
+    /// </summary>
     internal KafkaNamedMetrics? KafkaNames { get; }
 }

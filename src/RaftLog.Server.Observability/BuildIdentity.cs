@@ -5,8 +5,10 @@ namespace RaftLog.Server.Observability;
 /// <summary>The version this assembly was built as.</summary>
 public static class BuildIdentity
 {
-    private static readonly string[] Parts =
-        (typeof(BuildIdentity).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0").Split('+', 2);
+    private static readonly string[] Parts = (
+        typeof(BuildIdentity).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
+        ?? "0.0.0"
+    ).Split('+', 2);
 
     /// <summary>The version without build metadata: <c>0.2.0</c>.</summary>
     public static string Version => Parts[0];

@@ -15,7 +15,8 @@ internal static class DisplayFormat
     internal static string Bytes(long bytes)
     {
         var (size, unit) = ((double)bytes, 0);
-        for (; Math.Round(Math.Abs(size), 1) >= 1024 && unit < Sizes.Length - 1; unit++) size /= 1024;
+        for (; Math.Round(Math.Abs(size), 1) >= 1024 && unit < Sizes.Length - 1; unit++)
+            size /= 1024;
         return string.Create(CultureInfo.InvariantCulture, $"{size:0.#} {Sizes[unit]}");
     }
 
@@ -34,5 +35,6 @@ internal static class DisplayFormat
     }
 
     /// <summary>ISO 8601 in UTC, with milliseconds.</summary>
-    internal static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    internal static string Time(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 }

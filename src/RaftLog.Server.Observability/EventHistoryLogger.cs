@@ -4,7 +4,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// Copies the broker's log lines at Information level and above into its <see cref="RecentHistory"/>, regardless of the host's log level.
+/// Copies the broker's log lines at Information level and above into its <see cref="RecentHistory"/>, regardless of the
+/// host's log level.
 /// </summary>
 /// <param name="inner">The host's factory, which this class does not dispose.</param>
 /// <param name="history">Receives the lines.</param>
@@ -14,7 +15,9 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
 
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) =>
-        categoryName.StartsWith("raft", StringComparison.OrdinalIgnoreCase) ? new Logger(inner.CreateLogger(categoryName), history) : inner.CreateLogger(categoryName);
+        categoryName.StartsWith("raft", StringComparison.OrdinalIgnoreCase)
+            ? new Logger(inner.CreateLogger(categoryName), history)
+            : inner.CreateLogger(categoryName);
 
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
@@ -26,32 +29,46 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
     }
 
     /// <summary>Classifies a line by its event id range.</summary>
-    private static BrokerEventKind KindOf(int eventId) => eventId switch
-    {
-        >= 2000 and < 3000 => BrokerEventKind.Storage,
-        >= 3000 and < 4100 => BrokerEventKind.Cluster,
-        >= 4200 and < 4250 => BrokerEventKind.Group,
-        >= 4300 and < 4400 => BrokerEventKind.Topic,
-        >= 5150 and < 5200 => BrokerEventKind.Audit,
-        _ => BrokerEventKind.Other,
-    };
+    private static BrokerEventKind KindOf(int eventId) =>
+        eventId switch
+        {
+            >= 2000 and < 3000 => BrokerEventKind.Storage,
+            >= 3000 and < 4100 => BrokerEventKind.Cluster,
+            >= 4200 and < 4250 => BrokerEventKind.Group,
+            >= 4300 and < 4400 => BrokerEventKind.Topic,
+            >= 5150 and < 5200 => BrokerEventKind.Audit,
+            _ => BrokerEventKind.Other,
+        };
 
-    /// <summary>True for routine lines and lines that duplicate another event. The first occurrence of a warning is never routine.</summary>
-    private static bool IsRoutine(int eventId, LogLevel level, object? state) => eventId switch
-    {
-        // Inter-broker connections. They fail repeatedly while a broker is down, and the controller logs its return.
-        >= 3000 and < 3100 => level == LogLevel.Information || (level == LogLevel.Warning && ValueIn(state, "Repeated") is not null),
-        _ when level > LogLevel.Information => false,
+    /// <summary>
+    /// True for routine lines and lines that duplicate another event. The first occurrence of a warning is never
+    /// routine.
+    /// </summary>
+    private static bool IsRoutine(int eventId, LogLevel level, object? state) =>
+        eventId switch
+        {
+            // Inter-broker connections. They fail repeatedly while a broker is down, and the controller logs its
+            // return.
+            >= 3000 and < 3100 => level == LogLevel.Information
+                || (level == LogLevel.Warning && ValueIn(state, "Repeated") is not null),
+            _ when level > LogLevel.Information => false,
 
-        // Compaction passes, startup steps, coordinator changes after an election, and JWKS reloads.
-        2100 or 4002 or 4010 or 4011 or 4021 or 4041 or 4200 or 4201 or 5100 => true,
+            // Compaction passes, startup steps, coordinator changes after an election, and JWKS reloads.
+            2100 or 4002 or 4010 or 4011 or 4021 or 4041 or 4200 or 4201 or 5100 => true,
 
-        // Audit events. The controller already logs topic creation, expansion and deletion. Metadata is audited when it auto-creates a topic.
-        5150 => ValueIn(state, "Action") is "Login" or nameof(ApiKey.CreateTopics) or nameof(ApiKey.Metadata) or nameof(ApiKey.CreatePartitions) or nameof(ApiKey.DeleteTopics),
-        _ => false,
-    };
+            // Audit events. The controller already logs topic creation, expansion and deletion. Metadata is audited
+            // when it auto-creates a topic.
+            5150 => ValueIn(state, "Action")
+                is "Login"
+                    or nameof(ApiKey.CreateTopics)
+                    or nameof(ApiKey.Metadata)
+                    or nameof(ApiKey.CreatePartitions)
+                    or nameof(ApiKey.DeleteTopics),
+            _ => false,
+        };
 
-    private static object? ValueIn(object? state, string name) => (state as IEnumerable<KeyValuePair<string, object?>>)?.FirstOrDefault(value => value.Key == name).Value;
+    private static object? ValueIn(object? state, string name) =>
+        (state as IEnumerable<KeyValuePair<string, object?>>)?.FirstOrDefault(value => value.Key == name).Value;
 
     private sealed class Logger(ILogger inner, RecentHistory history) : ILogger
     {
@@ -60,23 +77,34 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
 
         public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information || inner.IsEnabled(logLevel);
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
             if (logLevel >= LogLevel.Information)
             {
                 var kind = KindOf(eventId.Id);
-                var text = exception is null ? formatter(state, null) : $"{formatter(state, exception)} ({exception.Message})";
-                history.Add(new BrokerEvent(kind, logLevel)
-                {
-                    EventId = eventId.Id,
-                    IsRoutine = IsRoutine(eventId.Id, logLevel, state),
-                    Text = text.Length <= TextCharsMax ? text : text[..TextCharsMax] + "...",
-                    Topic = ValueIn(state, "Topic") as string,
-                    ConsumerGroup = kind == BrokerEventKind.Group ? ValueIn(state, "Group") as string : null,
-                });
+                var text = exception is null
+                    ? formatter(state, null)
+                    : $"{formatter(state, exception)} ({exception.Message})";
+                history.Add(
+                    new BrokerEvent(kind, logLevel)
+                    {
+                        EventId = eventId.Id,
+                        IsRoutine = IsRoutine(eventId.Id, logLevel, state),
+                        Text = text.Length <= TextCharsMax ? text : text[..TextCharsMax] + "...",
+                        Topic = ValueIn(state, "Topic") as string,
+                        ConsumerGroup = kind == BrokerEventKind.Group ? ValueIn(state, "Group") as string : null,
+                    }
+                );
             }
 
-            if (inner.IsEnabled(logLevel)) inner.Log(logLevel, eventId, state, exception, formatter);
+            if (inner.IsEnabled(logLevel))
+                inner.Log(logLevel, eventId, state, exception, formatter);
         }
     }
 }

@@ -22,7 +22,8 @@ internal sealed class ExpiringGaugeSeries(Gauge gauge)
     {
         foreach (var (key, labels) in _published)
         {
-            if (!_next.ContainsKey(key)) gauge.RemoveLabelled(labels);
+            if (!_next.ContainsKey(key))
+                gauge.RemoveLabelled(labels);
         }
 
         (_published, _next) = (_next, _published);

@@ -1,9 +1,13 @@
 namespace RaftLog.Server.Observability;
 
-/// <summary>The broker state read by a scrape. It uses values that partitions have published, and takes no partition locks.</summary>
+/// <summary>
+/// The broker state read by a scrape. It uses values that partitions have published, and takes no partition locks.
+/// </summary>
 public interface IBrokerMetricsSource
 {
-    /// <summary>One sample for each replica on this broker, internal topics included. Called by one scrape at a time.</summary>
+    /// <summary>
+    /// One sample for each replica on this broker, internal topics included. Called by one scrape at a time.
+    /// </summary>
     IEnumerable<PartitionSample> Partitions();
 
     /// <summary>One sample for each filesystem with log data; empty when logs are in memory.</summary>
@@ -22,7 +26,9 @@ public interface IBrokerMetricsSource
 /// <param name="HighWatermark">Exclusive end of the committed prefix.</param>
 /// <param name="LogEndOffset">The offset the next record will get.</param>
 /// <param name="Replicas">Replicas the partition should have.</param>
-/// <param name="InSyncReplicas">The ISR size reported to clients. Only the leader knows it; other replicas report 0.</param>
+/// <param name="InSyncReplicas">
+/// The ISR size reported to clients. Only the leader knows it; other replicas report 0.
+/// </param>
 /// <param name="InSyncReplicasMin">The topic's <c>min.insync.replicas</c>, capped at the replica count.</param>
 /// <param name="SizeBytes">The size of the replica's log.</param>
 /// <param name="Segments">The number of segment files in the replica's log.</param>
@@ -38,7 +44,8 @@ public readonly record struct PartitionSample(
     int InSyncReplicas,
     int InSyncReplicasMin,
     long SizeBytes,
-    int Segments)
+    int Segments
+)
 {
     /// <summary>True for an internal topic, such as <c>__consumer_offsets</c>.</summary>
     public bool IsInternal { get; init; }
@@ -88,7 +95,8 @@ public readonly record struct ClusterSample(
     int ConnectedPeers,
     long MetadataIndex,
     ReplicaRole MetadataRole,
-    int SleepingGroups)
+    int SleepingGroups
+)
 {
     /// <summary>The number of partitions led by this broker that are being reassigned.</summary>
     public int Moves { get; init; }
@@ -102,7 +110,9 @@ public readonly record struct ClusterSample(
     /// <summary>The number of messages to peers dropped since startup. Raft resends them where needed.</summary>
     public long MessagesDropped { get; init; }
 
-    /// <summary>Each peer's lag in log entries, summed over the partitions that this broker leads. Null for a standalone broker.</summary>
+    /// <summary>
+    /// Each peer's lag in log entries, summed over the partitions that this broker leads. Null for a standalone broker.
+    /// </summary>
     public IReadOnlyList<(int Peer, long Entries)>? FollowerLags { get; init; }
 }
 

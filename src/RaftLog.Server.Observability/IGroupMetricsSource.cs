@@ -10,7 +10,11 @@ public interface IGroupMetricsSource
     Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken);
 
     /// <summary>
-    /// Returns the partitions' high watermarks from their leaders. A partition is omitted if it has no leader or its leader does not respond.
+    /// Returns the partitions' high watermarks from their leaders. A partition is omitted if it has no leader or its
+    /// leader does not respond.
     /// </summary>
-    Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken);
+    Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(
+        IReadOnlyCollection<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    );
 }

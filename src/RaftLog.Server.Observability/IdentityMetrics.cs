@@ -11,10 +11,23 @@ public sealed class IdentityMetrics
 
     internal IdentityMetrics(MetricFactory factory, CollectorRegistry registry, TimeProvider time)
     {
-        factory.CreateGauge("raftlog_build_info", "Always 1. The labels identify the RaftLog build and the .NET runtime.", "version", "commit", "runtime")
+        factory
+            .CreateGauge(
+                "raftlog_build_info",
+                "Always 1. The labels identify the RaftLog build and the .NET runtime.",
+                "version",
+                "commit",
+                "runtime"
+            )
             .WithLabels(BuildIdentity.Version, BuildIdentity.Commit, RuntimeInformation.FrameworkDescription)
             .Set(1);
-        _brokerInfo = factory.CreateGauge("raftlog_broker_info", "Always 1. The labels identify the broker and its cluster.", "node_id", "cluster_id", "rack");
+        _brokerInfo = factory.CreateGauge(
+            "raftlog_broker_info",
+            "Always 1. The labels identify the broker and its cluster.",
+            "node_id",
+            "cluster_id",
+            "rack"
+        );
 
         var uptime = factory.CreateGauge("raftlog_uptime_seconds", "Seconds since this broker started.");
         var created = time.GetTimestamp();

@@ -1,8 +1,8 @@
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// Detects whether stderr goes to the systemd journal. The environment alone is not enough: stderr may be redirected, and child processes inherit a
-/// service's variables.
+/// Detects whether stderr goes to the systemd journal. The environment alone is not enough: stderr may be redirected,
+/// and child processes inherit a service's variables.
 /// </summary>
 internal static class JournalStream
 {
@@ -13,7 +13,10 @@ internal static class JournalStream
     {
         try
         {
-            return IsSocket(Environment.GetEnvironmentVariable("JOURNAL_STREAM"), new FileInfo(StandardError).LinkTarget);
+            return IsSocket(
+                Environment.GetEnvironmentVariable("JOURNAL_STREAM"),
+                new FileInfo(StandardError).LinkTarget
+            );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -22,7 +25,9 @@ internal static class JournalStream
     }
 
     /// <summary>Compares <c>JOURNAL_STREAM</c> (<c>DEVICE:INODE</c>) with a file descriptor's link target.</summary>
-    /// <remarks>Only the inode is compared: all sockets share one device, which the <c>socket:[INODE]</c> prefix implies.</remarks>
+    /// <remarks>
+    /// Only the inode is compared: all sockets share one device, which the <c>socket:[INODE]</c> prefix implies.
+    /// </remarks>
     internal static bool IsSocket(string? journal, string? target)
     {
         var colon = journal?.IndexOf(':') ?? -1;

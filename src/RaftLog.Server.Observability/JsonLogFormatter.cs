@@ -9,11 +9,15 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>One JSON object per line: <c>ts, level, event, id, logger, node, msg</c>, then the values of the message, then <c>exception</c>.</summary>
+/// <summary>
+/// One JSON object per line: <c>ts, level, event, id, logger, node, msg</c>, then the values of the message, then
+/// <c>exception</c>.
+/// </summary>
 /// <param name="formatterName">The name registered with the console provider.</param>
 /// <param name="nodeId">The broker's <c>node.id</c>.</param>
 /// <param name="time">The clock of <c>ts</c>, which is UTC.</param>
-internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimeProvider time) : ConsoleFormatter(formatterName)
+internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimeProvider time)
+    : ConsoleFormatter(formatterName)
 {
     private const string TemplateKey = "{OriginalFormat}";
 
@@ -22,21 +26,32 @@ internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimePro
     // Logs are read by machines and by people, not by browsers: quotes are escaped, 'ü' and '<' are not.
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public override void Write<TState>(in LogEntry<TState> logEntry, IExternalScopeProvider? scopeProvider, TextWriter textWriter)
+    public override void Write<TState>(
+        in LogEntry<TState> logEntry,
+        IExternalScopeProvider? scopeProvider,
+        TextWriter textWriter
+    )
     {
         var buffer = new ArrayBufferWriter<byte>(512);
         using (var json = new Utf8JsonWriter(buffer, Options))
         {
             json.WriteStartObject();
-            json.WriteString("ts", time.GetUtcNow().UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
+            json.WriteString(
+                "ts",
+                time.GetUtcNow().UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture)
+            );
             json.WriteString("level", LevelOf(logEntry.LogLevel));
-            json.WriteString("event", logEntry.EventId.Name ?? logEntry.EventId.Id.ToString(CultureInfo.InvariantCulture));
+            json.WriteString(
+                "event",
+                logEntry.EventId.Name ?? logEntry.EventId.Id.ToString(CultureInfo.InvariantCulture)
+            );
             json.WriteNumber("id", logEntry.EventId.Id);
             json.WriteString("logger", logEntry.Category);
             json.WriteNumber("node", nodeId);
             json.WriteString("msg", logEntry.Formatter(logEntry.State, logEntry.Exception));
             WriteState(json, logEntry.State);
-            if (logEntry.Exception is not null) json.WriteString("exception", logEntry.Exception.ToString());
+            if (logEntry.Exception is not null)
+                json.WriteString("exception", logEntry.Exception.ToString());
             json.WriteEndObject();
         }
 
@@ -45,10 +60,12 @@ internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimePro
 
     private static void WriteState<TState>(Utf8JsonWriter json, TState state)
     {
-        if (state is not IReadOnlyList<KeyValuePair<string, object?>> values) return;
+        if (state is not IReadOnlyList<KeyValuePair<string, object?>> values)
+            return;
         foreach (var (key, value) in values)
         {
-            if (key == TemplateKey || key.Length == 0) continue;
+            if (key == TemplateKey || key.Length == 0)
+                continue;
 
             // Add a suffix to names that collide with built-in keys, to avoid duplicate JSON keys.
             var name = JsonNamingPolicy.CamelCase.ConvertName(key);
@@ -85,13 +102,14 @@ internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimePro
         }
     }
 
-    private static string LevelOf(LogLevel level) => level switch
-    {
-        LogLevel.Trace => "trace",
-        LogLevel.Debug => "debug",
-        LogLevel.Information => "info",
-        LogLevel.Warning => "warn",
-        LogLevel.Error => "error",
-        _ => "critical",
-    };
+    private static string LevelOf(LogLevel level) =>
+        level switch
+        {
+            LogLevel.Trace => "trace",
+            LogLevel.Debug => "debug",
+            LogLevel.Information => "info",
+            LogLevel.Warning => "warn",
+            LogLevel.Error => "error",
+            _ => "critical",
+        };
 }

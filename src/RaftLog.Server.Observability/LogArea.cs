@@ -5,7 +5,9 @@ internal static class LogArea
 {
     private const string OwnPrefix = "RaftLog.";
 
-    /// <summary><c>RaftLog.Raft.RaftNode</c> is <c>raft</c>; <c>Microsoft.AspNetCore.Server.Kestrel</c> is <c>kestrel</c>.</summary>
+    /// <summary>
+    /// <c>RaftLog.Raft.RaftNode</c> is <c>raft</c>; <c>Microsoft.AspNetCore.Server.Kestrel</c> is <c>kestrel</c>.
+    /// </summary>
     public static string Of(string category)
     {
         var word = category.AsSpan();
@@ -13,7 +15,8 @@ internal static class LogArea
         {
             word = word[OwnPrefix.Length..];
             var dot = word.IndexOf('.');
-            if (dot > 0) word = word[..dot];
+            if (dot > 0)
+                word = word[..dot];
         }
         else
         {

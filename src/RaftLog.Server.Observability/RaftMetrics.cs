@@ -14,21 +14,35 @@ public sealed class RaftMetrics
 
     internal RaftMetrics(MetricFactory factory)
     {
-        _leaderChanges = factory.CreateCounter("raftlog_raft_leader_changes_total",
-            "Leader changes of the Raft groups on this broker. Steady growth indicates stalling brokers or disks.");
-        var elections = factory.CreateCounter("raftlog_raft_elections_total", "Elections in which a replica of this broker was a candidate, by outcome.", "result");
+        _leaderChanges = factory.CreateCounter(
+            "raftlog_raft_leader_changes_total",
+            "Leader changes of the Raft groups on this broker. Steady growth indicates stalling brokers or disks."
+        );
+        var elections = factory.CreateCounter(
+            "raftlog_raft_elections_total",
+            "Elections in which a replica of this broker was a candidate, by outcome.",
+            "result"
+        );
         _won = elections.WithLabels("won");
         _lost = elections.WithLabels("lost");
-        _commitLatency = factory.CreateHistogram("raftlog_raft_commit_latency_seconds",
+        _commitLatency = factory.CreateHistogram(
+            "raftlog_raft_commit_latency_seconds",
             "Time from an entry being proposed on this broker to its commit: what acks=all waits for.",
-            new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets });
-        _snapshotsSent = factory.CreateCounter("raftlog_raft_snapshot_sent_total",
-            "Snapshots sent to followers that are new, or that need entries which were already deleted.");
-        _snapshotsReceived = factory.CreateCounter("raftlog_raft_snapshot_received_total", "Snapshots installed on this broker, each replacing a replica's log.");
+            new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets }
+        );
+        _snapshotsSent = factory.CreateCounter(
+            "raftlog_raft_snapshot_sent_total",
+            "Snapshots sent to followers that are new, or that need entries which were already deleted."
+        );
+        _snapshotsReceived = factory.CreateCounter(
+            "raftlog_raft_snapshot_received_total",
+            "Snapshots installed on this broker, each replacing a replica's log."
+        );
     }
 
     /// <summary>The current election counters.</summary>
-    internal (long Won, long Lost, long LeaderChanges) Elections => ((long)_won.Value, (long)_lost.Value, (long)_leaderChanges.Value);
+    internal (long Won, long Lost, long LeaderChanges) Elections =>
+        ((long)_won.Value, (long)_lost.Value, (long)_leaderChanges.Value);
 
     /// <summary>The count and total latency of measured commits.</summary>
     internal (long Count, double Seconds) Commits => (_commitLatency.Count, _commitLatency.Sum);

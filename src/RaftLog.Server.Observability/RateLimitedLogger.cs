@@ -3,12 +3,13 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// Rate-limits identical log lines to one per minute, so that clients, peers and failing disks cannot fill a disk with logs. The first occurrence is
-/// written immediately. Repeats are counted, and the count is logged within a minute or at shutdown.
+/// Rate-limits identical log lines to one per minute, so that clients, peers and failing disks cannot fill a disk with
+/// logs. The first occurrence is written immediately. Repeats are counted, and the count is logged within a minute or
+/// at shutdown.
 /// </summary>
 /// <remarks>
-/// <see cref="RepeatKey"/> defines which lines are identical. Debug and trace lines are never suppressed, because an operator who enables them wants
-/// every line.
+/// <see cref="RepeatKey"/> defines which lines are identical. Debug and trace lines are never suppressed, because an
+/// operator who enables them wants every line.
 /// </remarks>
 /// <param name="inner">The host's factory, which this class does not dispose.</param>
 /// <param name="time">The clock for the interval.</param>
@@ -27,12 +28,16 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
     private bool _isDisposed;
 
     /// <inheritdoc/>
-    public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName, inner.CreateLogger(categoryName));
+    public ILogger CreateLogger(string categoryName) =>
+        new Logger(this, categoryName, inner.CreateLogger(categoryName));
 
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
 
-    /// <summary>Flushes suppressed lines early, since the process may exit before they are due. Later repeats are still suppressed.</summary>
+    /// <summary>
+    /// Flushes suppressed lines early, since the process may exit before they are due. Later repeats are still
+    /// suppressed.
+    /// </summary>
     internal void FlushSuppressed() => FlushWhere(static (_, _) => true);
 
     /// <summary>Flushes suppressed lines and disables further suppression.</summary>
@@ -49,47 +54,74 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
         Write(rest);
     }
 
-    /// <summary>Returns true if <paramref name="line"/> should be written now; otherwise records it as suppressed.</summary>
+    /// <summary>
+    /// Returns true if <paramref name="line"/> should be written now; otherwise records it as suppressed.
+    /// </summary>
     private bool ShouldWrite(string key, SuppressedLogEntry line)
     {
         TrackedLogLine? evicted = null;
         lock (_lock)
         {
-            if (_isDisposed) return true;
+            if (_isDisposed)
+                return true;
             var now = time.GetTimestamp();
-            if (_lines.TryGetValue(key, out var known) && (known.Repeats > 0 || time.GetElapsedTime(known.Since, now) < Interval))
+            if (
+                _lines.TryGetValue(key, out var known)
+                && (known.Repeats > 0 || time.GetElapsedTime(known.Since, now) < Interval)
+            )
             {
                 known.Suppress(line, ++_suppressedCount);
-                if (known.Repeats == 1) ScheduleFlush();
+                if (known.Repeats == 1)
+                    ScheduleFlush();
                 return false;
             }
 
-            if (known is null && _lines.Count >= LinesMax) evicted = EvictOne(now);
+            if (known is null && _lines.Count >= LinesMax)
+                evicted = EvictOne(now);
             _lines[key] = new TrackedLogLine(key, now);
         }
 
-        if (evicted is not null) Write([evicted]);
+        if (evicted is not null)
+            Write([evicted]);
         return true;
     }
 
-    /// <summary>Evicts entries to make room. Returns an evicted entry whose suppressed repeats must be written, if any.</summary>
+    /// <summary>
+    /// Evicts entries to make room. Returns an evicted entry whose suppressed repeats must be written, if any.
+    /// </summary>
     private TrackedLogLine? EvictOne(long now)
     {
-        foreach (var old in _lines.Values.Where(l => l.Repeats == 0 && time.GetElapsedTime(l.Since, now) >= Interval).ToList()) _lines.Remove(old.Key);
-        if (_lines.Count < LinesMax) return null;
+        foreach (
+            var old in _lines
+                .Values.Where(l => l.Repeats == 0 && time.GetElapsedTime(l.Since, now) >= Interval)
+                .ToList()
+        )
+            _lines.Remove(old.Key);
+        if (_lines.Count < LinesMax)
+            return null;
         var first = _lines.Values.MinBy(static l => l.Since)!; // the table is full, so not empty
         _lines.Remove(first.Key);
         return first.Repeats > 0 ? first : null;
     }
 
-    /// <summary>Sets the timer for the earliest suppressed line. The timer runs only while lines are suppressed.</summary>
+    /// <summary>
+    /// Sets the timer for the earliest suppressed line. The timer runs only while lines are suppressed.
+    /// </summary>
     private void ScheduleFlush()
     {
         var since = _lines.Values.Where(static l => l.Repeats > 0).Min(static l => l.Since);
         var due = Interval - time.GetElapsedTime(since);
-        if (due < TimeSpan.Zero) due = TimeSpan.Zero;
-        if (_timer is null) _timer = time.CreateTimer(static state => ((RateLimitedLogger)state!).WriteDue(), this, due, Timeout.InfiniteTimeSpan);
-        else _timer.Change(due, Timeout.InfiniteTimeSpan);
+        if (due < TimeSpan.Zero)
+            due = TimeSpan.Zero;
+        if (_timer is null)
+            _timer = time.CreateTimer(
+                static state => ((RateLimitedLogger)state!).WriteDue(),
+                this,
+                due,
+                Timeout.InfiniteTimeSpan
+            );
+        else
+            _timer.Change(due, Timeout.InfiniteTimeSpan);
     }
 
     private void WriteDue() => FlushWhere((line, now) => time.GetElapsedTime(line.Since, now) >= Interval);
@@ -99,11 +131,14 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
         List<TrackedLogLine> due;
         lock (_lock)
         {
-            if (_isDisposed) return;
+            if (_isDisposed)
+                return;
             var now = time.GetTimestamp();
             due = TakeSuppressed(line => areDue(line, now));
-            foreach (var line in due) _lines[line.Key] = new TrackedLogLine(line.Key, now);
-            if (_lines.Values.Any(static l => l.Repeats > 0)) ScheduleFlush();
+            foreach (var line in due)
+                _lines[line.Key] = new TrackedLogLine(line.Key, now);
+            if (_lines.Values.Any(static l => l.Repeats > 0))
+                ScheduleFlush();
         }
 
         Write(due);
@@ -112,7 +147,8 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
     private List<TrackedLogLine> TakeSuppressed(Func<TrackedLogLine, bool> isTaken)
     {
         var taken = _lines.Values.Where(l => l.Repeats > 0 && isTaken(l)).ToList();
-        foreach (var line in taken) _lines.Remove(line.Key);
+        foreach (var line in taken)
+            _lines.Remove(line.Key);
         return taken;
     }
 
@@ -127,8 +163,8 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
             }
             catch (Exception)
             {
-                // The host's logger failed, so the error cannot be logged. Rethrowing would crash the process on the timer thread, or abort a
-                // shutdown.
+                // The host's logger failed, so the error cannot be logged. Rethrowing would crash the process on the
+                // timer thread, or abort a shutdown.
             }
         }
     }
@@ -147,7 +183,8 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
 
         internal SuppressedLogEntry? Suppressed { get; private set; }
 
-        internal void Suppress(SuppressedLogEntry line, long sequence) => (Suppressed, Last, Repeats) = (line, sequence, Repeats + 1);
+        internal void Suppress(SuppressedLogEntry line, long sequence) =>
+            (Suppressed, Last, Repeats) = (line, sequence, Repeats + 1);
     }
 
     private sealed class Logger(RateLimitedLogger lines, string category, ILogger inner) : ILogger
@@ -157,12 +194,24 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
 
         public bool IsEnabled(LogLevel logLevel) => inner.IsEnabled(logLevel);
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
-            if (!inner.IsEnabled(logLevel)) return;
-            var passes = logLevel < LogLevel.Information
-                || lines.ShouldWrite(RepeatKey.Of(category, eventId, state, exception, formatter), new SuppressedLogEntry(inner, logLevel, eventId, formatter(state, exception), state, exception));
-            if (!passes) return;
+            if (!inner.IsEnabled(logLevel))
+                return;
+            var passes =
+                logLevel < LogLevel.Information
+                || lines.ShouldWrite(
+                    RepeatKey.Of(category, eventId, state, exception, formatter),
+                    new SuppressedLogEntry(inner, logLevel, eventId, formatter(state, exception), state, exception)
+                );
+            if (!passes)
+                return;
             try
             {
                 inner.Log(logLevel, eventId, state, exception, formatter);

@@ -4,8 +4,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// This broker's recent events, in memory. Each kind has separate ring buffers for routine and other events, so that a burst of elections or
-/// rebalances does not evict the event that explains it. Thread-safe.
+/// This broker's recent events, in memory. Each kind has separate ring buffers for routine and other events, so that a
+/// burst of elections or rebalances does not evict the event that explains it. Thread-safe.
 /// </summary>
 /// <param name="time">The broker's clock.</param>
 internal sealed class RecentHistory(TimeProvider time)
@@ -20,10 +20,13 @@ internal sealed class RecentHistory(TimeProvider time)
     /// <summary>The broker's start time, in Unix milliseconds.</summary>
     internal long StartedAtMs { get; } = time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Records that this broker became the leader of a Raft group. A partition's first term is not recorded.</summary>
+    /// <summary>
+    /// Records that this broker became the leader of a Raft group. A partition's first term is not recorded.
+    /// </summary>
     internal void Elected(RaftGroupId group, Term term)
     {
-        if (term.Value > 1 || group == RaftGroupId.ClusterMetadata) Add(new BrokerEvent(BrokerEventKind.Election, LogLevel.Information) { Election = (group, term) });
+        if (term.Value > 1 || group == RaftGroupId.ClusterMetadata)
+            Add(new BrokerEvent(BrokerEventKind.Election, LogLevel.Information) { Election = (group, term) });
     }
 
     /// <summary>Stores an event with the next sequence number and the current time.</summary>
@@ -32,8 +35,10 @@ internal sealed class RecentHistory(TimeProvider time)
         lock (_lock)
         {
             var key = (brokerEvent.Kind, brokerEvent.IsRoutine);
-            if (!_queues.TryGetValue(key, out var queue)) _queues.Add(key, queue = new());
-            if (queue.Count == PerKindMax) queue.Dequeue();
+            if (!_queues.TryGetValue(key, out var queue))
+                _queues.Add(key, queue = new());
+            if (queue.Count == PerKindMax)
+                queue.Dequeue();
             queue.Enqueue(brokerEvent with { Number = ++_count, TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() });
         }
     }
@@ -41,6 +46,7 @@ internal sealed class RecentHistory(TimeProvider time)
     /// <summary>Returns all stored events, in no particular order.</summary>
     internal List<BrokerEvent> List()
     {
-        lock (_lock) return [.. _queues.Values.SelectMany(static queue => queue)];
+        lock (_lock)
+            return [.. _queues.Values.SelectMany(static queue => queue)];
     }
 }

@@ -17,21 +17,38 @@ public sealed class RequestMetrics
     internal RequestMetrics(MetricFactory factory, MetricNames names)
     {
         _names = names;
-        _requests = factory.CreateCounter("raftlog_kafka_requests_total",
-            "Completed Kafka requests, by API and by whether the response carried an error.", "api", "result");
-        _errors = factory.CreateCounter("raftlog_kafka_request_errors_total",
-            "Kafka responses with an error, by API and error name. Only the first error of a response counts.", "api", "error");
-        _durations = factory.CreateHistogram("raftlog_kafka_request_duration_seconds",
-            "Time from the last byte of a Kafka request until its response is written, including waits for data or replicas.", Buckets("api"));
-        _phases = factory.CreateHistogram("raftlog_kafka_request_phase_seconds",
+        _requests = factory.CreateCounter(
+            "raftlog_kafka_requests_total",
+            "Completed Kafka requests, by API and by whether the response carried an error.",
+            "api",
+            "result"
+        );
+        _errors = factory.CreateCounter(
+            "raftlog_kafka_request_errors_total",
+            "Kafka responses with an error, by API and error name. Only the first error of a response counts.",
+            "api",
+            "error"
+        );
+        _durations = factory.CreateHistogram(
+            "raftlog_kafka_request_duration_seconds",
+            "Time from the last byte of a Kafka request until its response is written, including waits for data or replicas.",
+            Buckets("api")
+        );
+        _phases = factory.CreateHistogram(
+            "raftlog_kafka_request_phase_seconds",
             "Request time by phase: local (decoding and handling), wait (for a commit or for data), send (queueing and writing the response).",
-            Buckets("api", "phase"));
+            Buckets("api", "phase")
+        );
 
-        _throttled = factory.CreateCounter("raftlog_kafka_throttled_seconds_total",
-            "Time for which requests or new connections were throttled, by quota.", "quota");
+        _throttled = factory.CreateCounter(
+            "raftlog_kafka_throttled_seconds_total",
+            "Time for which requests or new connections were throttled, by quota.",
+            "quota"
+        );
 
         _apis = new ApiSeries?[names.Apis.Count == 0 ? 0 : names.Apis.Keys.Max() + 1];
-        foreach (var (key, name) in names.Apis) _apis[key] = new ApiSeries(this, name);
+        foreach (var (key, name) in names.Apis)
+            _apis[key] = new ApiSeries(this, name);
         _unknown = new ApiSeries(this, "unknown");
     }
 
@@ -44,16 +61,19 @@ public sealed class RequestMetrics
         var api = SeriesOf(apiKey);
         api.Result(errorCode == 0).Inc();
         api.Duration().Observe(seconds);
-        if (errorCode != 0) api.Error(errorCode).Inc();
+        if (errorCode != 0)
+            api.Error(errorCode).Inc();
     }
 
     /// <summary>
-    /// Records the time that a request spent in one phase. Most APIs never wait, so an API's wait series is created on its first wait.
+    /// Records the time that a request spent in one phase. Most APIs never wait, so an API's wait series is created on
+    /// its first wait.
     /// </summary>
     public void InPhase(short apiKey, RequestPhase phase, double seconds)
     {
         var api = SeriesOf(apiKey);
-        if (phase != RequestPhase.Wait || seconds > 0 || api.HasWaited) api.Phase(phase).Observe(seconds);
+        if (phase != RequestPhase.Wait || seconds > 0 || api.HasWaited)
+            api.Phase(phase).Observe(seconds);
     }
 
     /// <summary>Records throttle time for a client that exceeded a quota.</summary>
@@ -62,19 +82,25 @@ public sealed class RequestMetrics
     public void Throttled(string quota, double seconds) => _throttled.WithLabels(quota).Inc(seconds);
 
     /// <summary>Returns an API's request count and total duration, overall or for one phase.</summary>
-    internal (long Count, double Seconds) TotalOf(short apiKey, RequestPhase? phase = null) => SeriesOf(apiKey).Total(phase);
+    internal (long Count, double Seconds) TotalOf(short apiKey, RequestPhase? phase = null) =>
+        SeriesOf(apiKey).Total(phase);
 
-    private ApiSeries SeriesOf(short apiKey) => (uint)apiKey < (uint)_apis.Length ? _apis[apiKey] ?? _unknown : _unknown;
+    private ApiSeries SeriesOf(short apiKey) =>
+        (uint)apiKey < (uint)_apis.Length ? _apis[apiKey] ?? _unknown : _unknown;
 
-    private static HistogramConfiguration Buckets(params string[] labels) => new() { Buckets = BrokerMetrics.DurationBuckets, LabelNames = labels };
+    private static HistogramConfiguration Buckets(params string[] labels) =>
+        new() { Buckets = BrokerMetrics.DurationBuckets, LabelNames = labels };
 
     /// <summary>The cached labeled series of one API.</summary>
     /// <remarks>
-    /// Each series is resolved on first use, so unused APIs have none. A race is harmless: the library returns the same child to both threads.
+    /// Each series is resolved on first use, so unused APIs have none. A race is harmless: the library returns the same
+    /// child to both threads.
     /// </remarks>
     private sealed class ApiSeries(RequestMetrics owner, string api)
     {
-        /// <summary>Kafka's codes range from -1 (UNKNOWN_SERVER_ERROR) to below 200. Codes that do not fit share the last slot.</summary>
+        /// <summary>
+        /// Kafka's codes range from -1 (UNKNOWN_SERVER_ERROR) to below 200. Codes that do not fit share the last slot.
+        /// </summary>
         private const int ErrorPlaces = 256;
 
         private static readonly string[] PhaseNames = ["local", "wait", "send"];
@@ -87,7 +113,10 @@ public sealed class RequestMetrics
 
         public bool HasWaited => _phaseChildren[(int)RequestPhase.Wait] is not null;
 
-        /// <summary>Creates both result series on the first request. An alert would miss the first error if that error created the series.</summary>
+        /// <summary>
+        /// Creates both result series on the first request. An alert would miss the first error if that error created
+        /// the series.
+        /// </summary>
         public Counter.Child Result(bool isOk)
         {
             _ok ??= owner._requests.WithLabels(api, "ok");
@@ -96,16 +125,23 @@ public sealed class RequestMetrics
         }
 
         /// <summary>Reads the totals without creating a series for an unused API.</summary>
-        public (long, double) Total(RequestPhase? phase) => (phase is { } one ? _phaseChildren[(int)one] : _duration) is { } series ? (series.Count, series.Sum) : default;
+        public (long, double) Total(RequestPhase? phase) =>
+            (phase is { } one ? _phaseChildren[(int)one] : _duration) is { } series
+                ? (series.Count, series.Sum)
+                : default;
 
         public Histogram.Child Duration() => _duration ??= owner._durations.WithLabels(api);
 
-        public Histogram.Child Phase(RequestPhase phase) => _phaseChildren[(int)phase] ??= owner._phases.WithLabels(api, PhaseNames[(int)phase]);
+        public Histogram.Child Phase(RequestPhase phase) =>
+            _phaseChildren[(int)phase] ??= owner._phases.WithLabels(api, PhaseNames[(int)phase]);
 
         public Counter.Child Error(short code)
         {
             var place = code is >= -1 and < ErrorPlaces - 2 ? code + 1 : ErrorPlaces - 1;
-            return _errorChildren[place] ??= owner._errors.WithLabels(api, place == ErrorPlaces - 1 ? "other" : owner._names.ErrorName(code));
+            return _errorChildren[place] ??= owner._errors.WithLabels(
+                api,
+                place == ErrorPlaces - 1 ? "other" : owner._names.ErrorName(code)
+            );
         }
     }
 }

@@ -29,38 +29,79 @@ public sealed class StateMetrics
     private readonly Lock _guard = new();
     private IBrokerMetricsSource? _source;
 
-    internal StateMetrics(MetricFactory factory, CollectorRegistry registry, TopicMetrics topics, bool perPartition, KafkaNamedMetrics? kafkaNames)
+    internal StateMetrics(
+        MetricFactory factory,
+        CollectorRegistry registry,
+        TopicMetrics topics,
+        bool perPartition,
+        KafkaNamedMetrics? kafkaNames
+    )
     {
         _topics = topics;
         _kafkaNames = kafkaNames;
-        _topicSize = factory.CreateGauge("raftlog_topic_size_bytes", "Bytes of the topic's logs on this broker.", "topic");
-        _leaderless = factory.CreateGauge("raftlog_partitions_leaderless",
-            "Replicas on this broker whose partition is offline because it has no known leader. Should be 0.");
-        _underReplicated = factory.CreateGauge("raftlog_partitions_under_replicated",
-            "Partitions led by this broker with fewer in-sync replicas than replicas. Should be 0 unless a broker is down.");
-        _underMinIsr = factory.CreateGauge("raftlog_partitions_under_min_isr",
-            "Partitions led by this broker with fewer in-sync replicas than min.insync.replicas: acks=all produces to them fail. Should be 0.");
-        _failed = factory.CreateGauge("raftlog_partitions_failed",
-            "Replicas on this broker that are offline after a disk or log failure, or whose files cannot be opened. /readyz?verbose and the log name them. Should be 0.");
-        _refilling = factory.CreateGauge("raftlog_partitions_refilling",
-            "Recovering replicas on this broker: they may have lost records, and wait for their leader to resend them. Should be 0.");
-        _corrupt = factory.CreateGauge("raftlog_partitions_damaged",
-            "Replicas on this broker that are in use but have corrupt records. The log names them. Should be 0.");
-        _diskFull = factory.CreateGauge("raftlog_disk_full", "1 while produce requests are rejected because the data directory's filesystem is full or below its free-space minimum. Should be 0.", "path");
-        _diskFree = factory.CreateGauge("raftlog_disk_free_bytes", "Bytes that can still be written to the filesystem of the data directory.", "path");
-        _diskTotal = factory.CreateGauge("raftlog_disk_total_bytes", "Size of the filesystem of the data directory.", "path");
+        _topicSize = factory.CreateGauge(
+            "raftlog_topic_size_bytes",
+            "Bytes of the topic's logs on this broker.",
+            "topic"
+        );
+        _leaderless = factory.CreateGauge(
+            "raftlog_partitions_leaderless",
+            "Replicas on this broker whose partition is offline because it has no known leader. Should be 0."
+        );
+        _underReplicated = factory.CreateGauge(
+            "raftlog_partitions_under_replicated",
+            "Partitions led by this broker with fewer in-sync replicas than replicas. Should be 0 unless a broker is down."
+        );
+        _underMinIsr = factory.CreateGauge(
+            "raftlog_partitions_under_min_isr",
+            "Partitions led by this broker with fewer in-sync replicas than min.insync.replicas: acks=all produces to them fail. Should be 0."
+        );
+        _failed = factory.CreateGauge(
+            "raftlog_partitions_failed",
+            "Replicas on this broker that are offline after a disk or log failure, or whose files cannot be opened. /readyz?verbose and the log name them. Should be 0."
+        );
+        _refilling = factory.CreateGauge(
+            "raftlog_partitions_refilling",
+            "Recovering replicas on this broker: they may have lost records, and wait for their leader to resend them. Should be 0."
+        );
+        _corrupt = factory.CreateGauge(
+            "raftlog_partitions_damaged",
+            "Replicas on this broker that are in use but have corrupt records. The log names them. Should be 0."
+        );
+        _diskFull = factory.CreateGauge(
+            "raftlog_disk_full",
+            "1 while produce requests are rejected because the data directory's filesystem is full or below its free-space minimum. Should be 0.",
+            "path"
+        );
+        _diskFree = factory.CreateGauge(
+            "raftlog_disk_free_bytes",
+            "Bytes that can still be written to the filesystem of the data directory.",
+            "path"
+        );
+        _diskTotal = factory.CreateGauge(
+            "raftlog_disk_total_bytes",
+            "Size of the filesystem of the data directory.",
+            "path"
+        );
         _segments = factory.CreateGauge("raftlog_storage_segments", "Segment files on this broker.");
-        var groups = factory.CreateGauge("raftlog_raft_groups", "Raft groups with a replica on this broker, including the metadata group, by the replica's role.", "role");
+        var groups = factory.CreateGauge(
+            "raftlog_raft_groups",
+            "Raft groups with a replica on this broker, including the metadata group, by the replica's role.",
+            "role"
+        );
         _roles = [.. RoleNames.Select(role => groups.WithLabels(role))];
         _cluster = new ClusterGauges(factory);
         _partitions = perPartition ? new PartitionGauges(factory) : null;
         registry.AddBeforeCollectCallback(Collect);
     }
 
-    /// <summary>Sets the source to read at each scrape; null when the broker stops. The gauges are 0 before the first call.</summary>
+    /// <summary>
+    /// Sets the source to read at each scrape; null when the broker stops. The gauges are 0 before the first call.
+    /// </summary>
     public void ReadFrom(IBrokerMetricsSource? source)
     {
-        lock (_guard) _source = source;
+        lock (_guard)
+            _source = source;
     }
 
     private void Collect()
@@ -68,7 +109,8 @@ public sealed class StateMetrics
         // Concurrent scrapes would clear each other's values.
         lock (_guard)
         {
-            if (_source is null) return;
+            if (_source is null)
+                return;
             var cluster = _source.Cluster();
             var partitions = _source.Partitions().ToList();
             CollectPartitions(partitions, cluster.MetadataRole);
@@ -86,7 +128,11 @@ public sealed class StateMetrics
     private void CollectPartitions(List<PartitionSample> partitions, ReplicaRole metadataRole)
     {
         Span<int> roles = stackalloc int[RoleNames.Length];
-        int leaderless = 0, underReplicated = 0, underMinIsr = 0, refilling = 0, corrupt = 0;
+        int leaderless = 0,
+            underReplicated = 0,
+            underMinIsr = 0,
+            refilling = 0,
+            corrupt = 0;
         long segments = 0;
         var topicSizes = new Dictionary<string, long>(StringComparer.Ordinal);
 
@@ -96,16 +142,23 @@ public sealed class StateMetrics
             var isLeader = partition.Role == ReplicaRole.Leader;
             roles[(int)partition.Role]++;
             segments += partition.Segments;
-            if (partition.LeaderId < 0) leaderless++;
-            if (partition.IsRefilling) refilling++;
-            if (partition.IsDamaged) corrupt++;
-            if (isLeader && partition.InSyncReplicas < partition.Replicas) underReplicated++;
-            if (isLeader && partition.InSyncReplicas < partition.InSyncReplicasMin) underMinIsr++;
+            if (partition.LeaderId < 0)
+                leaderless++;
+            if (partition.IsRefilling)
+                refilling++;
+            if (partition.IsDamaged)
+                corrupt++;
+            if (isLeader && partition.InSyncReplicas < partition.Replicas)
+                underReplicated++;
+            if (isLeader && partition.InSyncReplicas < partition.InSyncReplicasMin)
+                underMinIsr++;
             topicSizes[partition.Topic] = topicSizes.GetValueOrDefault(partition.Topic) + partition.SizeBytes;
-            if (partition.IsOpen) _partitions?.Set(partition);
+            if (partition.IsOpen)
+                _partitions?.Set(partition);
 
             // Initialize the counters to 0, so that alerts on idle topics work.
-            if (!partition.IsInternal) _topics.Of(partition.Topic);
+            if (!partition.IsInternal)
+                _topics.Of(partition.Topic);
         }
 
         _failed.Set(roles[(int)ReplicaRole.Failed]);
@@ -113,7 +166,8 @@ public sealed class StateMetrics
         _partitions?.End();
         SetTopicSizes(topicSizes);
         _topics.KeepOnly(topicSizes);
-        for (var i = 0; i < roles.Length; i++) _roles[i].Set(roles[i]);
+        for (var i = 0; i < roles.Length; i++)
+            _roles[i].Set(roles[i]);
         _leaderless.Set(leaderless);
         _refilling.Set(refilling);
         _corrupt.Set(corrupt);
@@ -124,7 +178,8 @@ public sealed class StateMetrics
 
     private void SetTopicSizes(Dictionary<string, long> topicSizes)
     {
-        foreach (var gone in _publishedTopics.Where(topic => !topicSizes.ContainsKey(topic))) _topicSize.RemoveLabelled(gone);
+        foreach (var gone in _publishedTopics.Where(topic => !topicSizes.ContainsKey(topic)))
+            _topicSize.RemoveLabelled(gone);
         _publishedTopics.Clear();
         foreach (var (topic, bytes) in topicSizes)
         {
@@ -135,19 +190,43 @@ public sealed class StateMetrics
 
     /// <summary>Caches the per-partition series, and drops the series of removed partitions.</summary>
     /// <remarks>
-    /// An internal topic has 50 partitions, most of which stay empty in a small cluster, so they get series only after their first record. The
-    /// aggregate health counts cover all partitions.
+    /// An internal topic has 50 partitions, most of which stay empty in a small cluster, so they get series only after
+    /// their first record. The aggregate health counts cover all partitions.
     /// </remarks>
     private sealed class PartitionGauges(MetricFactory factory)
     {
         private static readonly string[] Labels = ["topic", "partition"];
 
-        private readonly Gauge _logStart = factory.CreateGauge("raftlog_partition_log_start_offset", "First offset that can be read.", Labels);
-        private readonly Gauge _highWatermark = factory.CreateGauge("raftlog_partition_high_watermark_offset", "End offset of the committed records; consumers read up to here.", Labels);
-        private readonly Gauge _lastStable = factory.CreateGauge("raftlog_partition_last_stable_offset", "Start of the oldest open transaction, or else the high watermark; consumers with read_committed read up to here.", Labels);
-        private readonly Gauge _logEnd = factory.CreateGauge("raftlog_partition_log_end_offset", "Offset the next record will get.", Labels);
-        private readonly Gauge _inSync = factory.CreateGauge("raftlog_partition_in_sync_replicas", "Size of the ISR, known on the partition's leader.", Labels);
-        private readonly Gauge _leader = factory.CreateGauge("raftlog_partition_leader", "Node id of the leader; -1 when none is known.", Labels);
+        private readonly Gauge _logStart = factory.CreateGauge(
+            "raftlog_partition_log_start_offset",
+            "First offset that can be read.",
+            Labels
+        );
+        private readonly Gauge _highWatermark = factory.CreateGauge(
+            "raftlog_partition_high_watermark_offset",
+            "End offset of the committed records; consumers read up to here.",
+            Labels
+        );
+        private readonly Gauge _lastStable = factory.CreateGauge(
+            "raftlog_partition_last_stable_offset",
+            "Start of the oldest open transaction, or else the high watermark; consumers with read_committed read up to here.",
+            Labels
+        );
+        private readonly Gauge _logEnd = factory.CreateGauge(
+            "raftlog_partition_log_end_offset",
+            "Offset the next record will get.",
+            Labels
+        );
+        private readonly Gauge _inSync = factory.CreateGauge(
+            "raftlog_partition_in_sync_replicas",
+            "Size of the ISR, known on the partition's leader.",
+            Labels
+        );
+        private readonly Gauge _leader = factory.CreateGauge(
+            "raftlog_partition_leader",
+            "Node id of the leader; -1 when none is known.",
+            Labels
+        );
         private readonly Dictionary<(string Topic, int Partition), Series> _series = [];
         private int _scrape;
 
@@ -158,7 +237,8 @@ public sealed class StateMetrics
             var key = (sample.Topic, sample.Partition);
             if (!_series.TryGetValue(key, out var series))
             {
-                if (sample is { IsInternal: true, LogEndOffset: 0 }) return;
+                if (sample is { IsInternal: true, LogEndOffset: 0 })
+                    return;
                 _series.Add(key, series = Resolve(sample));
             }
 
@@ -175,7 +255,8 @@ public sealed class StateMetrics
         {
             foreach (var (key, series) in _series)
             {
-                if (series.LastScrape == _scrape) continue;
+                if (series.LastScrape == _scrape)
+                    continue;
                 _series.Remove(key);
                 foreach (var gauge in (Gauge[])[_logStart, _highWatermark, _lastStable, _logEnd, _inSync, _leader])
                 {
@@ -187,11 +268,24 @@ public sealed class StateMetrics
         private Series Resolve(in PartitionSample sample)
         {
             string[] labels = [sample.Topic, sample.Partition.ToString(CultureInfo.InvariantCulture)];
-            return new Series(_logStart.WithLabels(labels), _highWatermark.WithLabels(labels), _lastStable.WithLabels(labels), _logEnd.WithLabels(labels),
-                _inSync.WithLabels(labels), _leader.WithLabels(labels));
+            return new Series(
+                _logStart.WithLabels(labels),
+                _highWatermark.WithLabels(labels),
+                _lastStable.WithLabels(labels),
+                _logEnd.WithLabels(labels),
+                _inSync.WithLabels(labels),
+                _leader.WithLabels(labels)
+            );
         }
 
-        private sealed class Series(Gauge.Child logStart, Gauge.Child highWatermark, Gauge.Child lastStable, Gauge.Child logEnd, Gauge.Child inSync, Gauge.Child leader)
+        private sealed class Series(
+            Gauge.Child logStart,
+            Gauge.Child highWatermark,
+            Gauge.Child lastStable,
+            Gauge.Child logEnd,
+            Gauge.Child inSync,
+            Gauge.Child leader
+        )
         {
             public int LastScrape { get; set; }
 

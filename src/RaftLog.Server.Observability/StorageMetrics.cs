@@ -12,9 +12,16 @@ public sealed class StorageMetrics
     internal StorageMetrics(MetricFactory factory)
     {
         var buckets = new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets };
-        _append = factory.CreateHistogram("raftlog_storage_append_duration_seconds", "Time of one write of log entries to the operating system.", buckets);
-        _fsync = factory.CreateHistogram("raftlog_storage_fsync_duration_seconds",
-            "Duration of one fsync of a segment, vote journal or snapshot. With quorum-fsync, every acknowledged write waits for one.", buckets);
+        _append = factory.CreateHistogram(
+            "raftlog_storage_append_duration_seconds",
+            "Time of one write of log entries to the operating system.",
+            buckets
+        );
+        _fsync = factory.CreateHistogram(
+            "raftlog_storage_fsync_duration_seconds",
+            "Duration of one fsync of a segment, vote journal or snapshot. With quorum-fsync, every acknowledged write waits for one.",
+            buckets
+        );
         _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Completed fsyncs.");
     }
 

@@ -6,10 +6,22 @@ namespace RaftLog.Server.Observability;
 internal static class Units
 {
     private static readonly (string Name, long Factor)[] Sizes =
-        [("TiB", 1L << 40), ("GiB", 1L << 30), ("MiB", 1L << 20), ("KiB", 1L << 10), ("B", 1)];
+    [
+        ("TiB", 1L << 40),
+        ("GiB", 1L << 30),
+        ("MiB", 1L << 20),
+        ("KiB", 1L << 10),
+        ("B", 1),
+    ];
 
     private static readonly (string Name, long Factor)[] Durations =
-        [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1)];
+    [
+        ("d", 86_400_000),
+        ("h", 3_600_000),
+        ("m", 60_000),
+        ("s", 1_000),
+        ("ms", 1),
+    ];
 
     /// <summary>The units of sizes, for messages.</summary>
     public const string OfSizes = "B, KiB, MiB, GiB, TiB";
@@ -21,7 +33,8 @@ internal static class Units
     public static bool TryParseSize(string text, out long bytes) => TryParse(text, Sizes, out bytes);
 
     /// <summary>Parses a duration in milliseconds: a plain number, or a number with ms, s, m, h or d.</summary>
-    public static bool TryParseMilliseconds(string text, out long milliseconds) => TryParse(text, Durations, out milliseconds);
+    public static bool TryParseMilliseconds(string text, out long milliseconds) =>
+        TryParse(text, Durations, out milliseconds);
 
     /// <summary>The shortest exact form: 1073741824 is <c>1GiB</c>, 1500 is <c>1500B</c>.</summary>
     public static string FormatSize(long bytes) => Format(bytes, Sizes);
@@ -33,15 +46,26 @@ internal static class Units
     {
         value = 0;
         var digits = 0;
-        while (digits < text.Length && (char.IsAsciiDigit(text[digits]) || text[digits] == '.')) digits++;
-        if (!decimal.TryParse(text.AsSpan(0, digits), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)) return false;
+        while (digits < text.Length && (char.IsAsciiDigit(text[digits]) || text[digits] == '.'))
+            digits++;
+        if (
+            !decimal.TryParse(
+                text.AsSpan(0, digits),
+                NumberStyles.AllowDecimalPoint,
+                CultureInfo.InvariantCulture,
+                out var number
+            )
+        )
+            return false;
 
         var unit = text[digits..].TrimStart(' ');
         var factor = unit.Length == 0 ? 1 : units.FirstOrDefault(u => u.Name == unit).Factor;
-        if (factor == 0 || number > long.MaxValue / (decimal)factor) return false;
+        if (factor == 0 || number > long.MaxValue / (decimal)factor)
+            return false;
 
         var exact = number * factor;
-        if (exact != decimal.Truncate(exact)) return false;
+        if (exact != decimal.Truncate(exact))
+            return false;
         value = (long)exact;
         return true;
     }

@@ -15,7 +15,10 @@ internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> acls, s
 
     private const int CharsMax = 16 * 1024;
 
-    private readonly ConcurrentDictionary<AuthorizationKey, CachedAuthorization> _entries = new(concurrencyLevel: 1, capacity: 7);
+    private readonly ConcurrentDictionary<AuthorizationKey, CachedAuthorization> _entries = new(
+        concurrencyLevel: 1,
+        capacity: 7
+    );
     private CachedAuthorization? _last;
     private int _count;
     private int _chars;
@@ -26,7 +29,8 @@ internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> acls, s
 
     internal bool TryGet(in AuthorizationKey key, out bool isAllowed)
     {
-        // Try the previous result first: a fetch authorizes each partition, and consecutive partitions usually share a topic.
+        // Try the previous result first: a fetch authorizes each partition, and consecutive partitions usually share a
+        // topic.
         var entry = Volatile.Read(ref _last);
         if (entry is null || !entry.Key.IsSame(key))
         {
@@ -46,8 +50,10 @@ internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> acls, s
     internal void Add(in AuthorizationKey key, bool isAllowed)
     {
         var chars = key.Name?.Length ?? 0;
-        if (Volatile.Read(ref _count) >= EntriesMax || Volatile.Read(ref _chars) + chars > CharsMax) return;
-        if (!_entries.TryAdd(key, new CachedAuthorization(key, isAllowed))) return;
+        if (Volatile.Read(ref _count) >= EntriesMax || Volatile.Read(ref _chars) + chars > CharsMax)
+            return;
+        if (!_entries.TryAdd(key, new CachedAuthorization(key, isAllowed)))
+            return;
         Interlocked.Increment(ref _count);
         Interlocked.Add(ref _chars, chars);
     }
@@ -59,11 +65,14 @@ internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> acls, s
     internal readonly record struct AuthorizationKey(AclOperation Operation, AclResource Resource, string? Name)
     {
         /// <summary>A fast equality check that compares the names by reference.</summary>
-        internal bool IsSame(in AuthorizationKey other) => ReferenceEquals(Name, other.Name) && Operation == other.Operation && Resource == other.Resource;
+        internal bool IsSame(in AuthorizationKey other) =>
+            ReferenceEquals(Name, other.Name) && Operation == other.Operation && Resource == other.Resource;
 
-        public bool Equals(AuthorizationKey other) => Operation == other.Operation && Resource == other.Resource && Name == other.Name;
+        public bool Equals(AuthorizationKey other) =>
+            Operation == other.Operation && Resource == other.Resource && Name == other.Name;
 
-        public override int GetHashCode() => (Name?.GetHashCode(StringComparison.Ordinal) ?? 0) ^ ((int)Operation << 8) ^ (int)Resource;
+        public override int GetHashCode() =>
+            (Name?.GetHashCode(StringComparison.Ordinal) ?? 0) ^ ((int)Operation << 8) ^ (int)Resource;
     }
 
     private sealed record CachedAuthorization(AuthorizationKey Key, bool IsAllowed);

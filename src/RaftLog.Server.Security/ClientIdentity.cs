@@ -7,7 +7,9 @@ using RaftLog.Server.Security.Authentication;
 namespace RaftLog.Server.Security;
 
 /// <summary>Identifies a connection's client for handlers and log messages.</summary>
-/// <param name="listener">The listener that accepted the connection. It determines the advertised broker addresses (KP-13).</param>
+/// <param name="listener">
+/// The listener that accepted the connection. It determines the advertised broker addresses (KP-13).
+/// </param>
 /// <param name="address">The remote address.</param>
 internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRepeatKeySource
 {
@@ -38,7 +40,9 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     /// <summary>Recently logged authorization denials; null until the first denial.</summary>
     internal DenialLogLimiter? DenialLog { get; set; }
 
-    /// <summary>The time at which stale metadata first left this connection without a leader; null if that never happened.</summary>
+    /// <summary>
+    /// The time at which stale metadata first left this connection without a leader; null if that never happened.
+    /// </summary>
     internal long? FirstStaleResponse { get; set; }
 
     /// <summary>The client's self-reported library (KIP-511); null until reported.</summary>
@@ -48,35 +52,45 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     internal string? Id { get; private set; }
 
     /// <summary>
-    /// The key for rate-limiting log lines about this client. Omits the parts that change with each connection: the port and the client id's numeric
-    /// suffix. Unauthenticated clients are keyed by address only, so that they cannot flood the log by varying their names.
+    /// The key for rate-limiting log lines about this client. Omits the parts that change with each connection: the
+    /// port and the client id's numeric suffix. Unauthenticated clients are keyed by address only, so that they cannot
+    /// flood the log by varying their names.
     /// </summary>
     public string RepeatName
     {
         get
         {
-            if (Sasl is { IsAuthenticated: false }) return address.Address.ToString();
+            if (Sasl is { IsAuthenticated: false })
+                return address.Address.ToString();
             var id = Id ?? "";
             var digit = id.AsSpan().IndexOfAnyInRange('0', '9');
             return $"{address.Address} {(digit < 0 ? id : id[..digit])} {Software?.Name} {Software?.Version}";
         }
     }
 
-    /// <summary>Converts IPv4-mapped IPv6 addresses to IPv4, so that a client has the same address on either socket type.</summary>
-    internal static IPAddress NormalizeAddress(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+    /// <summary>
+    /// Converts IPv4-mapped IPv6 addresses to IPv4, so that a client has the same address on either socket type.
+    /// </summary>
+    internal static IPAddress NormalizeAddress(IPAddress address) =>
+        address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
     /// <summary>Records the first non-empty client id.</summary>
     internal void RecordClientId(string? clientId)
     {
-        if (Id is null && !string.IsNullOrEmpty(clientId)) Id = LoggedId.Of(clientId);
+        if (Id is null && !string.IsNullOrEmpty(clientId))
+            Id = LoggedId.Of(clientId);
     }
 
-    /// <summary>Formats as <c>127.0.0.1:51234 (client.id 'orders', apache-kafka-java 3.9.0)</c>, omitting unknown parts.</summary>
+    /// <summary>
+    /// Formats as <c>127.0.0.1:51234 (client.id 'orders', apache-kafka-java 3.9.0)</c>, omitting unknown parts.
+    /// </summary>
     public override string ToString()
     {
         var id = Id is null ? null : $"client.id '{Id}'";
         var software = Software is { } s ? $"{s.Name} {s.Version}" : null;
         var known = string.Join(", ", new[] { id, software }.Where(static part => part is not null));
-        return known.Length == 0 ? address.ToString() : string.Create(CultureInfo.InvariantCulture, $"{address} ({known})");
+        return known.Length == 0
+            ? address.ToString()
+            : string.Create(CultureInfo.InvariantCulture, $"{address} ({known})");
     }
 }

@@ -15,10 +15,12 @@ internal static class SecretFile
     {
         try
         {
-            if (new FileInfo(path).Length > BytesMax) throw new BrokerStartException($"{key}: {path} is larger than 64 KiB; is it the right file?");
+            if (new FileInfo(path).Length > BytesMax)
+                throw new BrokerStartException($"{key}: {path} is larger than 64 KiB; is it the right file?");
             return File.ReadAllText(path).Trim();
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or NotSupportedException)
+        catch (Exception e)
+            when (e is IOException or UnauthorizedAccessException or SecurityException or NotSupportedException)
         {
             throw new BrokerStartException($"{key}: {path} cannot be read: {e.Message}", e);
         }

@@ -19,8 +19,9 @@ public sealed class BrokerDependencies
     public TimeProvider? Time { get; init; }
 
     /// <summary>
-    /// The clock for retention, expiry of consumer group members and offsets, and record timestamps. Null selects <see cref="Time"/>. It may run
-    /// ahead and jump forward; requests, connections and elections keep using <see cref="Time"/>.
+    /// The clock for retention, expiry of consumer group members and offsets, and record timestamps. Null selects
+    /// <see cref="Time"/>. It may run ahead and jump forward; requests, connections and elections keep using
+    /// <see cref="Time"/>.
     /// </summary>
     internal TimeProvider? Calendar { get; init; }
 
@@ -30,26 +31,37 @@ public sealed class BrokerDependencies
     /// <summary>Timing of broker sessions with the controller. Null selects the defaults.</summary>
     internal SessionOptions? Sessions { get; init; }
 
-    /// <summary>The highest format level that the broker advertises. Upgrade tests set it to simulate a later release.</summary>
+    /// <summary>
+    /// The highest format level that the broker advertises. Upgrade tests set it to simulate a later release.
+    /// </summary>
     internal int FormatLevelMax { get; init; } = ClusterFeatures.FormatLevelMax;
 
     /// <summary>Faults to inject into client requests, or null for none.</summary>
     internal IRequestFaults? RequestFaults { get; init; }
 
-    /// <summary>Overrides the machine's boot id, for a simulated disk that loses power. Null uses the real boot id.</summary>
+    /// <summary>
+    /// Overrides the machine's boot id, for a simulated disk that loses power. Null uses the real boot id.
+    /// </summary>
     internal string? BootId { get; init; }
 
-    /// <summary>True when the process runs nothing but this broker, which may then start garbage collections to return memory.</summary>
+    /// <summary>
+    /// True when the process runs nothing but this broker, which may then start garbage collections to return memory.
+    /// </summary>
     public bool OwnsProcess { get; init; }
 
     /// <summary>The number of brokers that share the limits of this process.</summary>
     internal int BrokersInProcess { get; init; } = 1;
 
-    /// <summary>The number of disk writer threads, and also of reader threads. Null derives it from the CPU count.</summary>
+    /// <summary>
+    /// The number of disk writer threads, and also of reader threads. Null derives it from the CPU count.
+    /// </summary>
     internal int? DiskThreads { get; init; }
 
-    /// <summary>Opens the disk rooted at an absolute path. Null selects the real filesystem. Not called for an in-memory broker.</summary>
+    /// <summary>
+    /// Opens the disk rooted at an absolute path. Null selects the real filesystem. Not called for an in-memory broker.
+    /// </summary>
     public Func<string, IDisk>? OpenDisk { get; init; }
 
-    internal NodeDependencies ForNode() => new(Calendar, OpenPeerNetwork, Sessions, FormatLevelMax, BootId, OwnsProcess, DiskThreads, OpenDisk);
+    internal NodeDependencies ForNode() =>
+        new(Calendar, OpenPeerNetwork, Sessions, FormatLevelMax, BootId, OwnsProcess, DiskThreads, OpenDisk);
 }

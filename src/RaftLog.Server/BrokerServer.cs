@@ -12,8 +12,8 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server;
 
 /// <summary>
-/// A running broker: storage, Raft groups and listeners. The executable and the tests host it the same way. It has no static state, so one process
-/// can run several.
+/// A running broker: storage, Raft groups and listeners. The executable and the tests host it the same way. It has no
+/// static state, so one process can run several.
 /// </summary>
 public sealed class BrokerServer : IAsyncDisposable
 {
@@ -27,12 +27,25 @@ public sealed class BrokerServer : IAsyncDisposable
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isStopping;
 
-    private BrokerServer(BrokerNode node, ClusterMember member, Endpoints endpoints, BrokerHealth health, RateLimitedLogger loggers)
+    private BrokerServer(
+        BrokerNode node,
+        ClusterMember member,
+        Endpoints endpoints,
+        BrokerHealth health,
+        RateLimitedLogger loggers
+    )
     {
         (_node, _member, _endpoints, _health, _rateLimitedLoggers) = (node, member, endpoints, health, loggers);
         _logger = loggers.CreateLogger("RaftLog.Server");
         _ = Task.Run(NativeLibraries.Preload);
-        _reclaimer = new MemoryReclaimer(node.Payloads, node.TailCache, endpoints.SocketBlocks, node.Limits.Memory, node.OwnsProcess, _logger);
+        _reclaimer = new MemoryReclaimer(
+            node.Payloads,
+            node.TailCache,
+            endpoints.SocketBlocks,
+            node.Limits.Memory,
+            node.OwnsProcess,
+            _logger
+        );
     }
 
     /// <summary>This broker's view of the metadata, for in-process tests.</summary>
@@ -59,17 +72,25 @@ public sealed class BrokerServer : IAsyncDisposable
     /// <summary>The broker's health, for the hosting application.</summary>
     public IBrokerHealth Health => _health;
 
-    /// <summary>Completes when the broker has stopped. Faults when the broker cannot continue and must be restarted.</summary>
+    /// <summary>
+    /// Completes when the broker has stopped. Faults when the broker cannot continue and must be restarted.
+    /// </summary>
     public Task Completion => _completion.Task;
 
     /// <summary>Starts a broker; completes once Kafka clients can be served.</summary>
-    /// <exception cref="BrokerStartException">The broker cannot start. The message gives the cause and the fix.</exception>
+    /// <exception cref="BrokerStartException">
+    /// The broker cannot start. The message gives the cause and the fix.
+    /// </exception>
     public static async Task<BrokerServer> StartAsync(
-        BrokerOptions options, BrokerDependencies? dependencies = null, CancellationToken cancellationToken = default)
+        BrokerOptions options,
+        BrokerDependencies? dependencies = null,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(options);
         var errors = BrokerOptionsChecks.Of(options, new KafkaConfigRules());
-        if (errors.Count > 0) throw new BrokerStartException(string.Join('\n', errors));
+        if (errors.Count > 0)
+            throw new BrokerStartException(string.Join('\n', errors));
         while (true)
         {
             try
@@ -84,8 +105,8 @@ public sealed class BrokerServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Stops the broker. Transfers leadership, stops accepting connections and finishes in-flight requests, all within about
-    /// <paramref name="drain"/>. Then flushes and closes every log.
+    /// Stops the broker. Transfers leadership, stops accepting connections and finishes in-flight requests, all within
+    /// about <paramref name="drain"/>. Then flushes and closes every log.
     /// </summary>
     public async Task StopAsync(TimeSpan drain)
     {
@@ -117,7 +138,9 @@ public sealed class BrokerServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs all work that became due when <see cref="BrokerDependencies.Calendar"/> was advanced, and waits for it.</summary>
+    /// <summary>
+    /// Runs all work that became due when <see cref="BrokerDependencies.Calendar"/> was advanced, and waits for it.
+    /// </summary>
     internal async Task CatchUpWithCalendarAsync()
     {
         await _node.Host.RunMaintenanceAsync();
@@ -131,10 +154,14 @@ public sealed class BrokerServer : IAsyncDisposable
     /// <summary>Drops all client connections, for client tests. Clients may reconnect immediately.</summary>
     internal void CutConnections() => _endpoints.Composition.AbortConnections();
 
-    /// <summary>Simulates a kill for in-process tests: notifies no broker, transfers no leadership and writes no clean-shutdown marker.</summary>
+    /// <summary>
+    /// Simulates a kill for in-process tests: notifies no broker, transfers no leadership and writes no clean-shutdown
+    /// marker.
+    /// </summary>
     internal async Task CrashAsync()
     {
-        if (Interlocked.Exchange(ref _isStopping, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isStopping, 1) != 0)
+            return;
         _reclaimer.Dispose();
         await _node.DisconnectAsync();
         await _endpoints.DisposeAsync();
@@ -144,18 +171,41 @@ public sealed class BrokerServer : IAsyncDisposable
         _completion.TrySetResult();
     }
 
-    private static async Task<BrokerServer> StartOnceAsync(BrokerOptions options, BrokerDependencies? dependencies, CancellationToken cancellationToken)
+    private static async Task<BrokerServer> StartOnceAsync(
+        BrokerOptions options,
+        BrokerDependencies? dependencies,
+        CancellationToken cancellationToken
+    )
     {
         var time = dependencies?.Time ?? TimeProvider.System;
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
-        var loggers = new RateLimitedLogger(new EventHistoryLogger(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
+        var loggers = new RateLimitedLogger(
+            new EventHistoryLogger(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History),
+            time
+        );
         var health = new BrokerHealth();
         var limits = ResourceLimits.Detect(options, dependencies?.BrokersInProcess ?? 1);
         var listensToPeers = !PeerListener.IsStandalone(options) && dependencies?.OpenPeerNetwork is null;
-        var endpointsTask = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers) { RequestFaults = dependencies?.RequestFaults }, CancellationToken.None);
+        var endpointsTask = Task.Run(
+            () =>
+                new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers)
+                {
+                    RequestFaults = dependencies?.RequestFaults,
+                },
+            CancellationToken.None
+        );
         try
         {
-            var node = StartError.Wrap(() => BrokerNode.Open(options, limits, (dependencies ?? new BrokerDependencies()).ForNode(), metrics, time, loggers));
+            var node = StartError.Wrap(() =>
+                BrokerNode.Open(
+                    options,
+                    limits,
+                    (dependencies ?? new BrokerDependencies()).ForNode(),
+                    metrics,
+                    time,
+                    loggers
+                )
+            );
             return await StartAsync(node, endpointsTask, metrics, health, loggers, cancellationToken);
         }
         catch
@@ -170,7 +220,13 @@ public sealed class BrokerServer : IAsyncDisposable
     }
 
     private static async Task<BrokerServer> StartAsync(
-        BrokerNode node, Task<UnboundEndpoints> endpointsTask, BrokerMetrics metrics, BrokerHealth health, RateLimitedLogger loggers, CancellationToken cancellationToken)
+        BrokerNode node,
+        Task<UnboundEndpoints> endpointsTask,
+        BrokerMetrics metrics,
+        BrokerHealth health,
+        RateLimitedLogger loggers,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -200,8 +256,8 @@ public sealed class BrokerServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Faults <c>Completion</c> when the state journal fails. Without persisted votes no partition here can change leader, and nothing else would
-    /// detect that.
+    /// Faults <c>Completion</c> when the state journal fails. Without persisted votes no partition here can change
+    /// leader, and nothing else would detect that.
     /// </summary>
     private async Task WatchJournalFailureAsync()
     {
@@ -211,34 +267,52 @@ public sealed class BrokerServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Faults <c>Completion</c> when a recovery supersedes the metadata. In-memory metadata cannot roll back, so the host must restart the broker.
+    /// Faults <c>Completion</c> when a recovery supersedes the metadata. In-memory metadata cannot roll back, so the
+    /// host must restart the broker.
     /// </summary>
     private async Task WatchMetadataRecoveryAsync()
     {
         await _node.Recovery.Superseded;
-        if (Volatile.Read(ref _isStopping) == 0) _completion.TrySetException(new MetadataSupersededException());
+        if (Volatile.Read(ref _isStopping) == 0)
+            _completion.TrySetException(new MetadataSupersededException());
     }
 
     /// <summary>
-    /// Joins the cluster, but aborts if the journal fails or the metadata is superseded. Startup would otherwise wait for other brokers forever.
+    /// Joins the cluster, but aborts if the journal fails or the metadata is superseded. Startup would otherwise wait
+    /// for other brokers forever.
     /// </summary>
     private static async Task<ClusterMember> FormOrFailAsync(
-        BrokerNode node, Endpoints endpoints, BrokerMetrics metrics, BrokerHealth health, ILoggerFactory loggers, CancellationToken cancellationToken)
+        BrokerNode node,
+        Endpoints endpoints,
+        BrokerMetrics metrics,
+        BrokerHealth health,
+        ILoggerFactory loggers,
+        CancellationToken cancellationToken
+    )
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var forming = FormAsync(node, endpoints, metrics, health, loggers, cancellation.Token);
         await Task.WhenAny(forming, node.JournalFailed, node.Recovery.Superseded);
-        if (forming.IsCompleted && !node.Recovery.Superseded.IsCompleted) return await forming;
+        if (forming.IsCompleted && !node.Recovery.Superseded.IsCompleted)
+            return await forming;
         await cancellation.CancelAsync();
         await Task.WhenAny(forming);
-        if (forming.IsCompletedSuccessfully) await (await forming).DisposeAsync();
-        if (!node.JournalFailed.IsCompleted) throw new MetadataSupersededException();
+        if (forming.IsCompletedSuccessfully)
+            await (await forming).DisposeAsync();
+        if (!node.JournalFailed.IsCompleted)
+            throw new MetadataSupersededException();
         var failure = await node.JournalFailed;
         throw new BrokerStartException($"{failure.Message} Start the broker again.", failure);
     }
 
     private static async Task<ClusterMember> FormAsync(
-        BrokerNode node, Endpoints endpoints, BrokerMetrics metrics, BrokerHealth health, ILoggerFactory loggers, CancellationToken cancellationToken)
+        BrokerNode node,
+        Endpoints endpoints,
+        BrokerMetrics metrics,
+        BrokerHealth health,
+        ILoggerFactory loggers,
+        CancellationToken cancellationToken
+    )
     {
         var member = await node.FormAsync(cancellationToken);
         try

@@ -38,10 +38,17 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
 
         var servers = await kafka.Resource.ConnectionStringExpression.GetValueAsync(Cancel);
         var environment = new List<string>();
-        await foreach (var lines in app.Services.GetRequiredService<ResourceLoggerService>().GetAllAsync(shop.Resource).WithCancellation(Cancel))
+        await foreach (
+            var lines in app
+                .Services.GetRequiredService<ResourceLoggerService>()
+                .GetAllAsync(shop.Resource)
+                .WithCancellation(Cancel)
+        )
             environment.AddRange(lines.Select(static l => l.Content));
 
-        Assert.Contains(environment, line => line.EndsWith($"ConnectionStrings__kafka={servers}", StringComparison.Ordinal));
+        Assert.Contains(environment, line =>
+            line.EndsWith($"ConnectionStrings__kafka={servers}", StringComparison.Ordinal)
+        );
         await notifications.WaitForResourceHealthyAsync("kafka", Cancel);
         await app.StopAsync(Cancel);
     }
@@ -55,13 +62,22 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
         await app.StartAsync(Cancel);
         var servers = await kafka.Resource.ConnectionStringExpression.GetValueAsync(Cancel);
 
-        using var theirs = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = servers }).Build();
-        var first = await theirs.ProduceAsync("orders", new Message<string, string> { Key = "o-1", Value = "tea" }, Cancel);
+        using var theirs = new ProducerBuilder<string, string>(
+            new ProducerConfig { BootstrapServers = servers }
+        ).Build();
+        var first = await theirs.ProduceAsync(
+            "orders",
+            new Message<string, string> { Key = "o-1", Value = "tea" },
+            Cancel
+        );
         var shop = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         shop.Configuration.AddInMemoryCollection([KeyValuePair.Create("ConnectionStrings:kafka", servers)]);
-        shop.Services.AddRaftLog(shop.Configuration.GetSection("ConnectionStrings:kafka")).AddProducer<string, string>();
+        shop.Services.AddRaftLog(shop.Configuration.GetSection("ConnectionStrings:kafka"))
+            .AddProducer<string, string>();
         using var host = shop.Build();
-        var second = await host.Services.GetRequiredService<Producer<string, string>>().SendAsync("orders", "o-1", "coffee", ct: Cancel);
+        var second = await host
+            .Services.GetRequiredService<Producer<string, string>>()
+            .SendAsync("orders", "o-1", "coffee", ct: Cancel);
 
         Assert.Equal((0, 1), (first.Offset.Value, second.Offset));
         await app.StopAsync(Cancel);
@@ -83,7 +99,17 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
             await using (var client = new RaftLogClient(servers))
             {
                 await using var producer = client.CreateProducer<string, string>();
-                Assert.Equal(run, (await producer.SendAsync("orders", "o-1", run.ToString(CultureInfo.InvariantCulture), ct: Cancel)).Offset);
+                Assert.Equal(
+                    run,
+                    (
+                        await producer.SendAsync(
+                            "orders",
+                            "o-1",
+                            run.ToString(CultureInfo.InvariantCulture),
+                            ct: Cancel
+                        )
+                    ).Offset
+                );
             }
 
             await app.StopAsync(Cancel);
@@ -100,8 +126,12 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
         await using var app = builder.Build();
         await app.StartAsync(Cancel);
 
-        await app.Services.GetRequiredService<ResourceNotificationService>().WaitForResourceAsync("kafka", KnownResourceStates.FailedToStart, Cancel);
-        var rejection = await Assert.ThrowsAnyAsync<Exception>(async () => await kafka.Resource.ConnectionStringExpression.GetValueAsync(Cancel));
+        await app
+            .Services.GetRequiredService<ResourceNotificationService>()
+            .WaitForResourceAsync("kafka", KnownResourceStates.FailedToStart, Cancel);
+        var rejection = await Assert.ThrowsAnyAsync<Exception>(async () =>
+            await kafka.Resource.ConnectionStringExpression.GetValueAsync(Cancel)
+        );
         Assert.Contains(file, rejection.Message, StringComparison.Ordinal);
         await app.StopAsync(Cancel);
     }

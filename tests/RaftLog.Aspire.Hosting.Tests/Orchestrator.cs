@@ -3,8 +3,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RaftLog.Aspire.Hosting.Tests;
 
 /// <summary>
-/// Whether Aspire runs app hosts on this machine at all. It leaves that to a process of its own, and where this one has trouble, each start and stop
-/// takes minutes. An app host with nothing of ours shows it.
+/// Whether Aspire runs app hosts on this machine at all. It leaves that to a process of its own, and where this one has
+/// trouble, each start and stop takes minutes. An app host with nothing of ours shows it.
 /// </summary>
 public sealed class Orchestrator : IAsyncLifetime
 {
@@ -29,7 +29,8 @@ public sealed class Orchestrator : IAsyncLifetime
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    internal void SkipWithout() => Assert.SkipWhen(_trouble is not null, $"Aspire does not run app hosts here: {_trouble}");
+    internal void SkipWithout() =>
+        Assert.SkipWhen(_trouble is not null, $"Aspire does not run app hosts here: {_trouble}");
 
     /// <summary>Ends a test that hangs.</summary>
     internal static CancellationTokenSource LimitTest()
@@ -41,7 +42,13 @@ public sealed class Orchestrator : IAsyncLifetime
 
     /// <summary>A builder as a developer has it, without the dashboard.</summary>
     internal static IDistributedApplicationBuilder CreateBuilder() =>
-        DistributedApplication.CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true, AssemblyName = typeof(Orchestrator).Assembly.GetName().Name });
+        DistributedApplication.CreateBuilder(
+            new DistributedApplicationOptions
+            {
+                DisableDashboard = true,
+                AssemblyName = typeof(Orchestrator).Assembly.GetName().Name,
+            }
+        );
 
     private static async Task RunNothingAsync(CancellationToken ct)
     {
@@ -49,7 +56,9 @@ public sealed class Orchestrator : IAsyncLifetime
         builder.AddExecutable("nothing", "/usr/bin/env", ".");
         var app = builder.Build();
         await app.StartAsync(ct);
-        await app.Services.GetRequiredService<ResourceNotificationService>().WaitForResourceAsync("nothing", KnownResourceStates.Finished, ct);
+        await app
+            .Services.GetRequiredService<ResourceNotificationService>()
+            .WaitForResourceAsync("nothing", KnownResourceStates.Finished, ct);
         await app.StopAsync(ct);
         await app.DisposeAsync();
     }

@@ -3,7 +3,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace RaftLog.Aspire.Hosting.Tests;
 
-/// <summary>The code of the package's README, line by line, as it is compiled here. <see cref="AppHostTests"/> runs the same calls.</summary>
+/// <summary>
+/// The code of the package's README, line by line, as it is compiled here. <see cref="AppHostTests"/> runs the same
+/// calls.
+/// </summary>
 public sealed class ReadmeTests
 {
     [Fact]
@@ -11,7 +14,9 @@ public sealed class ReadmeTests
     {
         var builder = Host.CreateApplicationBuilder(["--ConnectionStrings:kafka=localhost:9092"]);
 
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("ConnectionStrings:kafka")).AddProducer<string, string>();
+        builder
+            .Services.AddRaftLog(builder.Configuration.GetSection("ConnectionStrings:kafka"))
+            .AddProducer<string, string>();
 
         using var host = builder.Build();
         Assert.NotNull(host);
@@ -19,5 +24,8 @@ public sealed class ReadmeTests
 
     [Fact]
     public void The_readme_shows_no_other_code() =>
-        ReadmeCode.AssertRuns("clients/RaftLog.Aspire.Hosting/README.md", "tests/RaftLog.Aspire.Hosting.Tests/ReadmeTests.cs");
+        ReadmeCode.AssertRuns(
+            "clients/RaftLog.Aspire.Hosting/README.md",
+            "tests/RaftLog.Aspire.Hosting.Tests/ReadmeTests.cs"
+        );
 }

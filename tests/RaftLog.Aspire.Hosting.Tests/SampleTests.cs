@@ -16,12 +16,20 @@ public sealed class SampleTests(Orchestrator orchestrator) : IClassFixture<Orche
         await using var app = await builder.BuildAsync(limit.Token);
         await app.StartAsync(limit.Token);
 
-        var hello = app.Services.GetRequiredService<DistributedApplicationModel>().Resources.Single(static r => r.Name == "hello");
+        var hello = app
+            .Services.GetRequiredService<DistributedApplicationModel>()
+            .Resources.Single(static r => r.Name == "hello");
         var printed = new List<string>();
-        await foreach (var lines in app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(hello).WithCancellation(limit.Token))
+        await foreach (
+            var lines in app
+                .Services.GetRequiredService<ResourceLoggerService>()
+                .WatchAsync(hello)
+                .WithCancellation(limit.Token)
+        )
         {
             printed.AddRange(lines.Select(static l => l.Content));
-            if (printed.Any(static l => l.EndsWith("en: goodbye", StringComparison.Ordinal))) break;
+            if (printed.Any(static l => l.EndsWith("en: goodbye", StringComparison.Ordinal)))
+                break;
         }
 
         Assert.Contains(printed, static l => l.EndsWith("en: hello", StringComparison.Ordinal));

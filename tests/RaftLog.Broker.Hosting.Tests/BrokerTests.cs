@@ -35,9 +35,14 @@ public sealed class BrokerTests : IDisposable
         last.Services.AddRaftLogBroker(last.Configuration.GetSection("Broker"));
         using var reading = last.Build();
         await reading.StartAsync(Cancel);
-        await using var client = new RaftLogClient(reading.Services.GetRequiredService<RaftLogBroker>().BootstrapServers);
+        await using var client = new RaftLogClient(
+            reading.Services.GetRequiredService<RaftLogBroker>().BootstrapServers
+        );
         await using var reader = client.CreateReader<string, string>("diary");
-        var lines = await reader.ReadAsync(Position.Earliest, until: Position.End, Cancel).Select(static r => r.Value).ToListAsync(Cancel);
+        var lines = await reader
+            .ReadAsync(Position.Earliest, until: Position.End, Cancel)
+            .Select(static r => r.Value)
+            .ToListAsync(Cancel);
         Assert.Equal(["starts", "stops", "starts", "stops"], lines);
     }
 
@@ -59,7 +64,9 @@ public sealed class BrokerTests : IDisposable
 
         async Task<(HealthStatus Status, string? Description)> CheckAsync()
         {
-            var entry = (await health.CheckHealthAsync(static c => c.Tags.Contains("ready"), Cancel)).Entries["raftlog-broker"];
+            var entry = (await health.CheckHealthAsync(static c => c.Tags.Contains("ready"), Cancel)).Entries[
+                "raftlog-broker"
+            ];
             return (entry.Status, entry.Description);
         }
     }
@@ -67,13 +74,15 @@ public sealed class BrokerTests : IDisposable
     [Fact]
     public async Task All_keys_that_are_wrong_are_named_before_anything_starts()
     {
-        var builder = Application(new()
-        {
-            ["Broker:Node:DataDri"] = "data",
-            ["Broker:Listeners:0:Port"] = "many",
-            ["Broker:TopicDefaults:retention.ms"] = "soon",
-            ["Broker:Logging:Level"] = "debug",
-        });
+        var builder = Application(
+            new()
+            {
+                ["Broker:Node:DataDri"] = "data",
+                ["Broker:Listeners:0:Port"] = "many",
+                ["Broker:TopicDefaults:retention.ms"] = "soon",
+                ["Broker:Logging:Level"] = "debug",
+            }
+        );
         builder.Services.AddRaftLogBroker(builder.Configuration.GetSection("Broker"));
         using var host = builder.Build();
 
@@ -81,10 +90,31 @@ public sealed class BrokerTests : IDisposable
 
         Assert.Collection(
             rejection.Failures.Order(),
-            static f => Assert.StartsWith("Broker:Listeners:0:Port: listeners.0.port: 'many' is not a whole number", f, StringComparison.Ordinal),
-            static f => Assert.StartsWith("Broker:Logging: the broker writes to the application's log.", f, StringComparison.Ordinal),
-            static f => Assert.StartsWith("Broker:Node:DataDri: node.datadri: unknown key; did you mean 'dataDir'", f, StringComparison.Ordinal),
-            static f => Assert.StartsWith("Broker:TopicDefaults:retention.ms: topicDefaults.retention.ms: ", f, StringComparison.Ordinal));
+            static f =>
+                Assert.StartsWith(
+                    "Broker:Listeners:0:Port: listeners.0.port: 'many' is not a whole number",
+                    f,
+                    StringComparison.Ordinal
+                ),
+            static f =>
+                Assert.StartsWith(
+                    "Broker:Logging: the broker writes to the application's log.",
+                    f,
+                    StringComparison.Ordinal
+                ),
+            static f =>
+                Assert.StartsWith(
+                    "Broker:Node:DataDri: node.datadri: unknown key; did you mean 'dataDir'",
+                    f,
+                    StringComparison.Ordinal
+                ),
+            static f =>
+                Assert.StartsWith(
+                    "Broker:TopicDefaults:retention.ms: topicDefaults.retention.ms: ",
+                    f,
+                    StringComparison.Ordinal
+                )
+        );
     }
 
     [Fact]
@@ -96,7 +126,10 @@ public sealed class BrokerTests : IDisposable
 
         var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("Borker: the configuration has no such section. Add it, or call AddRaftLogBroker without one.", rejection.Message);
+        Assert.Equal(
+            "Borker: the configuration has no such section. Add it, or call AddRaftLogBroker without one.",
+            rejection.Message
+        );
     }
 
     [Fact]
@@ -131,7 +164,12 @@ public sealed class BrokerTests : IDisposable
         (options.Node.DataDir, options.Listeners[0].Port, options.Admin.Port) = (NodeOptions.InMemoryDataDir, 0, 0);
 
     private static Dictionary<string, string?> Section(string folder) =>
-        new() { ["Broker:Node:DataDir"] = folder, ["Broker:Listeners:0:Port"] = "0", ["Broker:Admin:Port"] = "0" };
+        new()
+        {
+            ["Broker:Node:DataDir"] = folder,
+            ["Broker:Listeners:0:Port"] = "0",
+            ["Broker:Admin:Port"] = "0",
+        };
 
     private static HostApplicationBuilder Application(Dictionary<string, string?> configuration)
     {

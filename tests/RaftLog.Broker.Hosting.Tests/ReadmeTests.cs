@@ -17,8 +17,12 @@ public sealed class ReadmeTests
         held.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         string[] args =
         [
-            "--Broker:Node:DataDir=:memory:", "--Broker:Listeners:0:Address=127.0.0.1", $"--Broker:Listeners:0:Port={((IPEndPoint)held.LocalEndPoint!).Port}", // bound
-            "--Broker:Admin:Port=0", $"--RaftLog:BootstrapServers={held.LocalEndPoint}",
+            // bound
+            "--Broker:Node:DataDir=:memory:",
+            "--Broker:Listeners:0:Address=127.0.0.1",
+            $"--Broker:Listeners:0:Port={((IPEndPoint)held.LocalEndPoint!).Port}",
+            "--Broker:Admin:Port=0",
+            $"--RaftLog:BootstrapServers={held.LocalEndPoint}",
         ];
 
         var builder = Host.CreateApplicationBuilder(args);
@@ -27,12 +31,17 @@ public sealed class ReadmeTests
 
         using var host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);
-        var written = await host.Services.GetRequiredService<Producer<string, string>>().SendAsync("orders", "o-1", "tea", ct: TestContext.Current.CancellationToken);
+        var written = await host
+            .Services.GetRequiredService<Producer<string, string>>()
+            .SendAsync("orders", "o-1", "tea", ct: TestContext.Current.CancellationToken);
         Assert.Equal(0, written.Offset);
         await host.StopAsync(TestContext.Current.CancellationToken);
     }
 
     [Fact]
     public void The_readme_shows_no_other_code() =>
-        ReadmeCode.AssertRuns("clients/RaftLog.Broker.Hosting/README.md", "tests/RaftLog.Broker.Hosting.Tests/ReadmeTests.cs");
+        ReadmeCode.AssertRuns(
+            "clients/RaftLog.Broker.Hosting/README.md",
+            "tests/RaftLog.Broker.Hosting.Tests/ReadmeTests.cs"
+        );
 }

@@ -32,7 +32,8 @@ public sealed class BestEffortStreamTests
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
-            if (IsFull) throw new IOException("No space left on device");
+            if (IsFull)
+                throw new IOException("No space left on device");
             base.Write(buffer);
         }
     }

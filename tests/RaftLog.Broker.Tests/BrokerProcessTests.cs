@@ -13,7 +13,15 @@ namespace RaftLog.Broker.Tests;
 public sealed class BrokerProcessTests : IDisposable
 {
     /// <summary>Arguments of a broker that keeps nothing and takes any port.</summary>
-    private static readonly string[] Anywhere = ["--set", "listeners.0.port=0", "--set", "admin.port=0", "--set", "node.dataDir=:memory:"];
+    private static readonly string[] Anywhere =
+    [
+        "--set",
+        "listeners.0.port=0",
+        "--set",
+        "admin.port=0",
+        "--set",
+        "node.dataDir=:memory:",
+    ];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-broker-");
 
@@ -22,14 +30,21 @@ public sealed class BrokerProcessTests : IDisposable
     [Fact]
     public async Task Wrong_file_in_the_working_directory_exits_2_and_leaves_the_folder_as_it_was()
     {
-        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "broker.yaml"), "node:\n  id: 1\n  datDir: x\n", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Combine(_folder.FullName, "broker.yaml"),
+            "node:\n  id: 1\n  datDir: x\n",
+            TestContext.Current.CancellationToken
+        );
 
         using var broker = Start();
         var stderr = await broker.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         await broker.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(2, broker.ExitCode);
-        Assert.Equal("broker.yaml:3:3: node.datDir: unknown key; did you mean 'dataDir'?\nreference: docs/reference/configuration.md\n", stderr);
+        Assert.Equal(
+            "broker.yaml:3:3: node.datDir: unknown key; did you mean 'dataDir'?\nreference: docs/reference/configuration.md\n",
+            stderr
+        );
         Assert.Equal(["broker.yaml"], _folder.EnumerateFileSystemInfos().Select(f => f.Name));
     }
 
@@ -40,10 +55,15 @@ public sealed class BrokerProcessTests : IDisposable
         var stderr = broker.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
 
         var ready = await broker.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken);
-        Assert.Matches(@"^RaftLog is ready: kafka=localhost:\d+ admin=http://localhost:\d+ node=1 version=\S+ startup=\d+\.\d\ds$", ready);
+        Assert.Matches(
+            @"^RaftLog is ready: kafka=localhost:\d+ admin=http://localhost:\d+ node=1 version=\S+ startup=\d+\.\d\ds$",
+            ready
+        );
 
         Assert.Equal(0, Kill(broker.Id, signal: 15));
-        await broker.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
+        await broker
+            .WaitForExitAsync(TestContext.Current.CancellationToken)
+            .WaitAsync(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
 
         Assert.Equal(0, broker.ExitCode);
         Assert.Empty(await broker.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken));
@@ -59,17 +79,27 @@ public sealed class BrokerProcessTests : IDisposable
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
 
-        using var broker = Start("--set", $"listeners.0.port={port}", "--set", "admin.port=0", "--set", "logging.level=warn");
+        using var broker = Start(
+            "--set",
+            $"listeners.0.port={port}",
+            "--set",
+            "admin.port=0",
+            "--set",
+            "logging.level=warn"
+        );
         var stderr = await broker.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         await broker.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(1, broker.ExitCode);
         Assert.Equal(
             $"raftlog-broker: cannot start: port {port} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port\n",
-            stderr);
+            stderr
+        );
     }
 
-    /// <summary>The stream that is left tells that the broker serves; the signal that ends it meets a living one.</summary>
+    /// <summary>
+    /// The stream that is left tells that the broker serves; the signal that ends it meets a living one.
+    /// </summary>
     [Theory]
     [InlineData("> /dev/full", "stderr")]
     [InlineData(">&-", "stderr")]
@@ -78,29 +108,42 @@ public sealed class BrokerProcessTests : IDisposable
     [InlineData("<&- 2>&-", "stdout")]
     public async Task Output_that_cannot_be_written_ends_no_broker(string redirection, string left)
     {
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         var program = Path.Combine(AppContext.BaseDirectory, "raftlog-broker");
         using var broker = StartProgram("/bin/sh", ["-c", $"exec '{program}' \"$@\" {redirection}", "sh", .. Anywhere]);
         var output = left == "stdout" ? broker.StandardOutput : broker.StandardError;
         while (await output.ReadLineAsync(TestContext.Current.CancellationToken) is { } line)
         {
-            if (line.Contains("ready", StringComparison.Ordinal)) break;
+            if (line.Contains("ready", StringComparison.Ordinal))
+                break;
         }
 
         Assert.False(broker.HasExited);
         Assert.Equal(0, Kill(broker.Id, signal: 1)); // a terminal that is gone
         Assert.Equal(0, Kill(broker.Id, signal: 15));
-        await broker.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
+        await broker
+            .WaitForExitAsync(TestContext.Current.CancellationToken)
+            .WaitAsync(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
         Assert.Equal(0, broker.ExitCode);
     }
 
-    /// <summary>systemd connects a service's output to a socket and says which; a script of the service may have sent it elsewhere since.</summary>
+    /// <summary>
+    /// systemd connects a service's output to a socket and says which; a script of the service may have sent it
+    /// elsewhere since.
+    /// </summary>
     [Theory]
     [InlineData("", "<6>")]
     [InlineData("exec 2>&3", "{")]
-    public async Task Logs_have_the_journal_s_form_only_where_they_end_in_the_journal(string redirection, string beginning)
+    public async Task Logs_have_the_journal_s_form_only_where_they_end_in_the_journal(
+        string redirection,
+        string beginning
+    )
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux() && File.Exists("/bin/bash"), "systemd runs on Linux, and bash connects the socket.");
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux() && File.Exists("/bin/bash"),
+            "systemd runs on Linux, and bash connects the socket."
+        );
         using var journal = new TcpListener(IPAddress.Loopback, 0);
         journal.Start();
         var script = $"""
@@ -127,7 +170,9 @@ public sealed class BrokerProcessTests : IDisposable
     public void The_sample_unit_for_systemd_runs_this_program_as_it_wants_to_be_run()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "RaftLog.sln"))) folder = folder.Parent!; // the tests run inside of the repository
+        // the tests run inside of the repository
+        while (!File.Exists(Path.Combine(folder.FullName, "RaftLog.sln")))
+            folder = folder.Parent!;
         var unit = File.ReadLines(Path.Combine(folder.FullName, "docs", "deploy", "raftlog-broker.service"))
             .Where(static line => line.Contains('=') && !line.StartsWith('#'))
             .ToDictionary(static line => line[..line.IndexOf('=')], static line => line[(line.IndexOf('=') + 1)..]);
@@ -143,7 +188,8 @@ public sealed class BrokerProcessTests : IDisposable
         Assert.InRange(int.Parse(unit["TimeoutStopSec"], CultureInfo.InvariantCulture), 16, 90);
     }
 
-    private Process Start(params string[] arguments) => StartProgram(Path.Combine(AppContext.BaseDirectory, "raftlog-broker"), arguments);
+    private Process Start(params string[] arguments) =>
+        StartProgram(Path.Combine(AppContext.BaseDirectory, "raftlog-broker"), arguments);
 
     private Process StartProgram(string program, params string[] arguments)
     {
@@ -155,7 +201,8 @@ public sealed class BrokerProcessTests : IDisposable
         };
 
         // The test's own settings, and those of a service it may run under, are not the broker's.
-        foreach (var name in start.Environment.Keys.Where(IsForeign).ToArray()) start.Environment.Remove(name);
+        foreach (var name in start.Environment.Keys.Where(IsForeign).ToArray())
+            start.Environment.Remove(name);
         return Process.Start(start) ?? throw new InvalidOperationException("the broker did not start");
     }
 

@@ -36,7 +36,10 @@ public sealed class BrokerProgramTests : IDisposable
         await _stop.CancelAsync();
 
         Assert.Equal(0, await run);
-        Assert.Matches(@"^RaftLog is ready: kafka=localhost:19092 admin=http://localhost:19644 node=7 version=\S+ startup=\d+\.\d\ds\n$", _stdout.ToString());
+        Assert.Matches(
+            @"^RaftLog is ready: kafka=localhost:19092 admin=http://localhost:19644 node=7 version=\S+ startup=\d+\.\d\ds\n$",
+            _stdout.ToString()
+        );
         Assert.Equal(TimeSpan.FromSeconds(10), _broker.DrainedFor);
         Assert.Empty(_stderr.ToString());
     }
@@ -50,7 +53,8 @@ public sealed class BrokerProgramTests : IDisposable
         Assert.Empty(_stdout.ToString());
         Assert.Equal(
             "--set node.idd=3: unknown key; did you mean 'id'?\n--set admin.port=x: 'x' is not a whole number from 0 to 65535\nreference: docs/reference/configuration.md\n",
-            _stderr.ToString());
+            _stderr.ToString()
+        );
     }
 
     [Fact]
@@ -59,7 +63,10 @@ public sealed class BrokerProgramTests : IDisposable
         Assert.Equal(2, await RunAsync("--confg", "x"));
 
         Assert.Null(_started);
-        Assert.Equal("unknown argument '--confg'; did you mean '--config'?\nsee raftlog-broker --help\n", _stderr.ToString());
+        Assert.Equal(
+            "unknown argument '--confg'; did you mean '--config'?\nsee raftlog-broker --help\n",
+            _stderr.ToString()
+        );
     }
 
     [Fact]
@@ -77,14 +84,18 @@ public sealed class BrokerProgramTests : IDisposable
     [Fact]
     public async Task Data_directory_that_cannot_be_listed_is_refused_by_the_start_with_one_message()
     {
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         var folder = Directory.CreateTempSubdirectory("raftlog-closed-").FullName;
         File.SetUnixFileMode(folder, UnixFileMode.None);
         _broker.StartFailure = new IOException("the data directory cannot be read");
         try
         {
             var program = new BrokerProgram(_stdout, _stderr, StartAsync, _time);
-            Assert.Equal(1, await program.RunAsync(["--set", "logging.level=none", "--set", $"node.dataDir={folder}"], _stop.Token));
+            Assert.Equal(
+                1,
+                await program.RunAsync(["--set", "logging.level=none", "--set", $"node.dataDir={folder}"], _stop.Token)
+            );
         }
         finally
         {
@@ -163,7 +174,10 @@ public sealed class BrokerProgramTests : IDisposable
         var run = RunAsync(manager);
         for (var i = 0; i < 3; i++)
         {
-            Assert.Equal("EXTEND_TIMEOUT_USEC=60000000", await manager.Words.ReadAsync(TestContext.Current.CancellationToken));
+            Assert.Equal(
+                "EXTEND_TIMEOUT_USEC=60000000",
+                await manager.Words.ReadAsync(TestContext.Current.CancellationToken)
+            );
             _time.Advance(TimeSpan.FromSeconds(10));
         }
 
@@ -173,8 +187,13 @@ public sealed class BrokerProgramTests : IDisposable
 
         Assert.Equal(0, await run);
         manager.End();
-        var rest = await manager.Words.ReadAllAsync(TestContext.Current.CancellationToken).ToListAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(["READY=1", "STOPPING=1"], rest.SkipWhile(static word => word.StartsWith("EXTEND", StringComparison.Ordinal)));
+        var rest = await manager
+            .Words.ReadAllAsync(TestContext.Current.CancellationToken)
+            .ToListAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(
+            ["READY=1", "STOPPING=1"],
+            rest.SkipWhile(static word => word.StartsWith("EXTEND", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -201,16 +220,25 @@ public sealed class BrokerProgramTests : IDisposable
         Assert.Matches(@"\nraftlog-broker \d+\.\d+\.\d+ \(\S+\)\n$", _stdout.ToString());
     }
 
-    private Task<int> RunAsync(params string[] arguments) => RunAsync(new ScriptedManager { IsEnabled = false }, arguments);
+    private Task<int> RunAsync(params string[] arguments) =>
+        RunAsync(new ScriptedManager { IsEnabled = false }, arguments);
 
     private Task<int> RunAsync(ScriptedManager manager, params string[] arguments) =>
-        new BrokerProgram(_stdout, _stderr, StartAsync, _time) { Notifier = manager }.RunAsync([.. arguments, "--set", "logging.level=none", "--set", "node.dataDir=:memory:"], _stop.Token);
+        new BrokerProgram(_stdout, _stderr, StartAsync, _time) { Notifier = manager }.RunAsync(
+            [.. arguments, "--set", "logging.level=none", "--set", "node.dataDir=:memory:"],
+            _stop.Token
+        );
 
-    private async Task<IRunningBroker> StartAsync(BrokerOptions options, BrokerDependencies dependencies, CancellationToken cancellationToken)
+    private async Task<IRunningBroker> StartAsync(
+        BrokerOptions options,
+        BrokerDependencies dependencies,
+        CancellationToken cancellationToken
+    )
     {
         _started = options;
         cancellationToken.ThrowIfCancellationRequested();
-        if (_broker.StartBegins is { } begins) await begins.Task;
+        if (_broker.StartBegins is { } begins)
+            await begins.Task;
         return _broker.StartFailure is null ? _broker : throw _broker.StartFailure;
     }
 
@@ -229,14 +257,15 @@ public sealed class BrokerProgramTests : IDisposable
 
         public void Notify(ServiceState state)
         {
-            if (Failure is not null) throw Failure;
+            if (Failure is not null)
+                throw Failure;
             _words.Writer.TryWrite(state.ToString());
         }
     }
 
     /// <summary>
-    /// A clock that signals when a caller starts waiting on it. It starts at the current time, because startup is measured from the process start
-    /// time.
+    /// A clock that signals when a caller starts waiting on it. It starts at the current time, because startup is
+    /// measured from the process start time.
     /// </summary>
     private sealed class ObservedTime() : FakeTimeProvider(System.GetUtcNow())
     {
@@ -268,7 +297,9 @@ public sealed class BrokerProgramTests : IDisposable
 
         public TimeSpan DrainedFor { get; private set; }
 
-        /// <summary>Ends when the program begins to wait for the broker's end, which it does after the ready line.</summary>
+        /// <summary>
+        /// Ends when the program begins to wait for the broker's end, which it does after the ready line.
+        /// </summary>
         public Task Announced => _announced.Task;
 
         public IEnumerable<EndPoint> KafkaEndpoints => [new IPEndPoint(IPAddress.Loopback, 19092)];
@@ -291,8 +322,10 @@ public sealed class BrokerProgramTests : IDisposable
         public Task StopAsync(TimeSpan drain)
         {
             DrainedFor = drain;
-            if (StopNeverEnds) return new TaskCompletionSource().Task;
-            if (StopFailure is not null) return Task.FromException(StopFailure);
+            if (StopNeverEnds)
+                return new TaskCompletionSource().Task;
+            if (StopFailure is not null)
+                return Task.FromException(StopFailure);
             _completion.TrySetResult();
             return Task.CompletedTask;
         }

@@ -3,20 +3,32 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.BugBank;
 
-/// <summary>Reads the bugs from the files in <c>Bugs</c>: a heading per bug, a sentence, who finds it, and what it changes as in a diff.</summary>
+/// <summary>
+/// Reads the bugs from the files in <c>Bugs</c>: a heading per bug, a sentence, who finds it, and what it changes as in
+/// a diff.
+/// </summary>
 public static partial class Bank
 {
     private const string Folder = "tests/RaftLog.BugBank/Bugs/";
 
     /// <summary>All bugs, as this assembly was built with them.</summary>
     public static IReadOnlyList<PlantedBug> Bugs { get; } =
-        [.. typeof(Bank).Assembly.GetManifestResourceNames().Order(StringComparer.Ordinal).SelectMany(name => Read(Folder + name, Lines(name)))];
+    [
+        .. typeof(Bank)
+            .Assembly.GetManifestResourceNames()
+            .Order(StringComparer.Ordinal)
+            .SelectMany(name => Read(Folder + name, Lines(name))),
+    ];
 
     /// <summary>The bugs of one file.</summary>
     /// <exception cref="FormatException">Something of a bug is missing; the message says what and where.</exception>
     public static IEnumerable<PlantedBug> Read(string file, IReadOnlyList<string> lines)
     {
-        var headings = Enumerable.Range(0, lines.Count).Where(i => lines[i].StartsWith("## ", StringComparison.Ordinal)).Append(lines.Count).ToList();
+        var headings = Enumerable
+            .Range(0, lines.Count)
+            .Where(i => lines[i].StartsWith("## ", StringComparison.Ordinal))
+            .Append(lines.Count)
+            .ToList();
         return headings.Zip(headings.Skip(1), (from, to) => ReadBug(file, lines, from, to));
     }
 
@@ -24,14 +36,27 @@ public static partial class Bank
     {
         var name = lines[from][3..].Trim();
         var text = Enumerable.Range(from + 1, to - from - 1).Select(i => lines[i]).ToList();
-        var foundBy = text.Find(line => line.StartsWith("- Found by: ", StringComparison.Ordinal)) ?? throw Wrong("has no line '- Found by: '");
+        var foundBy = text.Find(line => line.StartsWith("- Found by: ", StringComparison.Ordinal))
+            ?? throw Wrong("has no line '- Found by: '");
         var changes = ReadChanges(file, lines, from, to).ToList();
-        if (changes.Count == 0) throw Wrong("has no ```diff");
-        if (!changes.Exists(change => change.Replacement.Any(line => line.Text.Contains($"Bugs.{name}", StringComparison.Ordinal))))
+        if (changes.Count == 0)
+            throw Wrong("has no ```diff");
+        if (
+            !changes.Exists(change =>
+                change.Replacement.Any(line => line.Text.Contains($"Bugs.{name}", StringComparison.Ordinal))
+            )
+        )
             throw Wrong($"does not ask Bugs.{name} in any line with a '+', so it would always be there");
-        return new PlantedBug(name, text.First(line => line.Length > 0), TestName().Match(foundBy) is { Success: true } test ? test.Groups[1].Value : null, changes)
+        return new PlantedBug(
+            name,
+            text.First(line => line.Length > 0),
+            TestName().Match(foundBy) is { Success: true } test ? test.Groups[1].Value : null,
+            changes
+        )
         {
-            Seed = SeedNumber().Match(foundBy) is { Success: true } seed ? ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture) : 0,
+            Seed = SeedNumber().Match(foundBy) is { Success: true } seed
+                ? ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture)
+                : 0,
         };
 
         FormatException Wrong(string what) => new($"{file}({from + 1}): {name} {what}.");
@@ -41,14 +66,18 @@ public static partial class Bank
     {
         for (var start = from; start < to; start++)
         {
-            if (lines[start] != "```diff") continue;
+            if (lines[start] != "```diff")
+                continue;
             var end = start + 1;
-            while (end < to && lines[end] != "```") end++;
+            while (end < to && lines[end] != "```")
+                end++;
             var body = Enumerable.Range(start + 1, end - start - 1).Where(i => lines[i].Length > 0).ToList();
             yield return new Change(
-                file, start + 2,
+                file,
+                start + 2,
                 string.Join('\n', body.Where(i => lines[i][0] != '+').Select(i => lines[i][1..])),
-                [.. body.Where(i => lines[i][0] != '-').Select(i => (i + 1, lines[i][1..]))]);
+                [.. body.Where(i => lines[i][0] != '-').Select(i => (i + 1, lines[i][1..]))]
+            );
             start = end;
         }
     }

@@ -3,12 +3,15 @@ using System.Diagnostics;
 namespace RaftLog.BugBank;
 
 /// <summary>
-/// Runs the tests that the bank names, each with its bug set: it has to fail then, and to pass without. That takes test programs of the second set
-/// of assemblies (BugBank.props), which are built first.
+/// Runs the tests that the bank names, each with its bug set: it has to fail then, and to pass without. That takes test
+/// programs of the second set of assemblies (BugBank.props), which are built first.
 /// </summary>
 internal sealed class NamedTests(string root)
 {
-    /// <summary>What a test program returns when it ran some tests, and one failed. Any other code but 0 says that it ran none to the end.</summary>
+    /// <summary>
+    /// What a test program returns when it ran some tests, and one failed. Any other code but 0 says that it ran none
+    /// to the end.
+    /// </summary>
     private const int SomeFailed = 2;
 
     /// <summary>With a bug a test may never end.</summary>
@@ -17,14 +20,22 @@ internal sealed class NamedTests(string root)
     /// <summary>Looks at the bugs with these names, or at all that name a test. Returns the exit code.</summary>
     internal int Run(string[] names)
     {
-        var bugs = Bank.Bugs.Where(bug => names.Length == 0 ? bug.FoundBy is { Length: > 0 } : names.Contains(bug.Name)).ToList();
-        if (names.Except(bugs.Where(static bug => bug.FoundBy is { Length: > 0 }).Select(static bug => bug.Name)).ToList() is { Count: > 0 } unknown)
+        var bugs = Bank
+            .Bugs.Where(bug => names.Length == 0 ? bug.FoundBy is { Length: > 0 } : names.Contains(bug.Name))
+            .ToList();
+        if (
+            names
+                .Except(bugs.Where(static bug => bug.FoundBy is { Length: > 0 }).Select(static bug => bug.Name))
+                .ToList() is
+            { Count: > 0 } unknown
+        )
         {
             Console.Error.WriteLine($"{string.Join(", ", unknown)}: the bank has no such bug, or names no test for it");
             return 2;
         }
 
-        var failed = bugs.GroupBy(bug => ProjectOf(bug.FoundBy!)).Sum(project => CountMissed(project.Key, [.. project]));
+        var failed = bugs.GroupBy(bug => ProjectOf(bug.FoundBy!))
+            .Sum(project => CountMissed(project.Key, [.. project]));
         Console.WriteLine($"{bugs.Count - failed} passed, {failed} failed, 0 skipped");
         return failed == 0 ? 0 : 1;
     }
@@ -33,14 +44,27 @@ internal sealed class NamedTests(string root)
     private string ProjectOf(string test)
     {
         var tests = Path.Combine(root, "tests");
-        var file = Directory.EnumerateFiles(tests, "*Tests.cs", SearchOption.AllDirectories).First(file => File.ReadAllText(file).Contains($" {test}(", StringComparison.Ordinal));
+        var file = Directory
+            .EnumerateFiles(tests, "*Tests.cs", SearchOption.AllDirectories)
+            .First(file => File.ReadAllText(file).Contains($" {test}(", StringComparison.Ordinal));
         return Path.GetRelativePath(tests, file).Split(Path.DirectorySeparatorChar)[0];
     }
 
     private int CountMissed(string project, List<PlantedBug> bugs)
     {
-        string[] build = ["build", Path.Combine(root, "tests", project), "-c", "Release", "-p:BugBank=true", "-v", "q", "-nologo"];
-        if (Execute("dotnet", build, Timeout.InfiniteTimeSpan) != 0) return bugs.Count;
+        string[] build =
+        [
+            "build",
+            Path.Combine(root, "tests", project),
+            "-c",
+            "Release",
+            "-p:BugBank=true",
+            "-v",
+            "q",
+            "-nologo",
+        ];
+        if (Execute("dotnet", build, Timeout.InfiniteTimeSpan) != 0)
+            return bugs.Count;
         if (Test(project, bug: null, bugs.Select(static bug => bug.FoundBy!).Distinct()) != 0)
         {
             Console.WriteLine($"FAIL {project}: the tests of its {bugs.Count} bugs don't pass without them");
@@ -53,30 +77,49 @@ internal sealed class NamedTests(string root)
     private bool IsFound(string project, PlantedBug bug)
     {
         var exitCode = Test(project, bug.Name, [bug.FoundBy!]);
-        Console.WriteLine(exitCode switch
-        {
-            SomeFailed => $"ok   {bug.Name}: {bug.FoundBy}",
-            0 => $"MISSED {bug.Name}: {bug.FoundBy} passes all the same",
-            null => $"MISSED {bug.Name}: {bug.FoundBy} does not end",
-            _ => $"MISSED {bug.Name}: {bug.FoundBy} did not run, the test program ended with {exitCode}",
-        });
+        Console.WriteLine(
+            exitCode switch
+            {
+                SomeFailed => $"ok   {bug.Name}: {bug.FoundBy}",
+                0 => $"MISSED {bug.Name}: {bug.FoundBy} passes all the same",
+                null => $"MISSED {bug.Name}: {bug.FoundBy} does not end",
+                _ => $"MISSED {bug.Name}: {bug.FoundBy} did not run, the test program ended with {exitCode}",
+            }
+        );
         return exitCode == SomeFailed;
     }
 
     private int? Test(string project, string? bug, IEnumerable<string> tests)
     {
-        var program = Path.Combine(root, "tests", project, "bin", "bugbank", "Release", OperatingSystem.IsWindows() ? $"{project}.exe" : project);
-        return Execute(program, [.. tests.SelectMany(static test => (string[])["--filter-method", $"*.{test}"])], WaitTimeout, bug);
+        var program = Path.Combine(
+            root,
+            "tests",
+            project,
+            "bin",
+            "bugbank",
+            "Release",
+            OperatingSystem.IsWindows() ? $"{project}.exe" : project
+        );
+        return Execute(
+            program,
+            [.. tests.SelectMany(static test => (string[])["--filter-method", $"*.{test}"])],
+            WaitTimeout,
+            bug
+        );
     }
 
-    /// <summary>The exit code; null when the program did not end in time. What it says is shown when nothing was to fail.</summary>
+    /// <summary>
+    /// The exit code; null when the program did not end in time. What it says is shown when nothing was to fail.
+    /// </summary>
     private static int? Execute(string program, string[] arguments, TimeSpan timeout, string? bug = null)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = bug is not null };
         start.Environment["RAFTLOG_BUG"] = bug;
         using var process = Process.Start(start)!;
-        if (bug is not null) process.BeginOutputReadLine();
-        if (process.WaitForExit(timeout)) return process.ExitCode;
+        if (bug is not null)
+            process.BeginOutputReadLine();
+        if (process.WaitForExit(timeout))
+            return process.ExitCode;
         process.Kill(entireProcessTree: true);
         return null;
     }

@@ -3,7 +3,10 @@ namespace RaftLog.BugBank;
 /// <summary>A mistake that others made, or we, and how it is planted into the product's code.</summary>
 /// <param name="Name">Selects it, and is the field of <c>Bugs</c> that its replacements ask.</param>
 /// <param name="Mistake">What is done wrong, in one sentence.</param>
-/// <param name="FoundBy">The test that finds it where the simulator's swarm does not, empty when nothing does yet; null for what the swarm finds.</param>
+/// <param name="FoundBy">
+/// The test that finds it where the simulator's swarm does not, empty when nothing does yet; null for what the swarm
+/// finds.
+/// </param>
 /// <param name="Changes">All are made, or none.</param>
 public sealed record PlantedBug(string Name, string Mistake, string? FoundBy, IReadOnlyList<Change> Changes)
 {

@@ -1,6 +1,9 @@
 namespace RaftLog.BugBank;
 
-/// <summary>The files that are compiled instead of the product's own, a folder per project, and the switches for what is planted in them.</summary>
+/// <summary>
+/// The files that are compiled instead of the product's own, a folder per project, and the switches for what is planted
+/// in them.
+/// </summary>
 internal static class PlantedSources
 {
     /// <summary>The project that all others reference, so that a bug can be planted in any.</summary>
@@ -9,36 +12,45 @@ internal static class PlantedSources
     /// <summary>Touches only what changes, so that the next build compiles no more than it has to.</summary>
     internal static void Write(string folder, Planter planter)
     {
-        var files = planter.Sources().Append(KeyValuePair.Create(Switches, SwitchesFor(planter.Names)))
+        var files = planter
+            .Sources()
+            .Append(KeyValuePair.Create(Switches, SwitchesFor(planter.Names)))
             .ToDictionary(source => Path.Combine(folder, source.Key.Split('/', 2)[1]), source => source.Value);
         Directory.CreateDirectory(folder);
-        foreach (var stale in Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories).Where(path => !files.ContainsKey(path))) File.Delete(stale);
+        foreach (
+            var stale in Directory
+                .EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories)
+                .Where(path => !files.ContainsKey(path))
+        )
+            File.Delete(stale);
         foreach (var (path, text) in files)
         {
-            if (File.Exists(path) && File.ReadAllText(path) == text) continue;
+            if (File.Exists(path) && File.ReadAllText(path) == text)
+                continue;
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllText(path, text);
         }
     }
 
-    private static string SwitchesFor(IEnumerable<string> names) => $$"""
-        #pragma warning disable CS1591 // What each bug does is described in the bank, once.
-        namespace RaftLog;
+    private static string SwitchesFor(IEnumerable<string> names) =>
+        $$"""
+            #pragma warning disable CS1591 // What each bug does is described in the bank, once.
+            namespace RaftLog;
 
-        /// <summary>The planted bugs. Each is disabled until its flag is set.</summary>
-        public static class Bugs
-        {
-            {{string.Join("\n    ", names.Select(name => $"public static bool {name};"))}}
-
-            /// <summary>Sets the bug that the environment names, so that any program built with the bank can be run with it: test projects first of all.</summary>
-            [System.Runtime.CompilerServices.ModuleInitializer]
-            internal static void Choose()
+            /// <summary>The planted bugs. Each is disabled until its flag is set.</summary>
+            public static class Bugs
             {
-                if (Environment.GetEnvironmentVariable("RAFTLOG_BUG") is not { Length: > 0 } name) return;
-                var bug = typeof(Bugs).GetField(name) ?? throw new InvalidOperationException($"RAFTLOG_BUG names no bug that is planted: {name}");
-                bug.SetValue(null, true);
-            }
-        }
+                {{string.Join("\n    ", names.Select(name => $"public static bool {name};"))}}
 
-        """;
+                /// <summary>Sets the bug that the environment names, so that any program built with the bank can be run with it: test projects first of all.</summary>
+                [System.Runtime.CompilerServices.ModuleInitializer]
+                internal static void Choose()
+                {
+                    if (Environment.GetEnvironmentVariable("RAFTLOG_BUG") is not { Length: > 0 } name) return;
+                    var bug = typeof(Bugs).GetField(name) ?? throw new InvalidOperationException($"RAFTLOG_BUG names no bug that is planted: {name}");
+                    bug.SetValue(null, true);
+                }
+            }
+
+            """;
 }

@@ -18,7 +18,8 @@ public sealed partial class Planter
     {
         _root = root;
         _sources = new(sources);
-        foreach (var bug in bugs) Place(bug);
+        foreach (var bug in bugs)
+            Place(bug);
     }
 
     /// <summary>Which bugs could not be planted, why, and what to do: one line for each reason.</summary>
@@ -30,7 +31,10 @@ public sealed partial class Planter
     /// <summary>The sources that hold a bug, with all of theirs in them.</summary>
     /// <remarks>Each line records its origin, so that compiler errors name the file to fix.</remarks>
     public IEnumerable<KeyValuePair<string, string>> Sources() =>
-        _planted.SelectMany(planted => planted.Sites).GroupBy(site => site.Path).Select(sites => KeyValuePair.Create(sites.Key, Plant(sites.Key, sites)));
+        _planted
+            .SelectMany(planted => planted.Sites)
+            .GroupBy(site => site.Path)
+            .Select(sites => KeyValuePair.Create(sites.Key, Plant(sites.Key, sites)));
 
     private void Place(PlantedBug bug)
     {
@@ -40,26 +44,47 @@ public sealed partial class Planter
             var found = Find(change);
             var place = $"{change.File}({change.Line}): {bug.Name}";
             if (found.Count == 0)
-                _problems.Add($"{place}: its code is nowhere in src or the client. Put the rule into the '-' and ' ' lines, the mistake into the '+' lines.");
+                _problems.Add(
+                    $"{place}: its code is nowhere in src or the client. Put the rule into the '-' and ' ' lines, the mistake into the '+' lines."
+                );
             else if (found.Count > 1)
-                _problems.Add($"{place}: its code is in src {found.Count} times, {string.Join(" and ", found.Select(Describe))}. Add a line from beside the right one, with a space before it.");
+                _problems.Add(
+                    $"{place}: its code is in src {found.Count} times, {string.Join(" and ", found.Select(Describe))}. Add a line from beside the right one, with a space before it."
+                );
             else if (Overlapping(found[0]) is { } other)
-                _problems.Add($"{place}: it changes the same code as {other}, {Describe(found[0])}. Leave in each only what it changes.");
+                _problems.Add(
+                    $"{place}: it changes the same code as {other}, {Describe(found[0])}. Leave in each only what it changes."
+                );
             else
                 sites.Add(found[0]);
         }
 
-        if (sites.Count == bug.Changes.Count) _planted.Add((bug, sites));
+        if (sites.Count == bug.Changes.Count)
+            _planted.Add((bug, sites));
     }
 
     private List<Site> Find(Change change)
     {
-        var pattern = new Regex(string.Join(@"\s*", Token().Matches(change.Snippet).Select(token => Regex.Escape(token.Value))), RegexOptions.CultureInvariant);
-        return [.. _sources.SelectMany(source => pattern.Matches(source.Value).Select(match => new Site(source.Key, match.Index, match.Index + match.Length, change)))];
+        var pattern = new Regex(
+            string.Join(@"\s*", Token().Matches(change.Snippet).Select(token => Regex.Escape(token.Value))),
+            RegexOptions.CultureInvariant
+        );
+        return
+        [
+            .. _sources.SelectMany(source =>
+                pattern
+                    .Matches(source.Value)
+                    .Select(match => new Site(source.Key, match.Index, match.Index + match.Length, change))
+            ),
+        ];
     }
 
     private string? Overlapping(Site site) =>
-        _planted.Find(planted => planted.Sites.Any(other => other.Path == site.Path && other.Start < site.End && site.Start < other.End)).Bug?.Name;
+        _planted
+            .Find(planted =>
+                planted.Sites.Any(other => other.Path == site.Path && other.Start < site.End && site.Start < other.End)
+            )
+            .Bug?.Name;
 
     private string Plant(string path, IEnumerable<Site> sites)
     {
@@ -67,7 +92,8 @@ public sealed partial class Planter
         foreach (var site in sites.OrderBy(site => site.Start))
         {
             CopyUpTo(site.Start);
-            foreach (var (line, replacement) in site.Change.Replacement) text.Append($"\n#line {line} \"{_root}/{site.Change.File}\"\n{replacement}");
+            foreach (var (line, replacement) in site.Change.Replacement)
+                text.Append($"\n#line {line} \"{_root}/{site.Change.File}\"\n{replacement}");
             text.Append('\n');
             end = site.End;
         }
@@ -75,7 +101,8 @@ public sealed partial class Planter
         CopyUpTo(source.Length);
         return text.ToString();
 
-        void CopyUpTo(int next) => text.Append($"#line {LineAt(path, end)} \"{_root}/{path}\"\n").Append(source, end, next - end);
+        void CopyUpTo(int next) =>
+            text.Append($"#line {LineAt(path, end)} \"{_root}/{path}\"\n").Append(source, end, next - end);
     }
 
     private string Describe(Site site) => $"{site.Path}({LineAt(site.Path, site.Start)})";

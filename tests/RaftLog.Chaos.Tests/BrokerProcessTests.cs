@@ -7,7 +7,9 @@ public class BrokerProcessTests
     {
         string[] command = ["/bin/sh", "-c", "seq 1000 >&2; echo the disk is locked >&2; exit 3"];
 
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => BrokerProcess.StartAsync(command, "unused", 0));
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            BrokerProcess.StartAsync(command, "unused", 0)
+        );
 
         Assert.EndsWith("the disk is locked", failure.Message, StringComparison.Ordinal);
     }

@@ -4,60 +4,139 @@ using static RaftLog.Chaos.Groups.GroupEventKind;
 namespace RaftLog.Chaos.Tests;
 
 /// <summary>
-/// One small history by hand for each anomaly: exactly this is found, and the same history without the twist is good. Then anomalies planted in
-/// long random histories that are good.
+/// One small history by hand for each anomaly: exactly this is found, and the same history without the twist is good.
+/// Then anomalies planted in long random histories that are good.
 /// </summary>
 public sealed class GroupCheckerTests
 {
     private const int Observer = 99;
 
     [Fact]
-    public void A_group_that_hands_a_partition_over_is_good() => Finds(
-        null, 6, Given(1), Read(1, 0, 4), Commit(1, 3), Ack(1, 3), Given(2), Read(2, 3, 6), Commit(2, 6), Ack(2, 6), Ask(), Told(6));
+    public void A_group_that_hands_a_partition_over_is_good() =>
+        Finds(
+            null,
+            6,
+            Given(1),
+            Read(1, 0, 4),
+            Commit(1, 3),
+            Ack(1, 3),
+            Given(2),
+            Read(2, 3, 6),
+            Commit(2, 6),
+            Ack(2, 6),
+            Ask(),
+            Told(6)
+        );
 
     [Fact]
-    public void A_record_that_reached_nobody_is_never_delivered() => Finds(
-        GroupAnomaly.NeverDelivered, 4, Given(1), Read(1, 0, 3), Commit(1, 3), Ack(1, 3));
+    public void A_record_that_reached_nobody_is_never_delivered() =>
+        Finds(GroupAnomaly.NeverDelivered, 4, Given(1), Read(1, 0, 3), Commit(1, 3), Ack(1, 3));
 
     [Fact]
-    public void A_member_that_starts_behind_what_was_delivered_skips_by_its_commit() => Finds(
-        GroupAnomaly.SkippedByCommit, 6, Given(1), Read(1, 0, 2), Given(2), Read(2, 3, 6), Commit(2, 6), Ack(2, 6), Given(3), Read(3, 2, 3));
+    public void A_member_that_starts_behind_what_was_delivered_skips_by_its_commit() =>
+        Finds(
+            GroupAnomaly.SkippedByCommit,
+            6,
+            Given(1),
+            Read(1, 0, 2),
+            Given(2),
+            Read(2, 3, 6),
+            Commit(2, 6),
+            Ack(2, 6),
+            Given(3),
+            Read(3, 2, 3)
+        );
 
     [Fact]
-    public void A_record_delivered_just_before_its_commit_is_not_skipped() => Finds(null, 1, Given(1), Read(1, 0, 1), Commit(1, 1));
+    public void A_record_delivered_just_before_its_commit_is_not_skipped() =>
+        Finds(null, 1, Given(1), Read(1, 0, 1), Commit(1, 1));
 
     [Fact]
-    public void A_position_below_an_acknowledged_one_went_back() => Finds(
-        GroupAnomaly.CommittedWentBack, 3, Given(1), Read(1, 0, 3), Commit(1, 2), Ack(1, 2), Commit(1, 3), Ack(1, 3), Ask(), Told(2));
+    public void A_position_below_an_acknowledged_one_went_back() =>
+        Finds(
+            GroupAnomaly.CommittedWentBack,
+            3,
+            Given(1),
+            Read(1, 0, 3),
+            Commit(1, 2),
+            Ack(1, 2),
+            Commit(1, 3),
+            Ack(1, 3),
+            Ask(),
+            Told(2)
+        );
 
     [Fact]
-    public void An_offset_below_one_returned_earlier_is_a_regression() => Finds(
-        GroupAnomaly.CommittedWentBack, 3, Given(1), Read(1, 0, 3), Commit(1, 3), Ask(), Told(3), Ask(), Told(-1));
+    public void An_offset_below_one_returned_earlier_is_a_regression() =>
+        Finds(
+            GroupAnomaly.CommittedWentBack,
+            3,
+            Given(1),
+            Read(1, 0, 3),
+            Commit(1, 3),
+            Ask(),
+            Told(3),
+            Ask(),
+            Told(-1)
+        );
 
     [Fact]
-    public void A_commit_acknowledged_during_an_offset_fetch_may_be_missing_from_the_response() => Finds(
-        null, 3, Given(1), Read(1, 0, 3), Ask(), Commit(1, 3), Ack(1, 3), Told(-1));
+    public void A_commit_acknowledged_during_an_offset_fetch_may_be_missing_from_the_response() =>
+        Finds(null, 3, Given(1), Read(1, 0, 3), Ask(), Commit(1, 3), Ack(1, 3), Told(-1));
 
     [Fact]
-    public void A_position_that_nobody_sent_comes_out_of_nowhere() => Finds(
-        GroupAnomaly.CommittedOutOfNowhere, 3, Given(1), Read(1, 0, 3), Commit(1, 3), Ask(), Told(2));
+    public void A_position_that_nobody_sent_comes_out_of_nowhere() =>
+        Finds(GroupAnomaly.CommittedOutOfNowhere, 3, Given(1), Read(1, 0, 3), Commit(1, 3), Ask(), Told(2));
 
     [Fact]
-    public void A_commit_of_a_member_that_lost_the_partition_must_be_refused() => Finds(
-        GroupAnomaly.FormerOwnerCommitted, 3,
-        Given(1), Read(1, 0, 3), Given(2), Read(2, 0, 3), Commit(2, 3), Ack(2, 3), Commit(1, 3), Ack(1, 3));
+    public void A_commit_of_a_member_that_lost_the_partition_must_be_refused() =>
+        Finds(
+            GroupAnomaly.FormerOwnerCommitted,
+            3,
+            Given(1),
+            Read(1, 0, 3),
+            Given(2),
+            Read(2, 0, 3),
+            Commit(2, 3),
+            Ack(2, 3),
+            Commit(1, 3),
+            Ack(1, 3)
+        );
 
     [Fact]
-    public void A_member_that_got_the_partition_back_may_commit() => Finds(
-        null, 3, Given(1), Read(1, 0, 3), Given(2), Read(2, 0, 3), Commit(2, 3), Ack(2, 3), Given(1), Commit(1, 3), Ack(1, 3));
+    public void A_member_that_got_the_partition_back_may_commit() =>
+        Finds(
+            null,
+            3,
+            Given(1),
+            Read(1, 0, 3),
+            Given(2),
+            Read(2, 0, 3),
+            Commit(2, 3),
+            Ack(2, 3),
+            Given(1),
+            Commit(1, 3),
+            Ack(1, 3)
+        );
 
     [Fact]
-    public void A_late_commit_that_was_sent_before_the_next_owner_committed_may_be_taken() => Finds(
-        null, 3, Given(1), Read(1, 0, 3), Commit(1, 3), Given(2), Read(2, 0, 3), Commit(2, 3), Ack(2, 3), Ack(1, 3));
+    public void A_late_commit_that_was_sent_before_the_next_owner_committed_may_be_taken() =>
+        Finds(
+            null,
+            3,
+            Given(1),
+            Read(1, 0, 3),
+            Commit(1, 3),
+            Given(2),
+            Read(2, 0, 3),
+            Commit(2, 3),
+            Ack(2, 3),
+            Ack(1, 3)
+        );
 
     [Fact]
-    public void A_commit_that_was_refused_proves_nothing() => Finds(
-        null, 3, Given(1), Read(1, 0, 3), Given(2), Read(2, 0, 3), Commit(2, 3), Ack(2, 3), Commit(1, 1));
+    public void A_commit_that_was_refused_proves_nothing() =>
+        Finds(null, 3, Given(1), Read(1, 0, 3), Given(2), Read(2, 0, 3), Commit(2, 3), Ack(2, 3), Commit(1, 1));
 
     [Theory]
     [InlineData(0)]
@@ -95,12 +174,18 @@ public sealed class GroupCheckerTests
     {
         var findings = GroupChecker.Check(Timed(events), [end]).Findings;
 
-        Assert.Equal(expected is { } anomaly ? [anomaly] : Array.Empty<GroupAnomaly>(), findings.Select(static f => f.Anomaly).Distinct());
+        Assert.Equal(
+            expected is { } anomaly ? [anomaly] : Array.Empty<GroupAnomaly>(),
+            findings.Select(static f => f.Anomaly).Distinct()
+        );
     }
 
-    private static IEnumerable<GroupEvent> Timed(IEnumerable<GroupEvent> events) => events.Select(static (e, i) => e with { At = i + 1 });
+    private static IEnumerable<GroupEvent> Timed(IEnumerable<GroupEvent> events) =>
+        events.Select(static (e, i) => e with { At = i + 1 });
 
-    /// <summary>A partition goes from member to member; some die before they commit what they read, and it is read again.</summary>
+    /// <summary>
+    /// A partition goes from member to member; some die before they commit what they read, and it is read again.
+    /// </summary>
     private static List<GroupEvent> GoodLife(Random random, out long end)
     {
         var events = new List<GroupEvent>();
@@ -115,7 +200,8 @@ public sealed class GroupCheckerTests
                 events.Add(Read(member, position, next));
                 delivered = Math.Max(delivered, next);
                 position = next;
-                if (random.Next(3) == 0 && poll > 0) break;
+                if (random.Next(3) == 0 && poll > 0)
+                    break;
                 events.AddRange([Commit(member, position), Ack(member, position), Ask(), Told(position)]);
                 committed = position;
             }
@@ -135,14 +221,20 @@ public sealed class GroupCheckerTests
             GroupAnomaly.SkippedByCommit => Without(good, random.NextInt64(late.To)),
             GroupAnomaly.CommittedWentBack => Timed([.. good, Ask(), Told(commits[random.Next(commits.Count - 1)].To)]),
             GroupAnomaly.CommittedOutOfNowhere => Timed([.. good, Ask(), Told(commits[^1].To + 1)]),
-            GroupAnomaly.FormerOwnerCommitted => Timed([.. good, Commit(commits[0].Actor, commits[0].To), Ack(commits[0].Actor, commits[0].To)]),
+            GroupAnomaly.FormerOwnerCommitted => Timed([
+                .. good,
+                Commit(commits[0].Actor, commits[0].To),
+                Ack(commits[0].Actor, commits[0].To),
+            ]),
             _ => throw new InvalidOperationException($"Unknown anomaly {anomaly}."),
         };
     }
 
     /// <summary>The same history, but for one record that nobody got.</summary>
-    private static IEnumerable<GroupEvent> Without(List<GroupEvent> good, long offset) => good.SelectMany(e =>
-        e.Kind != Delivered || offset < e.From || offset >= e.To
-            ? [e]
-            : new[] { e with { To = offset }, e with { From = offset + 1 } });
+    private static IEnumerable<GroupEvent> Without(List<GroupEvent> good, long offset) =>
+        good.SelectMany(e =>
+            e.Kind != Delivered || offset < e.From || offset >= e.To
+                ? [e]
+                : new[] { e with { To = offset }, e with { From = offset + 1 } }
+        );
 }

@@ -28,8 +28,11 @@ public class PartitionGapsTests
     [InlineData(0.5, 50)]
     [InlineData(0.99, 99)]
     [InlineData(1, 100)]
-    public void Quantiles_are_values_that_occurred(double share, int milliseconds) => Assert.Equal(
-        TimeSpan.FromMilliseconds(milliseconds), Quantiles.At([.. Enumerable.Range(1, 100).Select(i => TimeSpan.FromMilliseconds(i))], share));
+    public void Quantiles_are_values_that_occurred(double share, int milliseconds) =>
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(milliseconds),
+            Quantiles.At([.. Enumerable.Range(1, 100).Select(i => TimeSpan.FromMilliseconds(i))], share)
+        );
 
     private static void Pause(int milliseconds)
     {

@@ -22,7 +22,9 @@ public sealed class PeerMeshTests : IDisposable
     public PeerMeshTests()
     {
         _target.Start();
-        _mesh = new PeerMesh(_ports[..2], [_ports[2], ((IPEndPoint)_target.LocalEndpoint).Port], i => i == 0 ? _caller : null);
+        _mesh = new PeerMesh(_ports[..2], [_ports[2], ((IPEndPoint)_target.LocalEndpoint).Port], i =>
+            i == 0 ? _caller : null
+        );
     }
 
     public void Dispose()
@@ -104,7 +106,8 @@ public sealed class PeerMeshTests : IDisposable
         var clock = System.Diagnostics.Stopwatch.StartNew();
 
         await _near.SendAsync(new byte[3000]);
-        for (var got = 0; got < 3000;) got += await ReceiveAsync(far);
+        for (var got = 0; got < 3000; )
+            got += await ReceiveAsync(far);
 
         Assert.True(clock.Elapsed > TimeSpan.FromSeconds(0.29), $"{clock.Elapsed}");
     }

@@ -21,7 +21,12 @@ public class ReassignmentPlanTests
     [InlineData(false, 3, false, true)]
     [InlineData(true, 2, true, true)]
     [InlineData(true, 3, true, false)]
-    public void A_cancelled_reassignment_may_have_completed_only_without_the_broker_that_is_down(bool isCancelled, int down, bool allowsOld, bool allowsNew)
+    public void A_cancelled_reassignment_may_have_completed_only_without_the_broker_that_is_down(
+        bool isCancelled,
+        int down,
+        bool allowsOld,
+        bool allowsNew
+    )
     {
         var plan = new ReassignmentPlan(0, [1, 2], [1, 3], isCancelled);
 

@@ -19,7 +19,12 @@ public sealed class ReplicaComparisonTests : IDisposable
     [Fact]
     public void Equal_logs_are_equal_however_they_were_flushed()
     {
-        string[] replicas = [Replica("a", 20, flushEvery: 1), Replica("b", 20, flushEvery: 7), Replica("c", 20, flushEvery: 20)];
+        string[] replicas =
+        [
+            Replica("a", 20, flushEvery: 1),
+            Replica("b", 20, flushEvery: 7),
+            Replica("c", 20, flushEvery: 20),
+        ];
 
         var comparison = ReplicaComparison.Of(replicas);
 
@@ -41,10 +46,15 @@ public sealed class ReplicaComparisonTests : IDisposable
 
     [Fact]
     public void Compacted_logs_are_equal_wherever_their_gaps_are_cut() =>
-        Assert.Empty(ReplicaComparison.Of([Replica("a", 20, rollAfter: 5, droppedUpTo: 12), Replica("b", 20, rollAfter: 9, droppedUpTo: 12)]).Differences);
+        Assert.Empty(
+            ReplicaComparison
+                .Of([Replica("a", 20, rollAfter: 5, droppedUpTo: 12), Replica("b", 20, rollAfter: 9, droppedUpTo: 12)])
+                .Differences
+        );
 
     [Fact]
-    public void An_entry_that_only_one_has_dropped_is_a_difference() => Differ("index 13", Replica("a", 20, droppedUpTo: 12), Replica("b", 20, droppedUpTo: 13));
+    public void An_entry_that_only_one_has_dropped_is_a_difference() =>
+        Differ("index 13", Replica("a", 20, droppedUpTo: 12), Replica("b", 20, droppedUpTo: 13));
 
     [Fact]
     public void Another_payload_is_a_difference() => Differ("index 13", Replica("a", 20), Replica("b", 20, odd: 13));
@@ -72,7 +82,8 @@ public sealed class ReplicaComparisonTests : IDisposable
     {
         string[] replicas = [Replica("a", 20, rollAfter: 10), Replica("b", 20, rollAfter: 10)];
         var file = Directory.GetFiles(Path.Combine(replicas[1], Folder), "*.log").Order().First();
-        using (var stream = File.OpenWrite(file)) stream.SetLength(stream.Length - 1);
+        using (var stream = File.OpenWrite(file))
+            stream.SetLength(stream.Length - 1);
 
         Differ("more segments follow", replicas);
     }
@@ -84,7 +95,12 @@ public sealed class ReplicaComparisonTests : IDisposable
         Directory.CreateDirectory(Path.Combine(replicas[1], "trash"));
 
         Assert.True(ReplicaComparison.Of(replicas).IsEqual);
-        Assert.Equal(0, ReplicaComparison.Of(replicas, static name => name.StartsWith("other-", StringComparison.Ordinal)).Partitions);
+        Assert.Equal(
+            0,
+            ReplicaComparison
+                .Of(replicas, static name => name.StartsWith("other-", StringComparison.Ordinal))
+                .Partitions
+        );
     }
 
     private static void Differ(string told, params string[] replicas)
@@ -95,21 +111,40 @@ public sealed class ReplicaComparisonTests : IDisposable
         Assert.Contains(comparison.Differences, d => d.Contains(told, StringComparison.Ordinal));
     }
 
-    private string Replica(string name, int entries, int flushEvery = 5, int rollAfter = 0, int odd = 0, int droppedUpTo = 0)
+    private string Replica(
+        string name,
+        int entries,
+        int flushEvery = 5,
+        int rollAfter = 0,
+        int odd = 0,
+        int droppedUpTo = 0
+    )
     {
         var root = Path.Combine(_work.FullName, name);
         var disk = new PosixDisk(root);
         disk.CreateDirectory(Folder);
         var pool = new PayloadPool();
-        var log = PartitionLog.Open(disk, Folder, Group, new LogOptions(), null, new LogServices(new StubFlushScheduler(), pool, new TailCacheBudget(1 << 20))).Log;
+        var log = PartitionLog
+            .Open(
+                disk,
+                Folder,
+                Group,
+                new LogOptions(),
+                null,
+                new LogServices(new StubFlushScheduler(), pool, new TailCacheBudget(1 << 20))
+            )
+            .Log;
         for (var i = 1; i <= entries; i++)
         {
             log.Append([Entry(log, pool, i == odd ? "odd" : $"entry {i}")]);
-            if (i == rollAfter) log.Roll(Array.Empty<byte>(), null, 1);
-            if (i % flushEvery == 0 || i == entries) Flush(log);
+            if (i == rollAfter)
+                log.Roll(Array.Empty<byte>(), null, 1);
+            if (i % flushEvery == 0 || i == entries)
+                Flush(log);
         }
 
-        if (droppedUpTo > 0) Drop(log, droppedUpTo);
+        if (droppedUpTo > 0)
+            Drop(log, droppedUpTo);
         log.Close();
         return root;
     }
@@ -131,23 +166,22 @@ public sealed class ReplicaComparisonTests : IDisposable
         }
     }
 
-    private static LogEntry Entry(PartitionLog log, PayloadPool pool, string text) => new()
-    {
-        Kind = EntryKind.Command,
-        Index = log.LastIndex + 1,
-        Term = new Term(3),
-        BaseOffset = log.EndOffset,
-        IndexSpan = 1,
-        RecordSpan = 0,
-        AppendTimeMs = 1,
-        Payload = pool.Copy(System.Text.Encoding.ASCII.GetBytes(text)),
-    };
+    private static LogEntry Entry(PartitionLog log, PayloadPool pool, string text) =>
+        new()
+        {
+            Kind = EntryKind.Command,
+            Index = log.LastIndex + 1,
+            Term = new Term(3),
+            BaseOffset = log.EndOffset,
+            IndexSpan = 1,
+            RecordSpan = 0,
+            AppendTimeMs = 1,
+            Payload = pool.Copy(System.Text.Encoding.ASCII.GetBytes(text)),
+        };
 
     private static void Flush(PartitionLog log)
     {
-        while (log.Flush())
-        {
-        }
+        while (log.Flush()) { }
     }
 
     private sealed class StubFlushScheduler : IFlushScheduler

@@ -20,17 +20,20 @@ public sealed class StabilityCheckerTests
     }
 
     [Fact]
-    public void A_partition_may_always_have_an_open_transaction() => Assert.Empty(Found(At(0, 0, 5), At(8, 5, 9), At(16, 9, 12), At(24, 12, 12)));
+    public void A_partition_may_always_have_an_open_transaction() =>
+        Assert.Empty(Found(At(0, 0, 5), At(8, 5, 9), At(16, 9, 12), At(24, 12, 12)));
 
     [Fact]
     public void A_last_stable_offset_that_only_creeps_is_too_late() =>
         Assert.Equal([UnstableTooLong], Found(At(0, 0, 5), At(8, 1, 9), At(16, 2, 12), At(24, 12, 12)));
 
     [Fact]
-    public void A_position_that_was_stable_in_between_waits_anew() => Assert.Empty(Found(At(0, 5, 6), At(8, 5, 5), At(16, 5, 6), At(24, 5, 5)));
+    public void A_position_that_was_stable_in_between_waits_anew() =>
+        Assert.Empty(Found(At(0, 5, 6), At(8, 5, 5), At(16, 5, 6), At(24, 5, 5)));
 
     [Fact]
-    public void A_slow_response_proves_nothing() => Assert.Empty(Found(At(0, 5, 6), At(1, 5, 6) with { ToldAt = Seconds(30) }, At(31, 6, 6)));
+    public void A_slow_response_proves_nothing() =>
+        Assert.Empty(Found(At(0, 5, 6), At(1, 5, 6) with { ToldAt = Seconds(30) }, At(31, 6, 6)));
 
     [Fact]
     public void A_partition_unstable_at_the_last_sample_is_stalled_regardless_of_the_others() =>
@@ -42,7 +45,9 @@ public sealed class StabilityCheckerTests
 
     private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);
 
-    private static StableSample At(int second, long stable, long end) => new("partition", Seconds(second), Seconds(second), stable, end);
+    private static StableSample At(int second, long stable, long end) =>
+        new("partition", Seconds(second), Seconds(second), stable, end);
 
-    private static IEnumerable<TransactionAnomaly> Found(params StableSample[] samples) => Checker.Check(samples).Select(static f => f.Anomaly);
+    private static IEnumerable<TransactionAnomaly> Found(params StableSample[] samples) =>
+        Checker.Check(samples).Select(static f => f.Anomaly);
 }

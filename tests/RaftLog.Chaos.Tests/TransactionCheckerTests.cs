@@ -3,41 +3,77 @@ using static RaftLog.Chaos.Transactions.TransactionAnomaly;
 
 namespace RaftLog.Chaos.Tests;
 
-/// <summary>Each test plants one thing at a random place of many random histories that are good, and exactly its anomalies have to be found.</summary>
+/// <summary>
+/// Each test plants one thing at a random place of many random histories that are good, and exactly its anomalies have
+/// to be found.
+/// </summary>
 public sealed class TransactionCheckerTests
 {
     private const int Histories = 100;
 
     [Fact]
-    public void Aborts_retries_and_commits_in_doubt_that_went_either_way_are_good() => Finds(static (history, _) => history);
+    public void Aborts_retries_and_commits_in_doubt_that_went_either_way_are_good() =>
+        Finds(static (history, _) => history);
 
     [Fact]
     public void Input_that_nobody_worked_on_is_missing() =>
-        Finds(static (history, _) => history with { InputEnds = [history.InputEnds[0], history.InputEnds[1] + 1] }, Missing);
+        Finds(
+            static (history, _) => history with { InputEnds = [history.InputEnds[0], history.InputEnds[1] + 1] },
+            Missing
+        );
 
     [Fact]
-    public void A_group_without_any_result_is_missing() => Finds(static (history, _) => history with { Groups = [.. history.Groups, "idle"] }, Missing);
+    public void A_group_without_any_result_is_missing() =>
+        Finds(static (history, _) => history with { Groups = [.. history.Groups, "idle"] }, Missing);
 
     [Fact]
-    public void Positions_that_were_committed_without_their_records_leave_these_missing() => Finds(
-        static (history, some) => Told(Read(history, history.Final.Where(r => r.Transaction != some.Transaction)), some.Transaction, Outcome.InDoubt), Missing);
+    public void Positions_that_were_committed_without_their_records_leave_these_missing() =>
+        Finds(
+            static (history, some) =>
+                Told(
+                    Read(history, history.Final.Where(r => r.Transaction != some.Transaction)),
+                    some.Transaction,
+                    Outcome.InDoubt
+                ),
+            Missing
+        );
 
     [Fact]
     public void A_record_that_was_appended_twice_is_doubled() =>
-        Finds(static (history, some) => Read(history, [.. history.Final, some with { Offset = long.MaxValue }]), Doubled);
+        Finds(
+            static (history, some) => Read(history, [.. history.Final, some with { Offset = long.MaxValue }]),
+            Doubled
+        );
 
     [Fact]
-    public void Input_that_a_zombie_committed_too_is_doubled() => Finds(
-        static (history, some) => Told(Read(history, [.. history.Final, some with { Transaction = "zombie" }]), "zombie", Outcome.Committed), Doubled);
+    public void Input_that_a_zombie_committed_too_is_doubled() =>
+        Finds(
+            static (history, some) =>
+                Told(
+                    Read(history, [.. history.Final, some with { Transaction = "zombie" }]),
+                    "zombie",
+                    Outcome.Committed
+                ),
+            Doubled
+        );
 
     [Fact]
-    public void Results_that_changed_places_are_reordered() => Finds(
-        static (history, some) =>
-        {
-            var other = history.Final.First(r => r.Route == some.Route && r != some);
-            return Read(history, history.Final.Select(r => r == some ? other : r == other ? some : r));
-        },
-        Reordered);
+    public void Results_that_changed_places_are_reordered() =>
+        Finds(
+            static (history, some) =>
+            {
+                var other = history.Final.First(r => r.Route == some.Route && r != some);
+                return Read(
+                    history,
+                    history.Final.Select(r =>
+                        r == some ? other
+                        : r == other ? some
+                        : r
+                    )
+                );
+            },
+            Reordered
+        );
 
     [Fact]
     public void Records_of_an_aborted_transaction_must_not_be_read() =>
@@ -48,10 +84,20 @@ public sealed class TransactionCheckerTests
         Finds(static (history, some) => Told(history, some.Transaction, Outcome.Open), AbortedVisible);
 
     [Fact]
-    public void An_aborted_record_counts_though_it_was_visible_only_for_a_while() => Finds(
-        static (history, some) => Told(history with { Live = [some with { Transaction = "early" }, .. history.Live] }, "early", Outcome.Aborted),
-        AbortedVisible,
-        ReadersDisagree);
+    public void An_aborted_record_counts_though_it_was_visible_only_for_a_while() =>
+        Finds(
+            static (history, some) =>
+                Told(
+                    history with
+                    {
+                        Live = [some with { Transaction = "early" }, .. history.Live],
+                    },
+                    "early",
+                    Outcome.Aborted
+                ),
+            AbortedVisible,
+            ReadersDisagree
+        );
 
     [Fact]
     public void A_transaction_that_lacks_a_record_is_torn() =>
@@ -63,14 +109,26 @@ public sealed class TransactionCheckerTests
 
     [Fact]
     public void A_record_that_one_reader_skipped_is_a_disagreement() =>
-        Finds(static (history, some) => history with { Live = [.. history.Live.Where(r => r != some)] }, ReadersDisagree);
+        Finds(
+            static (history, some) => history with { Live = [.. history.Live.Where(r => r != some)] },
+            ReadersDisagree
+        );
 
     [Fact]
-    public void A_record_that_moved_to_another_offset_is_a_disagreement() => Finds(
-        static (history, some) => history with { Final = [.. history.Final.Select(r => r == some ? r with { Offset = r.Offset + 1 } : r)] }, ReadersDisagree);
+    public void A_record_that_moved_to_another_offset_is_a_disagreement() =>
+        Finds(
+            static (history, some) =>
+                history with
+                {
+                    Final = [.. history.Final.Select(r => r == some ? r with { Offset = r.Offset + 1 } : r)],
+                },
+            ReadersDisagree
+        );
 
-    private static void Finds(Func<TransactionHistory, Result, TransactionHistory> plant, params TransactionAnomaly[] expected) =>
-        Assert.All(Enumerable.Range(0, Histories), seed =>
+    private static void Finds(
+        Func<TransactionHistory, Result, TransactionHistory> plant,
+        params TransactionAnomaly[] expected
+    ) => Assert.All(Enumerable.Range(0, Histories), seed =>
         {
             var random = new Random(seed);
             var good = Good(random);
@@ -80,31 +138,51 @@ public sealed class TransactionCheckerTests
             Assert.Equal(expected, findings.Select(static f => f.Anomaly).Distinct().Order());
         });
 
-    private static TransactionHistory Read(TransactionHistory history, IEnumerable<Result> results) => history with { Live = [.. results], Final = [.. results] };
+    private static TransactionHistory Read(TransactionHistory history, IEnumerable<Result> results) =>
+        history with
+        {
+            Live = [.. results],
+            Final = [.. results],
+        };
 
-    private static TransactionHistory Told(TransactionHistory history, string transaction, Outcome outcome) => history with
-    {
-        Attempts = new Dictionary<string, Attempt>(history.Attempts) { [transaction] = history.Attempts.GetValueOrDefault(transaction) with { Outcome = outcome } },
-    };
+    private static TransactionHistory Told(TransactionHistory history, string transaction, Outcome outcome) =>
+        history with
+        {
+            Attempts = new Dictionary<string, Attempt>(history.Attempts)
+            {
+                [transaction] = history.Attempts.GetValueOrDefault(transaction) with { Outcome = outcome },
+            },
+        };
 
     private static TransactionHistory Good(Random random)
     {
         string[] groups = ["one", "other"];
         long[] ends = [random.Next(6, 12), random.Next(6, 12)];
-        var positions = groups.SelectMany(group => ends.Select((_, partition) => (group, partition))).ToDictionary(static key => key, static _ => 0);
+        var positions = groups
+            .SelectMany(group => ends.Select((_, partition) => (group, partition)))
+            .ToDictionary(static key => key, static _ => 0);
         var (attempts, results) = (new Dictionary<string, Attempt>(), new List<Result>());
         while (positions.Count > 0)
         {
             var ((group, partition), position) = positions.ElementAt(random.Next(positions.Count));
-            var (name, count, outcome) = ($"t{attempts.Count}", Math.Min(random.Next(1, 5), (int)ends[partition] - position), (Outcome)random.Next(4));
+            var (name, count, outcome) = (
+                $"t{attempts.Count}",
+                Math.Min(random.Next(1, 5), (int)ends[partition] - position),
+                (Outcome)random.Next(4)
+            );
             attempts[name] = new Attempt(count * Pipeline.Outputs.Count, outcome);
-            if (outcome is Outcome.Open or Outcome.Aborted || (outcome == Outcome.InDoubt && random.Next(2) == 0)) continue;
+            if (outcome is Outcome.Open or Outcome.Aborted || (outcome == Outcome.InDoubt && random.Next(2) == 0))
+                continue;
             foreach (var offset in Enumerable.Range(position, count))
             {
-                foreach (var topic in Pipeline.Outputs) results.Add(new Result(topic, offset % Pipeline.Partitions, results.Count, group, partition, offset, name));
+                foreach (var topic in Pipeline.Outputs)
+                    results.Add(
+                        new Result(topic, offset % Pipeline.Partitions, results.Count, group, partition, offset, name)
+                    );
             }
 
-            if ((positions[(group, partition)] += count) == ends[partition]) positions.Remove((group, partition));
+            if ((positions[(group, partition)] += count) == ends[partition])
+                positions.Remove((group, partition));
         }
 
         // No order holds between partitions.

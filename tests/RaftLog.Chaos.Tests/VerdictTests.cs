@@ -8,7 +8,11 @@ public class VerdictTests
         using var output = new StringWriter();
         var verdict = new Verdict(output);
         verdict.Check("the disk is full", true, "64 MiB");
-        verdict.Abort(new InvalidOperationException($"The broker did not get ready.\n{string.Join('\n', Enumerable.Range(1, 40).Select(i => $"line {i}"))}\n"));
+        verdict.Abort(
+            new InvalidOperationException(
+                $"The broker did not get ready.\n{string.Join('\n', Enumerable.Range(1, 40).Select(i => $"line {i}"))}\n"
+            )
+        );
 
         Assert.Equal(1, verdict.Close());
         string[] expected =
@@ -20,7 +24,10 @@ public class VerdictTests
             "  line 40",
             "1 passed, 1 failed, 0 skipped",
         ];
-        Assert.Equal(expected, output.ToString().Split(output.NewLine, StringSplitOptions.RemoveEmptyEntries).TakeLast(expected.Length));
+        Assert.Equal(
+            expected,
+            output.ToString().Split(output.NewLine, StringSplitOptions.RemoveEmptyEntries).TakeLast(expected.Length)
+        );
     }
 
     [Fact]
@@ -30,6 +37,10 @@ public class VerdictTests
         var verdict = new Verdict(output);
         verdict.Abort(new TimeoutException("Nobody leads."));
 
-        Assert.Contains("FAIL the suite goes on after its start: TimeoutException: Nobody leads.", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "FAIL the suite goes on after its start: TimeoutException: Nobody leads.",
+            output.ToString(),
+            StringComparison.Ordinal
+        );
     }
 }

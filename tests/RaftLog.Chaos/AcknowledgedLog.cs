@@ -6,8 +6,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// What producers sent, what was acknowledged, and whether a reader finds it: nothing acknowledged is lost or moved, nothing is there
-/// twice, and each producer's records are in the order it sent them.
+/// What producers sent, what was acknowledged, and whether a reader finds it: nothing acknowledged is lost or moved,
+/// nothing is there twice, and each producer's records are in the order it sent them.
 /// </summary>
 internal sealed class AcknowledgedLog
 {
@@ -28,24 +28,30 @@ internal sealed class AcknowledgedLog
 
     /// <summary>A record's value: its number, unique over the run, and padding that depends on it.</summary>
     internal static string ValueOf(long number) =>
-        string.Create(CultureInfo.InvariantCulture, $"{number}:{new string((char)('a' + (number % 26)), (int)(number % 200))}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{number}:{new string((char)('a' + (number % 26)), (int)(number % 200))}"
+        );
 
     internal void Ack(int partition, long offset, long number)
     {
-        if (!_acknowledged.TryAdd((partition, offset), number) && _acknowledged[(partition, offset)] != number) Changed++;
+        if (!_acknowledged.TryAdd((partition, offset), number) && _acknowledged[(partition, offset)] != number)
+            Changed++;
     }
 
     /// <summary>Reads every partition from where the last reading ended to the end, and judges what it finds.</summary>
     internal void ReadOn(string bootstrap, string topic, int partitions)
     {
-        using var consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig
-        {
-            BootstrapServers = bootstrap,
-            GroupId = "unused",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            FetchWaitMaxMs = 50,
-        }).SetLogHandler((_, _) => { }).Build();
+        using var consumer = new ConsumerBuilder<Ignore, byte[]>(
+            new ConsumerConfig
+            {
+                BootstrapServers = bootstrap,
+                GroupId = "unused",
+                EnableAutoCommit = false,
+                EnablePartitionEof = true,
+                FetchWaitMaxMs = 50,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         for (var partition = 0; partition < partitions; partition++)
         {
             consumer.Assign(new TopicPartitionOffset(topic, partition, _nextOffset.GetValueOrDefault(partition)));
@@ -53,7 +59,8 @@ internal sealed class AcknowledgedLog
             {
                 var result = consumer.Consume(TimeSpan.FromSeconds(30))
                     ?? throw new TimeoutException($"Nothing could be read from {topic}-{partition} for 30 s.");
-                if (result.IsPartitionEOF) break;
+                if (result.IsPartitionEOF)
+                    break;
                 Judge(partition, result.Offset.Value, result.Message.Value);
             }
         }
@@ -64,12 +71,20 @@ internal sealed class AcknowledgedLog
     private void Judge(int partition, long offset, byte[] value)
     {
         var text = Encoding.ASCII.GetString(value);
-        var number = long.Parse(text.AsSpan(0, text.IndexOf(':', StringComparison.Ordinal)), CultureInfo.InvariantCulture);
-        if (text != ValueOf(number)) Changed++;
-        if (!_read.Add(number)) Duplicated++;
-        if (_acknowledged.TryGetValue((partition, offset), out var acknowledged) && acknowledged != number) Changed++;
-        if (offset != _nextOffset.GetValueOrDefault(partition)) Reordered++;
-        if (number <= _lastRead.GetValueOrDefault(partition, -1)) Reordered++;
+        var number = long.Parse(
+            text.AsSpan(0, text.IndexOf(':', StringComparison.Ordinal)),
+            CultureInfo.InvariantCulture
+        );
+        if (text != ValueOf(number))
+            Changed++;
+        if (!_read.Add(number))
+            Duplicated++;
+        if (_acknowledged.TryGetValue((partition, offset), out var acknowledged) && acknowledged != number)
+            Changed++;
+        if (offset != _nextOffset.GetValueOrDefault(partition))
+            Reordered++;
+        if (number <= _lastRead.GetValueOrDefault(partition, -1))
+            Reordered++;
         _lastRead[partition] = number;
         _nextOffset[partition] = offset + 1;
     }

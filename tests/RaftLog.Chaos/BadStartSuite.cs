@@ -7,8 +7,9 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// Starts that must not work, each on a fresh copy of a broker's data: the exit code and one clear message, and not a byte of the data is
-/// touched. Damage to one partition is different: the broker serves all others, and of this one all that is whole.
+/// Starts that must not work, each on a fresh copy of a broker's data: the exit code and one clear message, and not a
+/// byte of the data is touched. Damage to one partition is different: the broker serves all others, and of this one all
+/// that is whole.
 /// </summary>
 internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -47,11 +48,21 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
 
     private async Task MakeOriginalAsync()
     {
-        using var process = await BrokerProcess.StartAsync(broker, Original, 0, "topicDefaults.segment.bytes=64KiB", "logging.level=warn");
+        using var process = await BrokerProcess.StartAsync(
+            broker,
+            Original,
+            0,
+            "topicDefaults.segment.bytes=64KiB",
+            "logging.level=warn"
+        );
         foreach (var topic in (string[])[Damaged, Healthy])
         {
             using var producer = Producer(process.Bootstrap);
-            for (long i = 0; i < Records; i++) producer.Produce(new TopicPartition(topic, 0), new Message<Null, string> { Value = AcknowledgedLog.ValueOf(i) });
+            for (long i = 0; i < Records; i++)
+                producer.Produce(
+                    new TopicPartition(topic, 0),
+                    new Message<Null, string> { Value = AcknowledgedLog.ValueOf(i) }
+                );
             producer.Flush(WaitMax);
         }
 
@@ -62,13 +73,19 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     private async Task WrongConfigurationAsync()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_work, "wrong")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(folder, "broker.yaml"), "node:\n  id: one\nlisteners:\n  - prot: 9092\n");
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "broker.yaml"),
+            "node:\n  id: one\nlisteners:\n  - prot: 9092\n"
+        );
         var run = await BrokerRun.ToEndAsync(broker, folder);
         verdict.Check(
             "wrong broker.yaml: exit code 2, and each mistake with file, line and column",
-            run.ExitCode == 2 && run.Messages.Any(m => m.StartsWith("broker.yaml:2:3: ", StringComparison.Ordinal))
-                && run.Messages.Any(m => m.StartsWith("broker.yaml:4:5: ", StringComparison.Ordinal)) && Directory.GetFileSystemEntries(folder).Length == 1,
-            $"exit code {run.ExitCode}, {string.Join(" | ", run.Messages)}");
+            run.ExitCode == 2
+                && run.Messages.Any(m => m.StartsWith("broker.yaml:2:3: ", StringComparison.Ordinal))
+                && run.Messages.Any(m => m.StartsWith("broker.yaml:4:5: ", StringComparison.Ordinal))
+                && Directory.GetFileSystemEntries(folder).Length == 1,
+            $"exit code {run.ExitCode}, {string.Join(" | ", run.Messages)}"
+        );
     }
 
     private async Task UsedPortAsync()
@@ -96,23 +113,59 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     {
         await RefusedAsync("foreign node id", _ => { }, "node 1", "node.id=2");
         await RefusedAsync("foreign cluster id", _ => { }, "cluster", "cluster.id=AAAAAAAAAAAAAAAAAAAAAQ");
-        await RefusedAsync("meta.json with another node id in it", d => FileCorruption.Edit(d, "meta.json", t => NodeIdMember().Replace(t, "\"nodeId\": 7")), "meta.json");
+        await RefusedAsync(
+            "meta.json with another node id in it",
+            d => FileCorruption.Edit(d, "meta.json", t => NodeIdMember().Replace(t, "\"nodeId\": 7")),
+            "meta.json"
+        );
         await RefusedAsync("empty meta.json", d => FileCorruption.Cut(Path.Combine(d, "meta.json"), 0), "meta.json");
-        await RefusedAsync("meta.json cut in half", d => FileCorruption.Cut(Path.Combine(d, "meta.json"), 60), "meta.json");
+        await RefusedAsync(
+            "meta.json cut in half",
+            d => FileCorruption.Cut(Path.Combine(d, "meta.json"), 60),
+            "meta.json"
+        );
         await RefusedAsync("missing meta.json", d => File.Delete(Path.Combine(d, "meta.json")), "meta.json");
-        await RefusedAsync("state.journal with a flipped bit", d => FileCorruption.Flip(Path.Combine(d, "state.journal"), 64 + 40), "state.journal");
-        await RefusedAsync("state.journal with a damaged header", d => FileCorruption.Flip(Path.Combine(d, "state.journal"), 10), "state.journal");
-        await RefusedAsync("empty state.journal", d => FileCorruption.Cut(Path.Combine(d, "state.journal"), 0), "state.journal");
-        await RefusedAsync("missing state.journal", d => File.Delete(Path.Combine(d, "state.journal")), "state.journal");
+        await RefusedAsync(
+            "state.journal with a flipped bit",
+            d => FileCorruption.Flip(Path.Combine(d, "state.journal"), 64 + 40),
+            "state.journal"
+        );
+        await RefusedAsync(
+            "state.journal with a damaged header",
+            d => FileCorruption.Flip(Path.Combine(d, "state.journal"), 10),
+            "state.journal"
+        );
+        await RefusedAsync(
+            "empty state.journal",
+            d => FileCorruption.Cut(Path.Combine(d, "state.journal"), 0),
+            "state.journal"
+        );
+        await RefusedAsync(
+            "missing state.journal",
+            d => File.Delete(Path.Combine(d, "state.journal")),
+            "state.journal"
+        );
         await ReadOnlyAsync();
     }
 
     /// <summary>What a later version wrote is not damage: nobody is told to throw it away.</summary>
     private async Task NewerFormatsAsync()
     {
-        await RefusedAsync("newer meta.json", d => FileCorruption.Edit(d, "meta.json", t => FormatMember().Replace(t, "\"formatVersion\": 99")), "format 99");
-        await RefusedAsync("newer state.journal", d => FileCorruption.Reversion(Path.Combine(d, "state.journal"), versionAt: 4, crcAt: 60, from: 0, to: 60), "format 99");
-        await RefusedAsync("newer metadata log", d => FileCorruption.ReversionSegment(MetadataSegments(d)[^1]), "segment format 99");
+        await RefusedAsync(
+            "newer meta.json",
+            d => FileCorruption.Edit(d, "meta.json", t => FormatMember().Replace(t, "\"formatVersion\": 99")),
+            "format 99"
+        );
+        await RefusedAsync(
+            "newer state.journal",
+            d => FileCorruption.Reversion(Path.Combine(d, "state.journal"), versionAt: 4, crcAt: 60, from: 0, to: 60),
+            "format 99"
+        );
+        await RefusedAsync(
+            "newer metadata log",
+            d => FileCorruption.ReversionSegment(MetadataSegments(d)[^1]),
+            "segment format 99"
+        );
         await ClosedAsync("newer segment format", d => FileCorruption.ReversionSegment(Segments(d)[1]));
 
         // A hint only: without it the start reads more.
@@ -126,10 +179,22 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     /// <summary>Without the cluster's metadata nothing can be served, and none of it may be made up.</summary>
     private async Task DamagedMetadataAsync()
     {
-        await RefusedAsync("metadata log with a flipped bit", d => FileCorruption.Flip(MetadataSegments(d)[0], 128 + 100), Metadata);
-        await RefusedAsync("metadata log with a damaged header", d => FileCorruption.Flip(MetadataSegments(d)[0], 20), Metadata);
+        await RefusedAsync(
+            "metadata log with a flipped bit",
+            d => FileCorruption.Flip(MetadataSegments(d)[0], 128 + 100),
+            Metadata
+        );
+        await RefusedAsync(
+            "metadata log with a damaged header",
+            d => FileCorruption.Flip(MetadataSegments(d)[0], 20),
+            Metadata
+        );
         await RefusedAsync("empty metadata log", d => FileCorruption.Cut(MetadataSegments(d)[0], 0), Metadata);
-        await RefusedAsync("missing metadata log", d => Directory.Delete(Path.Combine(d, Metadata), recursive: true), Metadata);
+        await RefusedAsync(
+            "missing metadata log",
+            d => Directory.Delete(Path.Combine(d, Metadata), recursive: true),
+            Metadata
+        );
     }
 
     private async Task ReadOnlyAsync()
@@ -155,10 +220,16 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         await DamagedAsync("sealed segment cut in half", d => FileCorruption.Cut(Segments(d)[1], 30_000));
         await DamagedAsync("empty sealed segment", d => FileCorruption.Cut(Segments(d)[1], 0));
         await DamagedAsync("missing sealed segment", d => File.Delete(Segments(d)[1]));
-        await DamagedAsync("last segment cut below what a clean stop recorded", d => FileCorruption.Cut(Segments(d)[^1], (int)(new FileInfo(Segments(d)[^1]).Length / 2)));
+        await DamagedAsync("last segment cut below what a clean stop recorded", d =>
+            FileCorruption.Cut(Segments(d)[^1], (int)(new FileInfo(Segments(d)[^1]).Length / 2))
+        );
         await DamagedAsync("emptied last segment", d => FileCorruption.Cut(Segments(d)[^1], 0));
-        await DamagedAsync("a flipped bit in the last segment after a clean stop", d => FileCorruption.Flip(Segments(d)[^1], 128 + EntryHeaderBytes + 100));
-        await DamagedAsync("garbage header of the last segment", d => FileCorruption.Overwrite(Segments(d)[^1], 0, 128));
+        await DamagedAsync("a flipped bit in the last segment after a clean stop", d =>
+            FileCorruption.Flip(Segments(d)[^1], 128 + EntryHeaderBytes + 100)
+        );
+        await DamagedAsync("garbage header of the last segment", d =>
+            FileCorruption.Overwrite(Segments(d)[^1], 0, 128)
+        );
     }
 
     /// <summary>Sealed segments are not read at a start, so what rots in one is met by a reader.</summary>
@@ -166,7 +237,11 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     {
         await RottenAsync("a flipped bit in a record", Segments(Original)[1], 30_000);
         await RottenAsync("a flipped bit in the first entry's header", Segments(Original)[1], 128 + 20);
-        await RottenAsync("a flipped bit in a batch's epoch, which its CRC does not cover", Segments(Original)[1], 128 + EntryHeaderBytes + 13);
+        await RottenAsync(
+            "a flipped bit in a batch's epoch, which its CRC does not cover",
+            Segments(Original)[1],
+            128 + EntryHeaderBytes + 13
+        );
     }
 
     private async Task RottenAsync(string what, string segment, int position)
@@ -176,40 +251,57 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         FileCorruption.Flip(rotten, position);
         var before = File.ReadAllBytes(rotten);
         await JudgeInUseAsync(what, data, lostMax: BatchRecordsMax);
-        verdict.Check($"{what}: the segment is kept as it is", before.AsSpan().SequenceEqual(File.ReadAllBytes(rotten)), $"{before.Length} bytes");
+        verdict.Check(
+            $"{what}: the segment is kept as it is",
+            before.AsSpan().SequenceEqual(File.ReadAllBytes(rotten)),
+            $"{before.Length} bytes"
+        );
     }
 
-    /// <summary>A partition that has no other copy serves each record that is whole, refuses the others, and goes on.</summary>
-    private Task JudgeInUseAsync(string what, string data, int lostMax) => JudgeServedAsync($"beside a partition with: {what}", data, [Healthy], async bootstrap =>
-    {
-        var (records, rejected, wrong) = ReadAround(bootstrap);
-        verdict.Check(
-            $"{what}: a reader gets every record that is whole, and an error for each other one",
-            wrong == 0 && records + rejected == Records && rejected <= lostMax, $"{records} records, {rejected} refused, {wrong} wrong");
-        using var producer = Producer(bootstrap);
-        var offset = (await producer.ProduceAsync(new TopicPartition(Damaged, 0), new Message<Null, string> { Value = "x" })).Offset.Value;
-        verdict.Check($"{what}: what is written then gets the next offset", offset == Records, $"offset {offset}");
-    });
+    /// <summary>
+    /// A partition that has no other copy serves each record that is whole, refuses the others, and goes on.
+    /// </summary>
+    private Task JudgeInUseAsync(string what, string data, int lostMax) =>
+        JudgeServedAsync($"beside a partition with: {what}", data, [Healthy], async bootstrap =>
+        {
+            var (records, rejected, wrong) = ReadAround(bootstrap);
+            verdict.Check(
+                $"{what}: a reader gets every record that is whole, and an error for each other one",
+                wrong == 0 && records + rejected == Records && rejected <= lostMax,
+                $"{records} records, {rejected} refused, {wrong} wrong"
+            );
+            using var producer = Producer(bootstrap);
+            var offset = (
+                await producer.ProduceAsync(new TopicPartition(Damaged, 0), new Message<Null, string> { Value = "x" })
+            )
+                .Offset
+                .Value;
+            verdict.Check($"{what}: what is written then gets the next offset", offset == Records, $"offset {offset}");
+        });
 
     /// <summary>Reads from the start to the end, and goes on behind each offset that is refused.</summary>
     private static (int Records, int Refused, int Wrong) ReadAround(string bootstrap)
     {
-        using var consumer = new ConsumerBuilder<Ignore, string>(new ConsumerConfig
-        {
-            BootstrapServers = bootstrap,
-            GroupId = "unused",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            FetchErrorBackoffMs = 1,
-        }).SetLogHandler((_, _) => { }).SetErrorHandler((_, _) => { }).Build();
+        using var consumer = new ConsumerBuilder<Ignore, string>(
+            new ConsumerConfig
+            {
+                BootstrapServers = bootstrap,
+                GroupId = "unused",
+                EnableAutoCommit = false,
+                EnablePartitionEof = true,
+                FetchErrorBackoffMs = 1,
+            }
+        ).SetLogHandler((_, _) => { }).SetErrorHandler((_, _) => { }).Build();
         var (next, records, rejected, wrong) = (0L, 0, 0, 0);
         consumer.Assign(new TopicPartitionOffset(Damaged, 0, next));
         while (next < Records)
         {
             try
             {
-                if (consumer.Consume(WaitMax) is not { IsPartitionEOF: false } result) break;
-                if (result.Offset.Value != next || result.Message.Value != AcknowledgedLog.ValueOf(next)) wrong++;
+                if (consumer.Consume(WaitMax) is not { IsPartitionEOF: false } result)
+                    break;
+                if (result.Offset.Value != next || result.Message.Value != AcknowledgedLog.ValueOf(next))
+                    wrong++;
                 records++;
                 next = result.Offset.Value + 1;
             }
@@ -250,10 +342,16 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         var before = FolderHashes.Of(partition);
         await JudgeServedAsync($"beside a partition with: {what}", data, [Healthy], async bootstrap =>
         {
-            using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap }).SetLogHandler((_, _) => { }).Build();
+            using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap })
+                .SetLogHandler((_, _) => { })
+                .Build();
             var error = admin.GetMetadata(Damaged, WaitMax).Topics.Single().Partitions.Single().Error.Code;
             var served = await IsServedAsync(bootstrap);
-            verdict.Check($"{what}: the partition refuses, and metadata says so", error != ErrorCode.NoError && !served, $"{error}");
+            verdict.Check(
+                $"{what}: the partition refuses, and metadata says so",
+                error != ErrorCode.NoError && !served,
+                $"{error}"
+            );
         });
         JudgeUntouched(what, before, partition);
     }
@@ -278,28 +376,51 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         foreach (var topic in topics)
         {
             var log = new AcknowledgedLog();
-            for (long i = 0; i < Records; i++) log.Ack(0, i, i);
+            for (long i = 0; i < Records; i++)
+                log.Ack(0, i, i);
             log.ReadOn(process.Bootstrap, topic, 1);
-            verdict.Check($"topic {topic} is served {when}", log is { Lost: 0, Changed: 0, Duplicated: 0, Reordered: 0 }, $"{log.Lost} lost");
+            verdict.Check(
+                $"topic {topic} is served {when}",
+                log is { Lost: 0, Changed: 0, Duplicated: 0, Reordered: 0 },
+                $"{log.Lost} lost"
+            );
         }
 
-        if (also is not null) await also(process.Bootstrap);
+        if (also is not null)
+            await also(process.Bootstrap);
     }
 
-    private void JudgeRefusal(string what, BrokerRun run, string told) => verdict.Check(
-        $"{what}: exit code 1 and one message",
-        run.ExitCode == 1 && run.Stdout.Length == 0 && run.Messages is [var message]
-            && message.StartsWith("raftlog-broker: cannot start: ", StringComparison.Ordinal) && message.Contains(told, StringComparison.Ordinal),
-        $"exit code {run.ExitCode}, {string.Join(" | ", run.Messages)}");
+    private void JudgeRefusal(string what, BrokerRun run, string told) =>
+        verdict.Check(
+            $"{what}: exit code 1 and one message",
+            run.ExitCode == 1
+                && run.Stdout.Length == 0
+                && run.Messages is [var message]
+                && message.StartsWith("raftlog-broker: cannot start: ", StringComparison.Ordinal)
+                && message.Contains(told, StringComparison.Ordinal),
+            $"exit code {run.ExitCode}, {string.Join(" | ", run.Messages)}"
+        );
 
     private void JudgeUntouched(string what, SortedDictionary<string, string> before, string folder)
     {
         var difference = FolderHashes.Difference(before, FolderHashes.Of(folder));
-        verdict.Check($"{what}: nothing is touched", difference.Length == 0, difference.Length == 0 ? $"{before.Count} files" : difference);
+        verdict.Check(
+            $"{what}: nothing is touched",
+            difference.Length == 0,
+            difference.Length == 0 ? $"{before.Count} files" : difference
+        );
     }
 
-    private Task<BrokerRun> RunAsync(string data, params string[] settings) => BrokerRun.ToEndAsync(
-        broker, _work, [.. ((string[])[$"node.dataDir={data}", "listeners.0.port=0", "admin.port=0", .. settings]).SelectMany(s => (string[])["--set", s])]);
+    private Task<BrokerRun> RunAsync(string data, params string[] settings) =>
+        BrokerRun.ToEndAsync(
+            broker,
+            _work,
+            [
+                .. ((string[])[$"node.dataDir={data}", "listeners.0.port=0", "admin.port=0", .. settings]).SelectMany(
+                    s => (string[])["--set", s]
+                ),
+            ]
+        );
 
     private string Copy()
     {
@@ -312,18 +433,24 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         [.. Directory.GetFiles(Path.Combine(data, Metadata), "*.log").Order(StringComparer.Ordinal)];
 
     private static List<string> Segments(string data) =>
-        [.. Directory.GetFiles(Directory.GetDirectories(data, Damaged + "-0*").Single(), "*.log").Order(StringComparer.Ordinal)];
+        [
+            .. Directory
+                .GetFiles(Directory.GetDirectories(data, Damaged + "-0*").Single(), "*.log")
+                .Order(StringComparer.Ordinal),
+        ];
 
-    private static IProducer<Null, string> Producer(string bootstrap) => new ProducerBuilder<Null, string>(new ProducerConfig
-    {
-        BootstrapServers = bootstrap,
-        Acks = Acks.All,
-        LingerMs = 1,
-        BatchNumMessages = BatchRecordsMax,
-        MaxInFlight = 1,
-        MessageSendMaxRetries = 0,
-        MessageTimeoutMs = 3_000,
-    }).SetLogHandler((_, _) => { }).Build();
+    private static IProducer<Null, string> Producer(string bootstrap) => new ProducerBuilder<Null, string>(
+            new ProducerConfig
+            {
+                BootstrapServers = bootstrap,
+                Acks = Acks.All,
+                LingerMs = 1,
+                BatchNumMessages = BatchRecordsMax,
+                MaxInFlight = 1,
+                MessageSendMaxRetries = 0,
+                MessageTimeoutMs = 3_000,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
 
     [GeneratedRegex("\"nodeId\": *\\d+")]
     private static partial Regex NodeIdMember();

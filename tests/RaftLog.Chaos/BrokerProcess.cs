@@ -4,12 +4,18 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Chaos;
 
-/// <summary>A broker in a process of its own, started from the published or built executable, on ports that it chose itself once.</summary>
+/// <summary>
+/// A broker in a process of its own, started from the published or built executable, on ports that it chose itself
+/// once.
+/// </summary>
 internal sealed partial class BrokerProcess : IDisposable
 {
     private const int LogLinesMax = 2000;
 
-    /// <summary>When to give up, not what a start may take: a host that compiles itself (<see cref="PowerCutHost"/>) needs half a minute on a busy machine.</summary>
+    /// <summary>
+    /// When to give up, not what a start may take: a host that compiles itself (<see cref="PowerCutHost"/>) needs half
+    /// a minute on a busy machine.
+    /// </summary>
     private static readonly TimeSpan ReadyMax = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan LastWordsMax = TimeSpan.FromSeconds(5);
 
@@ -25,7 +31,8 @@ internal sealed partial class BrokerProcess : IDisposable
         _process = new Process { StartInfo = start, EnableRaisingEvents = true };
         _process.OutputDataReceived += (_, line) => Read(line.Data);
         _process.ErrorDataReceived += (_, line) => Read(line.Data);
-        _process.Exited += (_, _) => _ready.TrySetException(new InvalidOperationException("The broker ended before it was ready."));
+        _process.Exited += (_, _) =>
+            _ready.TrySetException(new InvalidOperationException("The broker ended before it was ready."));
     }
 
     /// <summary>host:port for Kafka clients.</summary>
@@ -48,21 +55,34 @@ internal sealed partial class BrokerProcess : IDisposable
     {
         get
         {
-            lock (_log) return string.Join('\n', _log.TakeLast(40));
+            lock (_log)
+                return string.Join('\n', _log.TakeLast(40));
         }
     }
 
     /// <summary>Starts a broker and waits for its ready line.</summary>
-    /// <param name="executable">The broker: <c>raftlog-broker</c>, or a command line that ends in it (strace before it, for one).</param>
+    /// <param name="executable">
+    /// The broker: <c>raftlog-broker</c>, or a command line that ends in it (strace before it, for one).
+    /// </param>
     /// <param name="dataDir">Its data directory.</param>
     /// <param name="kafkaPort">0 to let it choose.</param>
     /// <param name="settings">More <c>--set</c> values.</param>
     internal static async Task<BrokerProcess> StartAsync(
-        IReadOnlyList<string> executable, string dataDir, int kafkaPort, params string[] settings)
+        IReadOnlyList<string> executable,
+        string dataDir,
+        int kafkaPort,
+        params string[] settings
+    )
     {
         var broker = Launch(
             executable,
-            [$"node.dataDir={dataDir}", string.Create(CultureInfo.InvariantCulture, $"listeners.0.port={kafkaPort}"), "admin.port=0", .. settings]);
+            [
+                $"node.dataDir={dataDir}",
+                string.Create(CultureInfo.InvariantCulture, $"listeners.0.port={kafkaPort}"),
+                "admin.port=0",
+                .. settings,
+            ]
+        );
         await broker.WaitUntilReadyAsync();
         return broker;
     }
@@ -76,11 +96,14 @@ internal sealed partial class BrokerProcess : IDisposable
         IReadOnlyList<string> executable,
         IEnumerable<string> settings,
         string? logFile = null,
-        IEnumerable<KeyValuePair<string, string>>? environment = null)
+        IEnumerable<KeyValuePair<string, string>>? environment = null
+    )
     {
         var start = new ProcessStartInfo(executable[0]) { RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (var argument in executable.Skip(1).Concat(settings.SelectMany(s => (string[])["--set", s]))) start.ArgumentList.Add(argument);
-        foreach (var (name, value) in environment ?? []) start.Environment[name] = value;
+        foreach (var argument in executable.Skip(1).Concat(settings.SelectMany(s => (string[])["--set", s])))
+            start.ArgumentList.Add(argument);
+        foreach (var (name, value) in environment ?? [])
+            start.Environment[name] = value;
         var broker = new BrokerProcess(start, logFile);
         broker._clock.Start();
         broker._process.Start();
@@ -91,7 +114,9 @@ internal sealed partial class BrokerProcess : IDisposable
     }
 
     /// <summary>Waits for the ready line.</summary>
-    /// <exception cref="InvalidOperationException">It ended, or took too long; the message has the last lines of its log.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// It ended, or took too long; the message has the last lines of its log.
+    /// </exception>
     internal async Task WaitUntilReadyAsync()
     {
         try
@@ -132,10 +157,12 @@ internal sealed partial class BrokerProcess : IDisposable
 
     public void Dispose()
     {
-        if (!_process.HasExited) Kill();
+        if (!_process.HasExited)
+            Kill();
         _process.WaitForExit();
         _process.Dispose();
-        lock (_log) _logFile?.Dispose();
+        lock (_log)
+            _logFile?.Dispose();
     }
 
     [GeneratedRegex(@"^RaftLog is ready: kafka=\S+:(\d+) ")]
@@ -143,21 +170,26 @@ internal sealed partial class BrokerProcess : IDisposable
 
     private void Signal(int signal)
     {
-        if (!_process.HasExited) Signals.Send(_process.Id, signal);
+        if (!_process.HasExited)
+            Signals.Send(_process.Id, signal);
     }
 
     private void Read(string? line)
     {
-        if (line is null) return;
+        if (line is null)
+            return;
         lock (_log)
         {
             _log.Enqueue(line);
-            if (_log.Count > LogLinesMax) _log.Dequeue();
-            if (_logFile is { BaseStream: not null }) _logFile.WriteLine(line);
+            if (_log.Count > LogLinesMax)
+                _log.Dequeue();
+            if (_logFile is { BaseStream: not null })
+                _logFile.WriteLine(line);
         }
 
         var match = ReadyLine().Match(line);
-        if (!match.Success) return;
+        if (!match.Success)
+            return;
         Startup = _clock.Elapsed;
         _ready.TrySetResult(match);
     }

@@ -6,11 +6,16 @@ namespace RaftLog.Chaos;
 internal sealed record BrokerRun(int ExitCode, string Stdout, string Stderr)
 {
     /// <summary>What is on stderr without the log, whose lines are JSON.</summary>
-    internal string[] Messages => [.. Stderr.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(l => !l.StartsWith('{'))];
+    internal string[] Messages =>
+        [.. Stderr.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(l => !l.StartsWith('{'))];
 
     /// <summary>Runs a broker to its end.</summary>
     /// <exception cref="TimeoutException">It did not end.</exception>
-    internal static async Task<BrokerRun> ToEndAsync(IReadOnlyList<string> broker, string workingDirectory, params string[] arguments)
+    internal static async Task<BrokerRun> ToEndAsync(
+        IReadOnlyList<string> broker,
+        string workingDirectory,
+        params string[] arguments
+    )
     {
         var start = new ProcessStartInfo(broker[0], [.. broker.Skip(1), .. arguments])
         {
@@ -27,7 +32,8 @@ internal sealed record BrokerRun(int ExitCode, string Stdout, string Stderr)
         }
         finally
         {
-            if (!process.HasExited) process.Kill();
+            if (!process.HasExited)
+                process.Kill();
         }
 
         return new BrokerRun(process.ExitCode, await stdout, await stderr);

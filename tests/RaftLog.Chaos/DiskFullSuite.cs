@@ -5,8 +5,9 @@ using Confluent.Kafka.Admin;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// A producer fills a broker's 64 MiB disk. Produce requests are rejected with a retriable error, other requests succeed, consumer groups use the
-/// reserved space, and freed space is detected. No acknowledged record is lost, even if the broker is killed while the disk is full.
+/// A producer fills a broker's 64 MiB disk. Produce requests are rejected with a retriable error, other requests
+/// succeed, consumer groups use the reserved space, and freed space is detected. No acknowledged record is lost, even
+/// if the broker is killed while the disk is full.
 /// </summary>
 internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -60,51 +61,67 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         }
     }
 
-    private async Task StartAsync(PrivateTmpfs disk, int port) => _process = await BrokerProcess.StartAsync(
-        disk.Enter(broker), Path.Combine(disk.MountPoint, "data"), port, "topicDefaults.segment.bytes=1MiB", "logging.level=warn");
+    private async Task StartAsync(PrivateTmpfs disk, int port) =>
+        _process = await BrokerProcess.StartAsync(
+            disk.Enter(broker),
+            Path.Combine(disk.MountPoint, "data"),
+            port,
+            "topicDefaults.segment.bytes=1MiB",
+            "logging.level=warn"
+        );
 
     /// <summary>
-    /// Leaves less room than the broker keeps in reserve, and more than nothing: produces are refused, and a consumer group still forms,
-    /// reads and commits.
+    /// Leaves less room than the broker keeps in reserve, and more than nothing: produces are refused, and a consumer
+    /// group still forms, reads and commits.
     /// </summary>
     private void ReadInGroupWithinReserve(PrivateTmpfs disk)
     {
         using (var producer = Producer(retries: int.MaxValue))
         {
-            for (var i = 0; i < GroupRecords; i++) producer.Produce(new TopicPartition(Grouped, 0), Message(i));
+            for (var i = 0; i < GroupRecords; i++)
+                producer.Produce(new TopicPartition(Grouped, 0), Message(i));
             producer.Flush(WaitMax);
         }
 
         // The first group makes the coordinators' topic, for which there is no room later.
         var before = ReadInGroup("before", GroupRecords);
         var filler = Path.Combine(disk.FromOutside, "reserve");
-        using (var file = File.Create(filler)) file.Write(new byte[new DriveInfo(disk.FromOutside).AvailableFreeSpace - ReserveLeftBytes]);
+        using (var file = File.Create(filler))
+            file.Write(new byte[new DriveInfo(disk.FromOutside).AvailableFreeSpace - ReserveLeftBytes]);
         var rejection = FirstRefusal(Grouped);
         var within = ReadInGroup("within", GroupRecords);
         File.Delete(filler);
         verdict.Check(
             "while only the reserve is left, produces are refused and a new consumer group reads and commits",
             before is null && rejection?.Code == ErrorCode.KafkaStorageError && within is null,
-            $"{rejection?.Code.ToString() ?? "no refusal"}; {before ?? within ?? "committed"}");
+            $"{rejection?.Code.ToString() ?? "no refusal"}; {before ?? within ?? "committed"}"
+        );
     }
 
-    /// <summary>Reads the grouped topic as the only member of a new group, and commits. Null when that worked, otherwise what went wrong.</summary>
+    /// <summary>
+    /// Reads the grouped topic as the only member of a new group, and commits. Null when that worked, otherwise what
+    /// went wrong.
+    /// </summary>
     private string? ReadInGroup(string group, int records)
     {
-        using var consumer = new ConsumerBuilder<Ignore, string>(new ConsumerConfig
-        {
-            BootstrapServers = Process.Bootstrap,
-            GroupId = group,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            EnableAutoCommit = false,
-        }).SetLogHandler((_, _) => { }).Build();
+        using var consumer = new ConsumerBuilder<Ignore, string>(
+            new ConsumerConfig
+            {
+                BootstrapServers = Process.Bootstrap,
+                GroupId = group,
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+                EnableAutoCommit = false,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         try
         {
             consumer.Subscribe(Grouped);
             var clock = Stopwatch.StartNew();
             var read = 0;
-            while (read < records && clock.Elapsed < WaitMax) read += consumer.Consume(TimeSpan.FromSeconds(1)) is null ? 0 : 1;
-            if (read < records) return $"the group '{group}' read {read} of {records} records";
+            while (read < records && clock.Elapsed < WaitMax)
+                read += consumer.Consume(TimeSpan.FromSeconds(1)) is null ? 0 : 1;
+            if (read < records)
+                return $"the group '{group}' read {read} of {records} records";
             consumer.Commit();
             var committed = consumer.Committed([new TopicPartition(Grouped, 0)], WaitMax).Single().Offset.Value;
             return committed == records ? null : $"the group '{group}' finds {committed} committed";
@@ -127,7 +144,9 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         var clock = Stopwatch.StartNew();
         while (rejection is null && clock.Elapsed < WaitMax)
         {
-            producer.Produce(new TopicPartition(topic, 0), Message(0), report => rejection = report.Error.IsError ? report.Error : null);
+            producer.Produce(new TopicPartition(topic, 0), Message(0), report =>
+                rejection = report.Error.IsError ? report.Error : null
+            );
             producer.Flush(WaitMax);
         }
 
@@ -139,12 +158,22 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         await File.WriteAllBytesAsync(filler, new byte[FillerBytes]);
         await ProduceBytesAsync(Spare);
         await ProduceBytesAsync(Ballast);
-        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Process.Bootstrap }).SetLogHandler((_, _) => { }).Build();
+        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Process.Bootstrap })
+            .SetLogHandler((_, _) => { })
+            .Build();
 
-        await FillThenFreeAsync("DeleteRecords", () => admin.DeleteRecordsAsync(
-            [new TopicPartitionOffset(Spare, 0, Offset.End)], new DeleteRecordsOptions { RequestTimeout = WaitMax, OperationTimeout = WaitMax }));
-        await FillThenFreeAsync("DeleteTopics", () => admin.DeleteTopicsAsync(
-            [Ballast], new DeleteTopicsOptions { RequestTimeout = WaitMax, OperationTimeout = WaitMax }));
+        await FillThenFreeAsync("DeleteRecords", () =>
+            admin.DeleteRecordsAsync(
+                [new TopicPartitionOffset(Spare, 0, Offset.End)],
+                new DeleteRecordsOptions { RequestTimeout = WaitMax, OperationTimeout = WaitMax }
+            )
+        );
+        await FillThenFreeAsync("DeleteTopics", () =>
+            admin.DeleteTopicsAsync(
+                [Ballast],
+                new DeleteTopicsOptions { RequestTimeout = WaitMax, OperationTimeout = WaitMax }
+            )
+        );
         await FillThenFreeAsync("deleting an unrelated file", () =>
         {
             File.Delete(filler);
@@ -161,7 +190,9 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         JudgeLog("after kill -9 and a start on the full disk");
     }
 
-    /// <summary>Fills the disk, leaves a producer waiting, makes room, and looks whether the producer gets through by itself.</summary>
+    /// <summary>
+    /// Fills the disk, leaves a producer waiting, makes room, and looks whether the producer gets through by itself.
+    /// </summary>
     private async Task FillThenFreeAsync(string who, Func<Task> free)
     {
         FillUntilRefused();
@@ -174,7 +205,10 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         var report = await sent;
         _log.Ack(0, report.Offset.Value, number);
         verdict.Check(
-            $"writes resume by themselves after room was made by {who}", clock.Elapsed < ResumeMax, $"{clock.Elapsed.TotalSeconds:F1} s later");
+            $"writes resume by themselves after room was made by {who}",
+            clock.Elapsed < ResumeMax,
+            $"{clock.Elapsed.TotalSeconds:F1} s later"
+        );
     }
 
     /// <summary>Sends without retries until the broker says no; what it said yes to until then is on record.</summary>
@@ -190,19 +224,23 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
                 var number = _number++;
                 producer.Produce(new TopicPartition(Topic, 0), Message(number), report =>
                 {
-                    if (report.Error.IsError) Interlocked.CompareExchange(ref rejection, report.Error, null);
-                    else _log.Ack(0, report.Offset.Value, number);
+                    if (report.Error.IsError)
+                        Interlocked.CompareExchange(ref rejection, report.Error, null);
+                    else
+                        _log.Ack(0, report.Offset.Value, number);
                 });
             }
 
             producer.Flush(WaitMax);
         }
 
-        // What met the end of the disk before the broker looked at its free space waits for room, and times out when none is made.
+        // What met the end of the disk before the broker looked at its free space waits for room, and times out when
+        // none is made.
         verdict.Check(
             "a full disk refuses produces with an error that clients retry",
             rejection?.Code is ErrorCode.KafkaStorageError or ErrorCode.RequestTimedOut,
-            $"{rejection?.Code.ToString() ?? "no refusal"} after {_log.Acknowledged} records");
+            $"{rejection?.Code.ToString() ?? "no refusal"} after {_log.Acknowledged} records"
+        );
         verdict.Check("and the broker lives", !Process.HasExited, $"process {Process.Id}");
     }
 
@@ -212,28 +250,34 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         verdict.Check(
             $"everything acknowledged is there, once and in order, {when}",
             _log is { Lost: 0, Duplicated: 0, Reordered: 0, Changed: 0 } && _log.Acknowledged > 0,
-            $"{_log.Acknowledged} acknowledged, {_log.Lost} lost, {_log.Duplicated} twice, {_log.Reordered} out of order, {_log.Changed} changed");
+            $"{_log.Acknowledged} acknowledged, {_log.Lost} lost, {_log.Duplicated} twice, {_log.Reordered} out of order, {_log.Changed} changed"
+        );
     }
 
     private async Task ProduceBytesAsync(string topic)
     {
         using var producer = Producer(retries: int.MaxValue);
         var value = new string('x', 16 << 10);
-        await Task.WhenAll(Enumerable.Range(0, OtherTopicBytes / value.Length)
-            .Select(_ => producer.ProduceAsync(topic, new Message<Null, string> { Value = value })));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, OtherTopicBytes / value.Length)
+                .Select(_ => producer.ProduceAsync(topic, new Message<Null, string> { Value = value }))
+        );
     }
 
     private static Message<Null, string> Message(long number) => new() { Value = AcknowledgedLog.ValueOf(number) };
 
-    private IProducer<Null, string> Producer(int retries) => new ProducerBuilder<Null, string>(new ProducerConfig
-    {
-        BootstrapServers = Process.Bootstrap,
-        Acks = Acks.All,
-        LingerMs = 1,
-        MaxInFlight = 1,
-        MessageSendMaxRetries = retries,
-        RetryBackoffMs = 100,
-        RetryBackoffMaxMs = 200,
-        MessageTimeoutMs = 60_000,
-    }).SetLogHandler((_, _) => { }).Build();
+    private IProducer<Null, string> Producer(int retries) => new ProducerBuilder<Null, string>(
+            new ProducerConfig
+            {
+                BootstrapServers = Process.Bootstrap,
+                Acks = Acks.All,
+                LingerMs = 1,
+                MaxInFlight = 1,
+                MessageSendMaxRetries = retries,
+                RetryBackoffMs = 100,
+                RetryBackoffMaxMs = 200,
+                MessageTimeoutMs = 60_000,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
 }

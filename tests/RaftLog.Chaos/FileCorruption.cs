@@ -35,7 +35,9 @@ internal static class FileCorruption
         File.WriteAllBytes(file, bytes);
     }
 
-    /// <summary>Makes a sound file of a later version: the number changes, and the checksum that covers it is right.</summary>
+    /// <summary>
+    /// Makes a sound file of a later version: the number changes, and the checksum that covers it is right.
+    /// </summary>
     internal static void Reversion(string file, int versionAt, int crcAt, int from, int to)
     {
         var bytes = File.ReadAllBytes(file);
@@ -50,7 +52,8 @@ internal static class FileCorruption
     private static uint Crc32C(ReadOnlySpan<byte> bytes)
     {
         var crc = uint.MaxValue;
-        foreach (var value in bytes) crc = BitOperations.Crc32C(crc, value);
+        foreach (var value in bytes)
+            crc = BitOperations.Crc32C(crc, value);
         return ~crc;
     }
 }

@@ -5,8 +5,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// Watches the broker's system calls with strace while records are produced one at a time, and asserts that no answer leaves while bytes
-/// written to the topic's log have not been synced.
+/// Watches the broker's system calls with strace while records are produced one at a time, and asserts that no answer
+/// leaves while bytes written to the topic's log have not been synced.
 /// </summary>
 internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
 {
@@ -28,9 +28,28 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
             string[] command =
             [
                 // -D: the broker, not strace, is our child; --seccomp-bpf: only the calls named are stopped at.
-                strace, "-D", "-f", "--seccomp-bpf", "-y", "-qq", "-s", "0", "-o", trace, "-e", "trace=pwrite64,pwritev,pwritev2,fdatasync,fsync,sendmsg,sendto,write,writev", broker,
+                strace,
+                "-D",
+                "-f",
+                "--seccomp-bpf",
+                "-y",
+                "-qq",
+                "-s",
+                "0",
+                "-o",
+                trace,
+                "-e",
+                "trace=pwrite64,pwritev,pwritev2,fdatasync,fsync,sendmsg,sendto,write,writev",
+                broker,
             ];
-            using (var process = await BrokerProcess.StartAsync(command, Path.Combine(work, "data"), 0, "logging.level=warn"))
+            using (
+                var process = await BrokerProcess.StartAsync(
+                    command,
+                    Path.Combine(work, "data"),
+                    0,
+                    "logging.level=warn"
+                )
+            )
             {
                 await ProduceAsync(process.Bootstrap);
                 process.Kill();
@@ -38,7 +57,10 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
             }
 
             // strace outlives the broker by the time it takes to write the end down.
-            SpinWait.SpinUntil(() => File.ReadLines(trace).LastOrDefault()?.Contains("+++", StringComparison.Ordinal) == true, TimeSpan.FromSeconds(30));
+            SpinWait.SpinUntil(
+                () => File.ReadLines(trace).LastOrDefault()?.Contains("+++", StringComparison.Ordinal) == true,
+                TimeSpan.FromSeconds(30)
+            );
             Judge(File.ReadLines(trace));
         }
         finally
@@ -49,19 +71,23 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
 
     private static async Task ProduceAsync(string bootstrap)
     {
-        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig
-        {
-            BootstrapServers = bootstrap,
-            Acks = Acks.All,
-            LingerMs = 0,
-            MaxInFlight = 1,
-            BatchNumMessages = 1,
-            MessageTimeoutMs = 120_000,
-        }).SetLogHandler((_, _) => { }).Build();
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig
+            {
+                BootstrapServers = bootstrap,
+                Acks = Acks.All,
+                LingerMs = 0,
+                MaxInFlight = 1,
+                BatchNumMessages = 1,
+                MessageTimeoutMs = 120_000,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         for (var i = 0; i < Records; i++)
         {
             await producer.ProduceAsync(
-                new TopicPartition(Topic, 0), new Message<Null, string> { Value = i.ToString(CultureInfo.InvariantCulture) });
+                new TopicPartition(Topic, 0),
+                new Message<Null, string> { Value = i.ToString(CultureInfo.InvariantCulture) }
+            );
         }
     }
 
@@ -75,20 +101,29 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
         foreach (var line in trace)
         {
             var call = Call().Match(line);
-            if (!call.Success) continue;
+            if (!call.Success)
+                continue;
             var thread = call.Groups["thread"].Value;
             var name = call.Groups["name"].Value;
             if (call.Groups["resumed"].Success)
             {
-                if (IsSync(name) && IsDone(line) && pendingSyncs.Remove(thread, out var synced) && unsynced.Remove(synced)) syncs++;
+                if (
+                    IsSync(name)
+                    && IsDone(line)
+                    && pendingSyncs.Remove(thread, out var synced)
+                    && unsynced.Remove(synced)
+                )
+                    syncs++;
                 continue;
             }
 
             var target = call.Groups["target"].Value;
             if (IsSync(name) && IsLog(target))
             {
-                if (line.EndsWith("<unfinished ...>", StringComparison.Ordinal)) pendingSyncs[thread] = target;
-                else if (IsDone(line) && unsynced.Remove(target)) syncs++;
+                if (line.EndsWith("<unfinished ...>", StringComparison.Ordinal))
+                    pendingSyncs[thread] = target;
+                else if (IsDone(line) && unsynced.Remove(target))
+                    syncs++;
             }
             else if (name.StartsWith("pwrite", StringComparison.Ordinal) && IsLog(target))
             {
@@ -104,7 +139,11 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
         verdict.Check(
             "fsync precedes each acknowledgement",
             answersBeforeSync == 0 && writes >= Records && syncs >= Records,
-            string.Create(CultureInfo.InvariantCulture, $"{Records} acks, {writes} writes, {syncs} syncs, {answersBeforeSync} answers over unsynced bytes"));
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{Records} acks, {writes} writes, {syncs} syncs, {answersBeforeSync} answers over unsynced bytes"
+            )
+        );
     }
 
     private static bool IsSync(string name) => name is "fdatasync" or "fsync";
@@ -114,6 +153,8 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
     private static bool IsLog(string target) =>
         target.Contains($"/{Topic}-0", StringComparison.Ordinal) && target.EndsWith(".log", StringComparison.Ordinal);
 
-    [GeneratedRegex(@"^(?<thread>\d+)\s+(?:(?<resumed><\.\.\. )(?<name>\w+) resumed>|(?<name>\w+)\(\d+<(?<target>[^>]*)>)")]
+    [GeneratedRegex(
+        @"^(?<thread>\d+)\s+(?:(?<resumed><\.\.\. )(?<name>\w+) resumed>|(?<name>\w+)\(\d+<(?<target>[^>]*)>)"
+    )]
     private static partial Regex Call();
 }

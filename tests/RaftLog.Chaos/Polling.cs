@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// The one place of the process suites that lets time pass. Brokers here are programs of their own, which announce nothing: what they have
-/// reached is looked at, again and again up to a bound, and never taken for granted after a while.
+/// The one place of the process suites that lets time pass. Brokers here are programs of their own, which announce
+/// nothing: what they have reached is looked at, again and again up to a bound, and never taken for granted after a
+/// while.
 /// </summary>
 internal static class Polling
 {
@@ -17,7 +18,8 @@ internal static class Polling
         var clock = Stopwatch.StartNew();
         while (!isSo())
         {
-            if (clock.Elapsed > atMost) return false;
+            if (clock.Elapsed > atMost)
+                return false;
             Thread.Sleep(PollInterval);
         }
 
@@ -30,17 +32,21 @@ internal static class Polling
         var clock = Stopwatch.StartNew();
         while (!await isSo())
         {
-            if (clock.Elapsed > atMost) return false;
+            if (clock.Elapsed > atMost)
+                return false;
             await Task.Delay(PollInterval);
         }
 
         return true;
     }
 
-    /// <summary>The pace of a load: returns once the clock says that one more is due after <paramref name="sent"/>.</summary>
+    /// <summary>
+    /// The pace of a load: returns once the clock says that one more is due after <paramref name="sent"/>.
+    /// </summary>
     internal static void Pace(Stopwatch clock, long sent, double perSecond)
     {
-        while (sent > clock.Elapsed.TotalSeconds * perSecond) Thread.Sleep(1);
+        while (sent > clock.Elapsed.TotalSeconds * perSecond)
+            Thread.Sleep(1);
     }
 
     /// <summary>A client's queue is full: it is given a moment.</summary>

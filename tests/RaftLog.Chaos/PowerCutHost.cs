@@ -7,9 +7,10 @@ using RaftLog.Simulation;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// The broker's own program on a disk that can lose power. SIGUSR1 cuts it: what was not synced is gone or partly gone, and the process ends as
-/// if by kill -9. <c>RAFTLOG_CHAOS_CUT</c> chooses: <c>all</c> loses everything unsynced, a number seeds what is kept of it,
-/// and <c>lie</c> makes later syncs of segments do nothing, which the judge of a run has to notice.
+/// The broker's own program on a disk that can lose power. SIGUSR1 cuts it: what was not synced is gone or partly gone,
+/// and the process ends as if by kill -9. <c>RAFTLOG_CHAOS_CUT</c> chooses: <c>all</c> loses everything unsynced, a
+/// number seeds what is kept of it, and <c>lie</c> makes later syncs of segments do nothing, which the judge of a run
+/// has to notice.
 /// </summary>
 internal static class PowerCutHost
 {
@@ -54,22 +55,28 @@ internal static class PowerCutHost
         return await new BrokerProgram(
             Console.Out,
             Console.Error,
-            (options, dependencies, cancel) => RunningServer.StartAsync(
-                options,
-                new BrokerDependencies
-                {
-                    LoggerFactory = dependencies.LoggerFactory,
-                    Time = dependencies.Time,
-                    OpenDisk = root => Interlocked.CompareExchange(ref disk, new PowerCutDisk(root, liesAbout), null) ?? disk,
-                },
-                cancel),
-            TimeProvider.System).RunAsync(brokerArguments, stop.Token);
+            (options, dependencies, cancel) =>
+                RunningServer.StartAsync(
+                    options,
+                    new BrokerDependencies
+                    {
+                        LoggerFactory = dependencies.LoggerFactory,
+                        Time = dependencies.Time,
+                        OpenDisk = root =>
+                            Interlocked.CompareExchange(ref disk, new PowerCutDisk(root, liesAbout), null) ?? disk,
+                    },
+                    cancel
+                ),
+            TimeProvider.System
+        ).RunAsync(brokerArguments, stop.Token);
     }
 
     private static bool LiesAbout(string path, int syncs)
     {
-        if (!path.EndsWith(".log", StringComparison.Ordinal) || syncs < HonestSyncs) return false;
-        if (syncs == HonestSyncs) Console.Error.WriteLine(FirstLie);
+        if (!path.EndsWith(".log", StringComparison.Ordinal) || syncs < HonestSyncs)
+            return false;
+        if (syncs == HonestSyncs)
+            Console.Error.WriteLine(FirstLie);
         return true;
     }
 }

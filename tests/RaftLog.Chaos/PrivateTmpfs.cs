@@ -3,7 +3,10 @@ using System.Globalization;
 
 namespace RaftLog.Chaos;
 
-/// <summary>A small file system in a mount namespace of its own: nobody else sees it, and it goes with the process that holds it.</summary>
+/// <summary>
+/// A small file system in a mount namespace of its own: nobody else sees it, and it goes with the process that holds
+/// it.
+/// </summary>
 internal sealed class PrivateTmpfs : IDisposable
 {
     private readonly Process _holder;
@@ -23,7 +26,9 @@ internal sealed class PrivateTmpfs : IDisposable
     {
         // The holder ends by itself, should we be killed.
         var script = string.Create(
-            CultureInfo.InvariantCulture, $"mount -t tmpfs -o size={mebibytes}m tmpfs '{mountPoint}' && echo mounted && exec sleep 1800");
+            CultureInfo.InvariantCulture,
+            $"mount -t tmpfs -o size={mebibytes}m tmpfs '{mountPoint}' && echo mounted && exec sleep 1800"
+        );
         var start = new ProcessStartInfo("unshare", ["--mount", "--propagation", "private", "sh", "-c", script])
         {
             RedirectStandardOutput = true,
@@ -41,7 +46,8 @@ internal sealed class PrivateTmpfs : IDisposable
         }
 
         problem = "";
-        if (holder!.StandardOutput.ReadLine() == "mounted") return new PrivateTmpfs(holder, mountPoint);
+        if (holder!.StandardOutput.ReadLine() == "mounted")
+            return new PrivateTmpfs(holder, mountPoint);
         problem = holder.StandardError.ReadToEnd().Trim();
         holder.WaitForExit();
         holder.Dispose();

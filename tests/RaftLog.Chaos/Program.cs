@@ -7,15 +7,19 @@ using RaftLog.Chaos.Operations;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Chaos.Transactions;
 
-const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
+const string Suites =
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- compare-replicas DATADIR DATADIR...
 // BROKER is the broker's executable (`dotnet publish broker -c Release -o DIR` makes one).
-if (args is [PowerCutHost.Mode, ..]) return await PowerCutHost.RunAsync(args[1..]);
-if (args is [ConfluentMemberHost.Mode, ..]) return ConfluentMemberHost.Run(args[1..]);
-if (args is [ConfluentWorker.Mode, ..]) return ConfluentWorker.Run(args[1..]);
+if (args is [PowerCutHost.Mode, ..])
+    return await PowerCutHost.RunAsync(args[1..]);
+if (args is [ConfluentMemberHost.Mode, ..])
+    return ConfluentMemberHost.Run(args[1..]);
+if (args is [ConfluentWorker.Mode, ..])
+    return ConfluentWorker.Run(args[1..]);
 if (args.Length < 2)
 {
     Console.Error.WriteLine($"usage: RaftLog.Chaos {Suites} BROKER [ARGUMENTS]");
@@ -23,7 +27,8 @@ if (args.Length < 2)
     return 2;
 }
 
-if (args[0] == "compare-replicas") return ReplicaComparison.Run(args[1..]);
+if (args[0] == "compare-replicas")
+    return ReplicaComparison.Run(args[1..]);
 
 string[] broker = [args[1]];
 var verdict = new Verdict();
@@ -39,7 +44,13 @@ try
     switch (args[0])
     {
         case "kill":
-            await new KillSuite(broker, Number(2, 15), Number(3, Environment.TickCount), Number(4, 1), verdict).RunAsync();
+            await new KillSuite(
+                broker,
+                Number(2, 15),
+                Number(3, Environment.TickCount),
+                Number(4, 1),
+                verdict
+            ).RunAsync();
             break;
         case "fsync-order":
             await new FsyncOrderSuite(args[1], verdict).RunAsync();
@@ -57,7 +68,8 @@ try
             await new MemorySuite(broker, Number(2, 60), verdict).RunAsync();
             break;
         case "memory-budget":
-            using (var suite = new MemoryBudgetSuite(broker, Number(2, 128), Number(3, 1), verdict)) await suite.RunAsync();
+            using (var suite = new MemoryBudgetSuite(broker, Number(2, 128), Number(3, 1), verdict))
+                await suite.RunAsync();
             break;
         case "open-files":
             await new OpenFilesSuite(broker, Number(2, 5000), verdict).RunAsync();
@@ -71,7 +83,18 @@ try
             }
 
             var (brokers, copies) = length == "alone" ? (1, 1) : (3, Replicas(5, least: 1));
-            using (var suite = new ClusterSuite(broker, faults, brokers, copies, Number(3, Environment.TickCount), Number(4, 1), verdict)) await suite.RunAsync();
+            using (
+                var suite = new ClusterSuite(
+                    broker,
+                    faults,
+                    brokers,
+                    copies,
+                    Number(3, Environment.TickCount),
+                    Number(4, 1),
+                    verdict
+                )
+            )
+                await suite.RunAsync();
             break;
         case "failover":
             await new FailoverSuite(broker, Number(2, 15), Number(3, 1), Replicas(4, least: 2), verdict).RunAsync();
@@ -92,7 +115,16 @@ try
                 return 2;
             }
 
-            using (var suite = new GroupsSuite(broker, groupFaults, Number(3, Environment.TickCount), Number(4, 1), verdict)) await suite.RunAsync();
+            using (
+                var suite = new GroupsSuite(
+                    broker,
+                    groupFaults,
+                    Number(3, Environment.TickCount),
+                    Number(4, 1),
+                    verdict
+                )
+            )
+                await suite.RunAsync();
             break;
         case "group-failover":
             await new GroupFailoverSuite(broker, Number(2, 1000), Number(3, 5), Number(4, 1), verdict).RunAsync();
@@ -104,17 +136,47 @@ try
                 return 2;
             }
 
-            await new TransactionsSuite(broker, transactionFaults, Number(3, Environment.TickCount), Number(4, 1), verdict).RunAsync();
+            await new TransactionsSuite(
+                broker,
+                transactionFaults,
+                Number(3, Environment.TickCount),
+                Number(4, 1),
+                verdict
+            ).RunAsync();
             break;
         case "elections":
             var changes = args.Length > 2 && args[2] == "long" ? 200 : 20;
-            using (var suite = new ElectionsSuite(broker, ElectionPlan.OfChanges(changes), Number(3, Environment.TickCount), Replicas(4, least: 2), verdict)) await suite.RunAsync();
+            using (
+                var suite = new ElectionsSuite(
+                    broker,
+                    ElectionPlan.OfChanges(changes),
+                    Number(3, Environment.TickCount),
+                    Replicas(4, least: 2),
+                    verdict
+                )
+            )
+                await suite.RunAsync();
             break;
         case "leader-kills":
-            using (var suite = new ElectionsSuite(broker, ElectionPlan.OfKills(Number(2, 20)), Number(3, Environment.TickCount), replicas: 3, verdict)) await suite.RunAsync();
+            using (
+                var suite = new ElectionsSuite(
+                    broker,
+                    ElectionPlan.OfKills(Number(2, 20)),
+                    Number(3, Environment.TickCount),
+                    replicas: 3,
+                    verdict
+                )
+            )
+                await suite.RunAsync();
             break;
         case "disposals":
-            await new DisposalSuite(broker, Number(2, 1000), Number(3, Environment.TickCount), Number(4, 1), verdict).RunAsync();
+            await new DisposalSuite(
+                broker,
+                Number(2, 1000),
+                Number(3, Environment.TickCount),
+                Number(4, 1),
+                verdict
+            ).RunAsync();
             break;
         case "one-lost":
             await new OneLostSuite(broker, Number(2, 1), verdict).RunAsync();
@@ -129,16 +191,33 @@ try
             await new LostMajoritySuite(broker, verdict).RunAsync();
             break;
         case "compaction":
-            await new CompactionSuite(broker, Number(2, 500_000), Number(3, 100_000), Number(4, Environment.TickCount), verdict).RunAsync();
+            await new CompactionSuite(
+                broker,
+                Number(2, 500_000),
+                Number(3, 100_000),
+                Number(4, Environment.TickCount),
+                verdict
+            ).RunAsync();
             break;
         case "growth":
             await new GrowthSuite(broker, verdict).RunAsync();
             break;
         case "operations":
-            await new OperationsSuite(args[1], args.Length > 2 ? args[2] : "docs/operating/runbook.md", Number(3, 1), verdict).RunAsync();
+            await new OperationsSuite(
+                args[1],
+                args.Length > 2 ? args[2] : "docs/operating/runbook.md",
+                Number(3, 1),
+                verdict
+            ).RunAsync();
             break;
         case "securing":
-            await new SecuringSuite(args[1], "docs/operating/runbook.md", "docs/operating/security/securing-a-live-cluster.md", Number(2, 1), verdict).RunAsync();
+            await new SecuringSuite(
+                args[1],
+                "docs/operating/runbook.md",
+                "docs/operating/security/securing-a-live-cluster.md",
+                Number(2, 1),
+                verdict
+            ).RunAsync();
             break;
         case "clients":
             await new ClientsSuite(broker, Number(2, 5), verdict).RunAsync();
@@ -155,13 +234,15 @@ catch (Exception e)
 
 return verdict.Close();
 
-int Number(int place, int otherwise) => args.Length > place ? int.Parse(args[place], CultureInfo.InvariantCulture) : otherwise;
+int Number(int place, int otherwise) =>
+    args.Length > place ? int.Parse(args[place], CultureInfo.InvariantCulture) : otherwise;
 
 // Where a suite is about who takes over, one replica would show nothing.
 int Replicas(int place, int least)
 {
     var count = Number(place, 3);
-    if (count >= least && count <= 3) return count;
+    if (count >= least && count <= 3)
+        return count;
     Console.Error.WriteLine($"{args[0]} runs with {least} to 3 replicas, not with {count}");
     Environment.Exit(2);
     return 0;

@@ -7,6 +7,9 @@ internal static class Programs
     internal static string Self => Environment.ProcessPath ?? throw new InvalidOperationException("No program to run.");
 
     /// <summary>Where a program is; null when it is not installed.</summary>
-    internal static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
-        .Split(Path.PathSeparator).Select(d => Path.Combine(d, program)).FirstOrDefault(File.Exists);
+    internal static string? Find(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .Select(d => Path.Combine(d, program))
+            .FirstOrDefault(File.Exists);
 }

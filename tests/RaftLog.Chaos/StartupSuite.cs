@@ -3,8 +3,10 @@ using Confluent.Kafka;
 
 namespace RaftLog.Chaos;
 
-/// <summary>How long a broker takes from its start to the ready line: on an empty directory, and after a kill -9 with 200 MiB of log.
-/// The slack says how many times the promised time is still let pass: 1 for a quiet machine.</summary>
+/// <summary>
+/// How long a broker takes from its start to the ready line: on an empty directory, and after a kill -9 with 200 MiB of
+/// log. The slack says how many times the promised time is still let pass: 1 for a quiet machine.
+/// </summary>
 internal sealed class StartupSuite(IReadOnlyList<string> broker, int slack, Verdict verdict)
 {
     private const long LogBytes = 200L << 20;
@@ -14,14 +16,16 @@ internal sealed class StartupSuite(IReadOnlyList<string> broker, int slack, Verd
     internal async Task RunAsync()
     {
         var empty = new List<TimeSpan>();
-        for (var i = 0; i < 7; i++) empty.Add(await InTemporaryDirectory(StartEmpty));
+        for (var i = 0; i < 7; i++)
+            empty.Add(await InTemporaryDirectory(StartEmpty));
         Judge("empty data directory", empty, EmptyMax);
 
         var recovery = new List<TimeSpan>();
         await InTemporaryDirectory(async data =>
         {
             await Fill(data);
-            for (var i = 0; i < 5; i++) recovery.Add(await StartAndKill(data));
+            for (var i = 0; i < 5; i++)
+                recovery.Add(await StartAndKill(data));
             return default;
         });
         Judge("after kill -9 with 200 MiB of log", recovery, RecoveryMax);
@@ -34,7 +38,11 @@ internal sealed class StartupSuite(IReadOnlyList<string> broker, int slack, Verd
         verdict.Check(
             $"ready in {max.TotalSeconds} s (slack {slack}x), {what}",
             median < max * slack,
-            string.Create(CultureInfo.InvariantCulture, $"median {median.TotalSeconds:F3} s, {times[0].TotalSeconds:F3} to {times[^1].TotalSeconds:F3} s"));
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"median {median.TotalSeconds:F3} s, {times[0].TotalSeconds:F3} to {times[^1].TotalSeconds:F3} s"
+            )
+        );
     }
 
     private async Task<TimeSpan> StartEmpty(string data)
@@ -53,17 +61,20 @@ internal sealed class StartupSuite(IReadOnlyList<string> broker, int slack, Verd
     private async Task Fill(string data)
     {
         using var process = await BrokerProcess.StartAsync(broker, data, 0);
-        using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig
-        {
-            BootstrapServers = process.Bootstrap,
-            Acks = Acks.All,
-            LingerMs = 5,
-            BatchSize = 1 << 20,
-            QueueBufferingMaxKbytes = 1 << 20,
-        }).SetLogHandler((_, _) => { }).Build();
+        using var producer = new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig
+            {
+                BootstrapServers = process.Bootstrap,
+                Acks = Acks.All,
+                LingerMs = 5,
+                BatchSize = 1 << 20,
+                QueueBufferingMaxKbytes = 1 << 20,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         var value = new byte[16 << 10];
         new Random(1).NextBytes(value);
-        for (long sent = 0; sent < LogBytes; sent += value.Length) producer.Produce("filled", new Message<Null, byte[]> { Value = value });
+        for (long sent = 0; sent < LogBytes; sent += value.Length)
+            producer.Produce("filled", new Message<Null, byte[]> { Value = value });
         producer.Flush(TimeSpan.FromMinutes(2));
         process.Kill();
     }

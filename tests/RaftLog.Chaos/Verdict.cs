@@ -17,8 +17,10 @@ internal sealed class Verdict(TextWriter? output = null)
 
     internal void Check(string claim, bool holds, string detail)
     {
-        if (holds) _passed++;
-        else _failed++;
+        if (holds)
+            _passed++;
+        else
+            _failed++;
         _last = claim;
         _output.WriteLine($"{(holds ? "ok  " : "FAIL")} {claim}: {detail}");
     }
@@ -30,13 +32,20 @@ internal sealed class Verdict(TextWriter? output = null)
         _output.WriteLine($"skip {claim}: {why}");
     }
 
-    /// <summary>An exception ended the suite: that is a failure of its own, named by what had been judged before.</summary>
+    /// <summary>
+    /// An exception ended the suite: that is a failure of its own, named by what had been judged before.
+    /// </summary>
     internal void Abort(Exception reason)
     {
         _output.WriteLine(reason);
         var lines = reason.Message.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        Check($"the suite goes on after {(_last is null ? "its start" : $"\"{_last}\"")}", false, $"{reason.GetType().Name}: {lines.FirstOrDefault()}");
-        foreach (var line in lines.Skip(1).TakeLast(LastLinesMax)) _output.WriteLine($"  {line}");
+        Check(
+            $"the suite goes on after {(_last is null ? "its start" : $"\"{_last}\"")}",
+            false,
+            $"{reason.GetType().Name}: {lines.FirstOrDefault()}"
+        );
+        foreach (var line in lines.Skip(1).TakeLast(LastLinesMax))
+            _output.WriteLine($"  {line}");
     }
 
     internal int Close()

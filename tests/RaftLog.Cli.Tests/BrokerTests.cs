@@ -13,7 +13,10 @@ public partial class BrokerTests(LiveCluster live)
     {
         var shell = live.WithoutBroker();
         var dev = shell.Start(["dev", "--ephemeral", .. Samples.FreePorts], Stream.Null);
-        var lines = (await dev.WaitForTextAsync("consume greetings")).Split('\n').Where(static line => line.Contains("greetings", StringComparison.Ordinal)).ToArray();
+        var lines = (await dev.WaitForTextAsync("consume greetings"))
+            .Split('\n')
+            .Where(static line => line.Contains("greetings", StringComparison.Ordinal))
+            .ToArray();
 
         (await Example.Of(lines[0]).Start(shell).Ended).Expect(ExitCode.Success);
         var consumed = await Example.Of(lines[1]).Start(shell, "-n", "1").Ended;
@@ -31,7 +34,10 @@ public partial class BrokerTests(LiveCluster live)
         await client.DoAsync("produce kept", "one");
         (await dev.InterruptAsync()).Expect(ExitCode.Success);
 
-        (await shell.RunAsync(["dev", "--nodes", "1", .. Samples.FreePorts])).Fails(ExitCode.Conflict, "was created for 3 brokers");
+        (await shell.RunAsync(["dev", "--nodes", "1", .. Samples.FreePorts])).Fails(
+            ExitCode.Conflict,
+            "was created for 3 brokers"
+        );
         (dev, client) = await Samples.StartDevAsync(live, shell);
 
         Assert.Equal("one\n", (await client.DoAsync("consume kept -n 1")).Out);
@@ -55,11 +61,19 @@ public partial class BrokerTests(LiveCluster live)
     [Fact]
     public void Further_brokers_of_dev_take_the_next_ports()
     {
-        var dev = new DevOptions(3, new DevPorts("--port", "", 7000, 3), new DevPorts("--admin-port", "", 8000, 3), Folder: null);
+        var dev = new DevOptions(
+            3,
+            new DevPorts("--port", "", 7000, 3),
+            new DevPorts("--admin-port", "", 8000, 3),
+            Folder: null
+        );
 
         var brokers = Enumerable.Range(1, 3).Select(node => dev.Parse(node, []).Options);
 
-        Assert.Equal([(7000, 8000), (7001, 8001), (7002, 8002)], brokers.Select(static broker => (broker.Listeners[0].Port, broker.Admin.Port)));
+        Assert.Equal(
+            [(7000, 8000), (7001, 8001), (7002, 8002)],
+            brokers.Select(static broker => (broker.Listeners[0].Port, broker.Admin.Port))
+        );
     }
 
     [Theory]
@@ -89,9 +103,18 @@ public partial class BrokerTests(LiveCluster live)
         var shell = live.WithoutBroker();
 
         await shell.DoAsync("dev --dry-run --nodes 3 --admin-port 9095");
-        (await shell.RunAsync("dev --dry-run --nodes 3 --admin-port 9094")).Fails(ExitCode.UsageError, "--port 9092 and --admin-port 9094 must be at least 3 apart");
-        (await shell.RunAsync("dev --dry-run --set listeners.0.address=0.0.0.0")).Fails(ExitCode.UsageError, "raftlog broker run");
-        (await shell.RunAsync("dev --dry-run --set topicDefaults.retention.mss=1")).Fails(ExitCode.UsageError, "did you mean 'retention.ms'?");
+        (await shell.RunAsync("dev --dry-run --nodes 3 --admin-port 9094")).Fails(
+            ExitCode.UsageError,
+            "--port 9092 and --admin-port 9094 must be at least 3 apart"
+        );
+        (await shell.RunAsync("dev --dry-run --set listeners.0.address=0.0.0.0")).Fails(
+            ExitCode.UsageError,
+            "raftlog broker run"
+        );
+        (await shell.RunAsync("dev --dry-run --set topicDefaults.retention.mss=1")).Fails(
+            ExitCode.UsageError,
+            "did you mean 'retention.ms'?"
+        );
     }
 
     [Fact]
@@ -105,7 +128,11 @@ public partial class BrokerTests(LiveCluster live)
         await live.WithoutBroker().DoAsync($"topic list -b {ready.Groups[1].Value}");
 
         (await broker.InterruptAsync()).Expect(ExitCode.Success);
-        Assert.Contains("--set node.id=x: ", (await scene.RunAsync("broker run --set node.id=x")).Expect(ExitCode.UsageError).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "--set node.id=x: ",
+            (await scene.RunAsync("broker run --set node.id=x")).Expect(ExitCode.UsageError).Error,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -115,9 +142,16 @@ public partial class BrokerTests(LiveCluster live)
         var file = shell.Write("broker.yaml", "node:\n  dataDri: x\n");
         shell.Variables["RAFTLOG__ADMIN__PORT"] = "99999";
 
-        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(ExitCode.UsageError, "2 errors", "did you mean 'dataDir'?");
+        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(
+            ExitCode.UsageError,
+            "2 errors",
+            "did you mean 'dataDir'?"
+        );
 
-        Assert.Equal([$"{file}:2:3", "RAFTLOG__ADMIN__PORT"], outcome.Items.Select(static finding => finding.GetProperty("source").GetString()));
+        Assert.Equal(
+            [$"{file}:2:3", "RAFTLOG__ADMIN__PORT"],
+            outcome.Items.Select(static finding => finding.GetProperty("source").GetString())
+        );
         (await shell.RunAsync("broker config check --config nowhere.yaml")).Fails(ExitCode.UsageError, "no such file");
     }
 
@@ -125,19 +159,35 @@ public partial class BrokerTests(LiveCluster live)
     public async Task Show_says_where_each_value_comes_from_and_hides_the_password()
     {
         var shell = live.WithoutBroker();
-        var file = shell.Write("broker.yaml", "node:\n  id: 5\n  rack: a\nlisteners:\n  - security: saslPlaintext\nsecurity:\n  administrator: { name: me, password: hunter2-hunter2 }\n");
+        var file = shell.Write(
+            "broker.yaml",
+            "node:\n  id: 5\n  rack: a\nlisteners:\n  - security: saslPlaintext\nsecurity:\n  administrator: { name: me, password: hunter2-hunter2 }\n"
+        );
         shell.Variables["RAFTLOG__NODE__RACK"] = "b";
 
-        var outcome = await shell.DoAsync("broker config show --all --set topicDefaults.retention.ms=1h --set cluster.seeds=5@127.0.0.1:19093");
+        var outcome = await shell.DoAsync(
+            "broker config show --all --set topicDefaults.retention.ms=1h --set cluster.seeds=5@127.0.0.1:19093"
+        );
 
         Assert.Superset(
             new HashSet<string>
             {
-                $"node.id 5 {file}:2:3", "node.rack b RAFTLOG__NODE__RACK", "listeners.0.port 9092 default", "topicDefaults.retention.ms 3600000 --set",
-                "cluster.seeds.0.id 5 --set", $"security.administrator.password (hidden) {file}:7:30",
+                $"node.id 5 {file}:2:3",
+                "node.rack b RAFTLOG__NODE__RACK",
+                "listeners.0.port 9092 default",
+                "topicDefaults.retention.ms 3600000 --set",
+                "cluster.seeds.0.id 5 --set",
+                $"security.administrator.password (hidden) {file}:7:30",
             },
-            outcome.Rows.ToHashSet());
-        Assert.DoesNotContain("hunter2", (await shell.DoAsync("broker config show -v -o json --set security.administrator.password=hunter2-again")).ToString().Split("exit code")[1], StringComparison.Ordinal);
+            outcome.Rows.ToHashSet()
+        );
+        Assert.DoesNotContain(
+            "hunter2",
+            (await shell.DoAsync("broker config show -v -o json --set security.administrator.password=hunter2-again"))
+                .ToString()
+                .Split("exit code")[1],
+            StringComparison.Ordinal
+        );
     }
 
     [GeneratedRegex(@"^RaftLog is ready: kafka=(\S+) admin=\S+ node=7 ")]

@@ -34,6 +34,7 @@ public class CompletionTests(LiveCluster live)
         Assert.Empty(await SuggestAsync("topic describe other :orders"));
         Assert.Equal(["staging"], await SuggestAsync("topic list --profile :"));
 
-        async Task<string[]> SuggestAsync(string words) => (await scene.DoAsync($"__suggest --timeout 60s {words}")).Lines;
+        async Task<string[]> SuggestAsync(string words) =>
+            (await scene.DoAsync($"__suggest --timeout 60s {words}")).Lines;
     }
 }

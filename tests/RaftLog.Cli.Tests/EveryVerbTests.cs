@@ -2,18 +2,25 @@ using System.CommandLine;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>What holds for every verb of the command tree, also for the next one that is added. They are driven by the examples of their help.</summary>
+/// <summary>
+/// What holds for every verb of the command tree, also for the next one that is added. They are driven by the examples
+/// of their help.
+/// </summary>
 public class EveryVerbTests(LiveCluster live)
 {
-    private static readonly Dictionary<string, Verb> All = Below(new CommandTree()).ToDictionary(static verb => CommandTree.PathOf(verb)["raftlog ".Length..]);
+    private static readonly Dictionary<string, Verb> All = Below(new CommandTree())
+        .ToDictionary(static verb => CommandTree.PathOf(verb)["raftlog ".Length..]);
 
     public static TheoryData<string> Verbs => [.. All.Keys];
 
-    public static TheoryData<string> VerbsWithFormats => [.. All.Keys.Where(static verb => VerbTraits.Of(verb).HasFormats)];
+    public static TheoryData<string> VerbsWithFormats =>
+        [.. All.Keys.Where(static verb => VerbTraits.Of(verb).HasFormats)];
 
-    public static TheoryData<string> VerbsOfClusters => [.. All.Keys.Where(static verb => !VerbTraits.Of(verb).IsLocal)];
+    public static TheoryData<string> VerbsOfClusters =>
+        [.. All.Keys.Where(static verb => !VerbTraits.Of(verb).IsLocal)];
 
-    public static TheoryData<string, string> Examples => [.. All.SelectMany(static verb => verb.Value.Examples.Select(example => (verb.Key, example)))];
+    public static TheoryData<string, string> Examples =>
+        [.. All.SelectMany(static verb => verb.Value.Examples.Select(example => (verb.Key, example)))];
 
     [Theory]
     [MemberData(nameof(Verbs))]
@@ -22,9 +29,15 @@ public class EveryVerbTests(LiveCluster live)
         var help = await live.WithoutBroker().DoAsync($"{verb} --help");
 
         Assert.NotEmpty(All[verb].Examples);
-        Assert.All(All[verb].Examples, example => Assert.Contains($"raftlog {verb}", example, StringComparison.Ordinal));
-        Assert.All(All[verb].Examples, example => Assert.Contains($"\n  {example}\n", help.Out, StringComparison.Ordinal));
-        Assert.All(All[verb].Children.Append(All[verb]), static symbol => Assert.EndsWith(".", symbol.Description, StringComparison.Ordinal));
+        Assert.All(All[verb].Examples, example =>
+            Assert.Contains($"raftlog {verb}", example, StringComparison.Ordinal)
+        );
+        Assert.All(All[verb].Examples, example =>
+            Assert.Contains($"\n  {example}\n", help.Out, StringComparison.Ordinal)
+        );
+        Assert.All(All[verb].Children.Append(All[verb]), static symbol =>
+            Assert.EndsWith(".", symbol.Description, StringComparison.Ordinal)
+        );
         Assert.Distinct(HelpText.OptionsOf(All[verb]).SelectMany(static option => option.Aliases.Append(option.Name)));
         Assert.Empty(help.Error);
     }
@@ -40,7 +53,8 @@ public class EveryVerbTests(LiveCluster live)
         Assert.DoesNotContain(LiveCluster.Password, outcome.Out + outcome.Error, StringComparison.Ordinal);
         Assert.DoesNotMatch(@"\A(\{|\[|kind: )", outcome.Out); // JSON or YAML
         Assert.DoesNotMatch(@"[\p{Cc}-[\n\t]]|[^\n]\z", outcome.Out); // colours in a pipe, or half a line
-        Assert.DoesNotMatch(@"RaftLog\.Cli\.|System\.[\w.]+(`|\[\])", outcome.Out + outcome.Error); // the name of a type in place of a value
+        // the name of a type in place of a value
+        Assert.DoesNotMatch(@"RaftLog\.Cli\.|System\.[\w.]+(`|\[\])", outcome.Out + outcome.Error);
         if (All[verb].Name is "list" or "nodes" or "lag" && outcome.Lines is [var headings, .. var rows])
         {
             Assert.Matches("^[A-Z-]+(  +[A-Z-]+)+$", headings);
@@ -84,8 +98,10 @@ public class EveryVerbTests(LiveCluster live)
 
         var outcome = await FirstExample(verb, scene, live.UnauthorizedUser());
 
-        if (hides) Assert.DoesNotMatch(scene.Own("orders|billing"), outcome.Expect(ExitCode.Success).Out);
-        else AssertFails(outcome, ExitCode.NotAuthorized);
+        if (hides)
+            Assert.DoesNotMatch(scene.Own("orders|billing"), outcome.Expect(ExitCode.Success).Out);
+        else
+            AssertFails(outcome, ExitCode.NotAuthorized);
     }
 
     [Fact]
@@ -95,25 +111,35 @@ public class EveryVerbTests(LiveCluster live)
         var options = new CommandTree().Options.Select(static option => option.Aliases.Append(option.Name));
 
         Assert.DoesNotContain(All.Keys, verb => !manual.Contains($"raftlog {verb}", StringComparison.Ordinal));
-        Assert.DoesNotContain(options, names => !names.Any(name => manual.Contains(name.Length == 2 ? $"`{name}" : name, StringComparison.Ordinal)));
+        Assert.DoesNotContain(options, names =>
+            !names.Any(name => manual.Contains(name.Length == 2 ? $"`{name}" : name, StringComparison.Ordinal))
+        );
     }
 
     [Fact]
     public void Traits_are_of_verbs_that_exist() => Assert.Empty(VerbTraits.Verbs.Except(All.Keys));
 
-    private static IEnumerable<Verb> Below(Command command) => command is Verb verb ? [verb] : command.Subcommands.Where(static c => !c.Hidden).SelectMany(Below);
+    private static IEnumerable<Verb> Below(Command command) =>
+        command is Verb verb ? [verb] : command.Subcommands.Where(static c => !c.Hidden).SelectMany(Below);
 
     private static Task<Outcome> FirstExample(string verb, CliScenario scene, Shell shell, params string[] more) =>
-        Example.Of(scene.Own(All[verb].Examples[0])).Start(shell, [.. VerbTraits.Of(verb).More, "-o", "json", .. more]).Ended;
+        Example
+            .Of(scene.Own(All[verb].Examples[0]))
+            .Start(shell, [.. VerbTraits.Of(verb).More, "-o", "json", .. more])
+            .Ended;
 
     private static void AssertFails(Outcome outcome, ExitCode exitCode) =>
-        Assert.Equal((int)exitCode, outcome.Fails(exitCode).Json.GetProperty("error").GetProperty("exitCode").GetInt32());
+        Assert.Equal(
+            (int)exitCode,
+            outcome.Fails(exitCode).Json.GetProperty("error").GetProperty("exitCode").GetInt32()
+        );
 
     private async Task<Outcome> RunAsync(string verb, string example, params string[] more)
     {
         var traits = VerbTraits.Of(verb);
         await using var own = traits.OwnBrokers > 0 ? await LiveCluster.StartAsync(traits.OwnBrokers) : null;
-        var hasGroup = example.Contains("billing", StringComparison.Ordinal) || verb.StartsWith("group", StringComparison.Ordinal);
+        var hasGroup =
+            example.Contains("billing", StringComparison.Ordinal) || verb.StartsWith("group", StringComparison.Ordinal);
         var scene = traits.IsLocal ? new CliScenario(live) : await CliScenario.SetAsync(own ?? live, hasGroup);
         await using var prepared = traits.Prepare is null ? null : await traits.Prepare(scene);
         await scene.SettleAsync();
@@ -124,13 +150,18 @@ public class EveryVerbTests(LiveCluster live)
         // These refuse while a broker is behind or fenced, which a busy machine brings about for a moment.
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         var deadline = DateTime.UtcNow + RunningCommand.WaitTimeout;
-        while (verb.StartsWith("cluster ", StringComparison.Ordinal) && (await command.Ended).ExitCode == ExitCode.Conflict && DateTime.UtcNow < deadline)
+        while (
+            verb.StartsWith("cluster ", StringComparison.Ordinal)
+            && (await command.Ended).ExitCode == ExitCode.Conflict
+            && DateTime.UtcNow < deadline
+        )
         {
             await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
             command = Start();
         }
 
-        if (traits.RunsUntilItSays is null) return (await command.Ended).Expect(ExitCode.Success);
+        if (traits.RunsUntilItSays is null)
+            return (await command.Ended).Expect(ExitCode.Success);
         await command.WaitForTextAsync(traits.RunsUntilItSays);
         var outcome = await command.InterruptAsync();
         return outcome.ExitCode == ExitCode.Interrupted ? outcome : outcome.Expect(ExitCode.Success);

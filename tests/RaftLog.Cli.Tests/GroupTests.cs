@@ -11,9 +11,19 @@ public class GroupTests(LiveCluster live)
         var scene = await CliScenario.SetAsync(live);
         await scene.DoAsync("produce orders -p 2", "a\nb\n");
 
-        string[] expected = ["GROUP TOPIC PARTITION COMMITTED END LAG CLIENT", "billing orders 0 1 2 1 -", "billing orders 1 1 2 1 -", "billing orders 2 1 4 3 -"];
-        await scene.Shell.UntilAsync(scene.Own("group lag billing"), outcome => outcome.Rows.SequenceEqual(expected.Select(scene.Own)));
-        await scene.Shell.UntilAsync(scene.Own("group describe billing"), static outcome => outcome.Rows.Contains("LAG 5"));
+        string[] expected =
+        [
+            "GROUP TOPIC PARTITION COMMITTED END LAG CLIENT",
+            "billing orders 0 1 2 1 -",
+            "billing orders 1 1 2 1 -",
+            "billing orders 2 1 4 3 -",
+        ];
+        await scene.Shell.UntilAsync(scene.Own("group lag billing"), outcome =>
+            outcome.Rows.SequenceEqual(expected.Select(scene.Own))
+        );
+        await scene.Shell.UntilAsync(scene.Own("group describe billing"), static outcome =>
+            outcome.Rows.Contains("LAG 5")
+        );
         Assert.Contains(scene.Billing, (await scene.DoAsync("group list -q")).Lines);
         (await scene.RunAsync("group lag payments")).Fails(ExitCode.NotFound, "raftlog group list");
     }
@@ -26,7 +36,10 @@ public class GroupTests(LiveCluster live)
 
         var group = (await scene.DoAsync("group describe billing -o json")).Item;
 
-        Assert.Equal(("null", "null"), (group.GetProperty("lag").GetRawText(), group.GetProperty("members")[0].GetProperty("lag").GetRawText()));
+        Assert.Equal(
+            ("null", "null"),
+            (group.GetProperty("lag").GetRawText(), group.GetProperty("members")[0].GetProperty("lag").GetRawText())
+        );
         Assert.Contains("LAG -", (await scene.DoAsync("group describe billing")).Rows);
     }
 
@@ -35,16 +48,30 @@ public class GroupTests(LiveCluster live)
     {
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders);
-        await using var one = Explaining.BackgroundProgram.Member(scene, scene.Orders, "one", Explaining.BackgroundProgram.Reads());
-        await using var other = Explaining.BackgroundProgram.Member(scene, scene.Orders, "other", Explaining.BackgroundProgram.Reads());
+        await using var one = Explaining.BackgroundProgram.Member(
+            scene,
+            scene.Orders,
+            "one",
+            Explaining.BackgroundProgram.Reads()
+        );
+        await using var other = Explaining.BackgroundProgram.Member(
+            scene,
+            scene.Orders,
+            "other",
+            Explaining.BackgroundProgram.Reads()
+        );
 
-        var outcome = await scene.Shell.UntilAsync(
-            scene.Own("group describe billing -o json"),
-            static outcome => outcome.ExitCode == ExitCode.Success && Members(outcome).Select(PartitionsOf).Order().SequenceEqual([0, 1]));
+        var outcome = await scene.Shell.UntilAsync(scene.Own("group describe billing -o json"), static outcome =>
+            outcome.ExitCode == ExitCode.Success && Members(outcome).Select(PartitionsOf).Order().SequenceEqual([0, 1])
+        );
 
-        Assert.Equal(0, Members(outcome).Single(static member => PartitionsOf(member) == 0).GetProperty("lag").GetInt32());
+        Assert.Equal(
+            0,
+            Members(outcome).Single(static member => PartitionsOf(member) == 0).GetProperty("lag").GetInt32()
+        );
 
-        static IEnumerable<JsonElement> Members(Outcome outcome) => outcome.Item.GetProperty("members").EnumerateArray();
+        static IEnumerable<JsonElement> Members(Outcome outcome) =>
+            outcome.Item.GetProperty("members").EnumerateArray();
         static int PartitionsOf(JsonElement member) => member.GetProperty("partitions").GetInt32();
     }
 
@@ -53,10 +80,22 @@ public class GroupTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live);
 
-        var preview = await scene.DoAsync($"group seek billing --to {DisplayFormat.Time(CliScenario.Dawn.AddHours(1))} --dry-run");
+        var preview = await scene.DoAsync(
+            $"group seek billing --to {DisplayFormat.Time(CliScenario.Dawn.AddHours(1))} --dry-run"
+        );
         Assert.Equal(
-            ["Would reset the offsets of group billing in 3 partitions, skipping 0 records and reprocessing 2.", "TOPIC PARTITION FROM TO SKIPPED REPEATED", "orders 0 1 1 0 0", "orders 1 1 0 0 1", "orders 2 1 0 0 1"],
-            preview.Rows.Select(row => row.Replace(scene.Billing, "billing", StringComparison.Ordinal).Replace(scene.Orders, "orders", StringComparison.Ordinal)));
+            [
+                "Would reset the offsets of group billing in 3 partitions, skipping 0 records and reprocessing 2.",
+                "TOPIC PARTITION FROM TO SKIPPED REPEATED",
+                "orders 0 1 1 0 0",
+                "orders 1 1 0 0 1",
+                "orders 2 1 0 0 1",
+            ],
+            preview.Rows.Select(row =>
+                row.Replace(scene.Billing, "billing", StringComparison.Ordinal)
+                    .Replace(scene.Orders, "orders", StringComparison.Ordinal)
+            )
+        );
         await scene.DoAsync("group seek billing --by 9 -p 0 --yes");
         await scene.DoAsync("group seek billing --by -9 -p 1 --yes");
 
@@ -80,10 +119,22 @@ public class GroupTests(LiveCluster live)
         var scene = await CliScenario.SetAsync(live);
         await Samples.WorkerAsync(scene);
 
-        Assert.Equal("worker-1", (await scene.DoAsync("group describe billing -o json")).Item.GetProperty("members")[0].GetProperty("instance").GetString());
-        (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.Conflict, "The group has 1 active member.");
+        Assert.Equal(
+            "worker-1",
+            (await scene.DoAsync("group describe billing -o json"))
+                .Item.GetProperty("members")[0]
+                .GetProperty("instance")
+                .GetString()
+        );
+        (await scene.RunAsync("group seek billing --to end --yes")).Fails(
+            ExitCode.Conflict,
+            "The group has 1 active member."
+        );
         (await scene.RunAsync("group delete billing --yes")).Fails(ExitCode.Conflict, "NON_EMPTY_GROUP");
-        (await scene.RunAsync("group remove-member billing worker-2 --yes")).Fails(ExitCode.NotFound, "has no member worker-2");
+        (await scene.RunAsync("group remove-member billing worker-2 --yes")).Fails(
+            ExitCode.NotFound,
+            "has no member worker-2"
+        );
         await scene.DoAsync("group remove-member billing worker-1 --yes");
         await scene.DoAsync("group delete billing --yes");
 
@@ -91,5 +142,10 @@ public class GroupTests(LiveCluster live)
     }
 
     private async Task<string> OffsetsAsync(string group) =>
-        string.Join(' ', (await live.Client.Admin.ListGroupOffsetsAsync(group, TestContext.Current.CancellationToken)).OrderBy(static o => o.Key.Partition).Select(static o => o.Value));
+        string.Join(
+            ' ',
+            (await live.Client.Admin.ListGroupOffsetsAsync(group, TestContext.Current.CancellationToken))
+                .OrderBy(static o => o.Key.Partition)
+                .Select(static o => o.Value)
+        );
 }

@@ -45,17 +45,28 @@ public class MetadataTests(LiveCluster live)
         await client.DoAsync("produce late", "one");
         await dev.InterruptAsync();
         CopyNode(scene, "corrupt");
-        var segment = Directory.GetFiles(Path.Combine(scene.Shell.Folder, "corrupt", "__cluster_metadata-0"), "*.log").Single();
+        var segment = Directory
+            .GetFiles(Path.Combine(scene.Shell.Folder, "corrupt", "__cluster_metadata-0"), "*.log")
+            .Single();
         var bytes = await File.ReadAllBytesAsync(segment, TestContext.Current.CancellationToken);
         bytes[300] ^= 1;
         await File.WriteAllBytesAsync(segment, bytes, TestContext.Current.CancellationToken);
 
         var copies = (await scene.DoAsync("broker metadata inspect corrupt older .raftlog/node-1 -o json")).Items;
 
-        Assert.Equal(["node-1 intact", "older intact", "corrupt corrupt"], copies.Select(static copy => $"{Path.GetFileName(Text(copy, "folder"))} {Text(copy, "state")}"));
+        Assert.Equal(
+            ["node-1 intact", "older intact", "corrupt corrupt"],
+            copies.Select(static copy => $"{Path.GetFileName(Text(copy, "folder"))} {Text(copy, "state")}")
+        );
         Assert.Empty(copies[0].GetProperty("unknownPartitions").EnumerateArray());
-        Assert.Contains("late-0", copies[1].GetProperty("unknownPartitions").EnumerateArray().Select(static name => name.GetString()));
-        (await scene.RunAsync("broker metadata recover corrupt --yes")).Fails(ExitCode.Failed, "Its metadata log is corrupt");
+        Assert.Contains(
+            "late-0",
+            copies[1].GetProperty("unknownPartitions").EnumerateArray().Select(static name => name.GetString())
+        );
+        (await scene.RunAsync("broker metadata recover corrupt --yes")).Fails(
+            ExitCode.Failed,
+            "Its metadata log is corrupt"
+        );
         Directory.Delete(Path.Combine(scene.Shell.Folder, "older", "__cluster_metadata-0"), recursive: true);
         File.Delete(Path.Combine(scene.Shell.Folder, "older", "recovery.checkpoint"));
         (await scene.RunAsync("broker metadata recover older --yes")).Fails(ExitCode.Conflict, "It holds no metadata");
@@ -66,7 +77,10 @@ public class MetadataTests(LiveCluster live)
     {
         var scene = new CliScenario(live);
         await Samples.DataAsync(scene);
-        Directory.Move(Path.Combine(scene.Shell.Folder, ".raftlog", "node-1"), Path.Combine(scene.Shell.Folder, "other"));
+        Directory.Move(
+            Path.Combine(scene.Shell.Folder, ".raftlog", "node-1"),
+            Path.Combine(scene.Shell.Folder, "other")
+        );
         await Samples.DataAsync(scene);
 
         (await scene.RunAsync($"{Inspect} other")).Fails(ExitCode.Conflict, "belongs to cluster");

@@ -8,52 +8,73 @@ public class OutputTests
 {
     private static readonly Row[] Rows =
     [
-        new() { { "name", "日本" }, { "sizeBytes", Cell.Bytes(1536) }, { "ageMs", TimeSpan.FromSeconds(90) }, { "inSync", Cell.List([1, 2]) }, { "isNew", true, ColumnVisibility.Wide } },
-        new() { { "name", "a\e[2J\n" }, { "sizeBytes", Cell.Bytes(null) }, { "ageMs", TimeSpan.Zero }, { "inSync", Cell.List(Array.Empty<int>()) }, { "isNew", false, ColumnVisibility.Wide } },
+        new()
+        {
+            { "name", "日本" },
+            { "sizeBytes", Cell.Bytes(1536) },
+            { "ageMs", TimeSpan.FromSeconds(90) },
+            { "inSync", Cell.List([1, 2]) },
+            { "isNew", true, ColumnVisibility.Wide },
+        },
+        new()
+        {
+            { "name", "a\e[2J\n" },
+            { "sizeBytes", Cell.Bytes(null) },
+            { "ageMs", TimeSpan.Zero },
+            { "inSync", Cell.List(Array.Empty<int>()) },
+            { "isNew", false, ColumnVisibility.Wide },
+        },
     ];
 
     [Fact]
-    public void A_table_lines_up_and_shows_control_characters_as_escapes() => Assert.Equal(
-        """
-        NAME           SIZE   AGE  IN-SYNC
-        日本        1.5 KiB  90 s  1,2
-        a\x1B[2J\n        -  0 ms  -
+    public void A_table_lines_up_and_shows_control_characters_as_escapes() =>
+        Assert.Equal(
+            """
+            NAME           SIZE   AGE  IN-SYNC
+            日本        1.5 KiB  90 s  1,2
+            a\x1B[2J\n        -  0 ms  -
 
-        """,
-        Print(OutputFormat.Table, Rows));
-
-    [Fact]
-    public void A_wide_table_has_all_columns() => Assert.Matches(@"IS-NEW\n.* yes\n.* no\n", Print(OutputFormat.Wide, Rows));
-
-    [Fact]
-    public void Json_lines_have_exact_values_and_end_with_the_failure() => Assert.Equal(
-        """
-        {"name":"日本","sizeBytes":1536,"ageMs":90000,"inSync":[1,2],"isNew":true}
-        {"name":"a\u001B[2J\n","sizeBytes":null,"ageMs":0,"inSync":[],"isNew":false}
-        {"kind":"Error","version":1,"error":{"exitCode":5,"code":null,"what":"a","why":"b","try":"c"}}
-
-        """,
-        Print(OutputFormat.Jsonl, Rows, new CliException(ExitCode.NotFound, "a", "b", "c")));
+            """,
+            Print(OutputFormat.Table, Rows)
+        );
 
     [Fact]
-    public void Yaml_is_one_document() => Assert.Equal(
-        """
-        kind: Things
-        version: 1
-        items:
-        - name: "日本"
-          sizeBytes: 1536
-          ageMs: 90000
-          inSync: [1, 2]
-          isNew: true
-        - name: "a\e[2J\n"
-          sizeBytes: null
-          ageMs: 0
-          inSync: []
-          isNew: false
+    public void A_wide_table_has_all_columns() =>
+        Assert.Matches(@"IS-NEW\n.* yes\n.* no\n", Print(OutputFormat.Wide, Rows));
 
-        """,
-        Print(OutputFormat.Yaml, Rows));
+    [Fact]
+    public void Json_lines_have_exact_values_and_end_with_the_failure() =>
+        Assert.Equal(
+            """
+            {"name":"日本","sizeBytes":1536,"ageMs":90000,"inSync":[1,2],"isNew":true}
+            {"name":"a\u001B[2J\n","sizeBytes":null,"ageMs":0,"inSync":[],"isNew":false}
+            {"kind":"Error","version":1,"error":{"exitCode":5,"code":null,"what":"a","why":"b","try":"c"}}
+
+            """,
+            Print(OutputFormat.Jsonl, Rows, new CliException(ExitCode.NotFound, "a", "b", "c"))
+        );
+
+    [Fact]
+    public void Yaml_is_one_document() =>
+        Assert.Equal(
+            """
+            kind: Things
+            version: 1
+            items:
+            - name: "日本"
+              sizeBytes: 1536
+              ageMs: 90000
+              inSync: [1, 2]
+              isNew: true
+            - name: "a\e[2J\n"
+              sizeBytes: null
+              ageMs: 0
+              inSync: []
+              isNew: false
+
+            """,
+            Print(OutputFormat.Yaml, Rows)
+        );
 
     [Theory]
     [InlineData("no")]
@@ -76,7 +97,8 @@ public class OutputTests
     [InlineData(OutputFormat.Jsonl, "")]
     [InlineData(OutputFormat.Json, "{\n  \"kind\": \"Things\",\n  \"version\": 1,\n  \"items\": []\n}\n")]
     [InlineData(OutputFormat.Yaml, "kind: Things\nversion: 1\nitems: []\n")]
-    internal void An_empty_list_is_a_result_too(OutputFormat format, string expected) => Assert.Equal(expected, Print(format, []));
+    internal void An_empty_list_is_a_result_too(OutputFormat format, string expected) =>
+        Assert.Equal(expected, Print(format, []));
 
     [Fact]
     public void Bytes_that_are_no_text_and_turns_of_direction_are_shown()

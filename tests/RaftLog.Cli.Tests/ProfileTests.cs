@@ -10,11 +10,16 @@ public class ProfileTests(LiveCluster live)
     {
         var shell = Bare();
         shell.Write("secret", LiveCluster.Password);
-        await shell.DoAsync($"profile add live -b {live.LoginServers} --sasl-user admin --sasl-password-file secret --use");
+        await shell.DoAsync(
+            $"profile add live -b {live.LoginServers} --sasl-user admin --sasl-password-file secret --use"
+        );
 
         await shell.DoAsync($"topic create {CliScenario.Unique("profile")}");
 
-        var saved = await File.ReadAllTextAsync(Path.Combine(shell.Folder, "raftlog", "profiles.yaml"), TestContext.Current.CancellationToken);
+        var saved = await File.ReadAllTextAsync(
+            Path.Combine(shell.Folder, "raftlog", "profiles.yaml"),
+            TestContext.Current.CancellationToken
+        );
         Assert.Contains(Path.Combine(shell.Folder, "secret"), saved, StringComparison.Ordinal);
         Assert.DoesNotContain(LiveCluster.Password, saved, StringComparison.Ordinal);
         (await shell.RunAsync("profile add live -b a.example")).Fails(ExitCode.Conflict, "--replace");
@@ -40,8 +45,14 @@ public class ProfileTests(LiveCluster live)
         Assert.Equal("variable.example", await ShownAsync(""));
         Assert.Equal("two.example second", await ShownAsync("--profile two"));
 
-        async Task<string> ShownAsync(string words) => string.Join(
-            ' ', (await shell.DoAsync($"profile show {words}")).Rows.Select(static row => row.Split(' ')).Where(static row => row[0] is "bootstrap-servers" or "sasl-user").Select(static row => row[1]));
+        async Task<string> ShownAsync(string words) =>
+            string.Join(
+                ' ',
+                (await shell.DoAsync($"profile show {words}"))
+                    .Rows.Select(static row => row.Split(' '))
+                    .Where(static row => row[0] is "bootstrap-servers" or "sasl-user")
+                    .Select(static row => row[1])
+            );
     }
 
     [Theory]
@@ -56,15 +67,21 @@ public class ProfileTests(LiveCluster live)
 
         var outcome = await scene.RunAsync("topic copy orders payments --to-profile second");
 
-        if (isTried) outcome.Expect(ExitCode.Success);
-        else outcome.Fails(ExitCode.UsageError, "No password for", "Set sasl-password-file in the profile");
+        if (isTried)
+            outcome.Expect(ExitCode.Success);
+        else
+            outcome.Fails(ExitCode.UsageError, "No password for", "Set sasl-password-file in the profile");
     }
 
     [Fact]
     public async Task The_file_may_be_written_by_hand()
     {
         var shell = Bare();
-        shell.Write("raftlog/profiles.yaml", "# mine\r\ncurrent: a\r\nprofiles:\r\n  a: { bootstrap-servers: 'a.example:1', tls-ca: ca.crt }\r\n", Encoding.Unicode);
+        shell.Write(
+            "raftlog/profiles.yaml",
+            "# mine\r\ncurrent: a\r\nprofiles:\r\n  a: { bootstrap-servers: 'a.example:1', tls-ca: ca.crt }\r\n",
+            Encoding.Unicode
+        );
 
         var rows = (await shell.DoAsync("profile show")).Rows;
 
@@ -73,7 +90,10 @@ public class ProfileTests(LiveCluster live)
     }
 
     [Theory]
-    [InlineData("profiles:\n  a:\n    bootstrap-server: x\n", "profiles.yaml:3:5: unknown key 'bootstrap-server'; did you mean 'bootstrap-servers'?")]
+    [InlineData(
+        "profiles:\n  a:\n    bootstrap-server: x\n",
+        "profiles.yaml:3:5: unknown key 'bootstrap-server'; did you mean 'bootstrap-servers'?"
+    )]
     [InlineData("profiles: [a]\n", "profiles.yaml:1:11: expected a mapping")]
     [InlineData("profiles: {a\n", "profiles.yaml:")]
     [InlineData("current: a\nprofiles:\n  a: { tls: maybe }\n", "tls (from profile a) is 'maybe'")]

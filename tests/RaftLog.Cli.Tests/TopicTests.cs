@@ -12,9 +12,18 @@ public class TopicTests(LiveCluster live)
         await scene.DoAsync("topic create payments -p 2 -r 2 -c retention.ms=7d -c cleanup.policy=compact,delete");
         (await scene.RunAsync("topic create payments")).Fails(ExitCode.Conflict, "--if-not-exists");
 
-        Assert.Contains("already exists", (await scene.DoAsync("topic create payments --if-not-exists")).Out, StringComparison.Ordinal);
-        Assert.Contains((await scene.DoAsync("topic list")).Rows, row => row.StartsWith($"{scene.Payments} 2 2 ", StringComparison.Ordinal));
-        Assert.Equal(["NAME VALUE SOURCE", "cleanup.policy compact,delete topic", "retention.ms 604800000 (7 d) topic"], (await scene.DoAsync("topic config get payments")).Rows);
+        Assert.Contains(
+            "already exists",
+            (await scene.DoAsync("topic create payments --if-not-exists")).Out,
+            StringComparison.Ordinal
+        );
+        Assert.Contains((await scene.DoAsync("topic list")).Rows, row =>
+            row.StartsWith($"{scene.Payments} 2 2 ", StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            ["NAME VALUE SOURCE", "cleanup.policy compact,delete topic", "retention.ms 604800000 (7 d) topic"],
+            (await scene.DoAsync("topic config get payments")).Rows
+        );
     }
 
     [Fact]
@@ -22,12 +31,28 @@ public class TopicTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
-        var topic = (await scene.Shell.UntilAsync($"topic describe {scene.Orders} -o json", static outcome => !outcome.Out.Contains("null", StringComparison.Ordinal))).Item;
+        var topic = (
+            await scene.Shell.UntilAsync($"topic describe {scene.Orders} -o json", static outcome =>
+                !outcome.Out.Contains("null", StringComparison.Ordinal)
+            )
+        ).Item;
 
         Assert.Equal(6, topic.GetProperty("records").GetInt64());
         var partitions = topic.GetProperty("partitions").EnumerateArray().ToList();
-        Assert.All(partitions, static p => Assert.Equal((0, 2, 3), (p.GetProperty("start").GetInt32(), p.GetProperty("end").GetInt32(), p.GetProperty("replicas").GetArrayLength())));
-        Assert.Equal(partitions.Sum(static p => p.GetProperty("sizeBytes").GetInt64()), topic.GetProperty("sizeBytes").GetInt64());
+        Assert.All(partitions, static p =>
+            Assert.Equal(
+                (0, 2, 3),
+                (
+                    p.GetProperty("start").GetInt32(),
+                    p.GetProperty("end").GetInt32(),
+                    p.GetProperty("replicas").GetArrayLength()
+                )
+            )
+        );
+        Assert.Equal(
+            partitions.Sum(static p => p.GetProperty("sizeBytes").GetInt64()),
+            topic.GetProperty("sizeBytes").GetInt64()
+        );
         Assert.InRange(topic.GetProperty("sizeBytes").GetInt64(), 100, 1 << 20);
     }
 
@@ -40,7 +65,12 @@ public class TopicTests(LiveCluster live)
 
         await own.Cluster[3].StopAsync();
 
-        var rows = (await scene.Shell.UntilAsync($"topic describe {scene.Orders}", static o => o.Rows.Contains("STATE offline") && o.Rows.Count(static r => r.Contains(" 0 0 ", StringComparison.Ordinal)) == 2)).Rows;
+        var rows = (
+            await scene.Shell.UntilAsync($"topic describe {scene.Orders}", static o =>
+                o.Rows.Contains("STATE offline")
+                && o.Rows.Count(static r => r.Contains(" 0 0 ", StringComparison.Ordinal)) == 2
+            )
+        ).Rows;
         Assert.Contains("RECORDS -", rows);
     }
 
@@ -49,14 +79,33 @@ public class TopicTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("topic config set orders retention.ms=1s")).Fails(ExitCode.UsageError, "may delete records", "--yes");
-        (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon --yes")).Fails(ExitCode.Failed, "INVALID_CONFIG");
+        (await scene.RunAsync("topic config set orders retention.ms=1s")).Fails(
+            ExitCode.UsageError,
+            "may delete records",
+            "--yes"
+        );
+        (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon --yes")).Fails(
+            ExitCode.Failed,
+            "INVALID_CONFIG"
+        );
         Assert.Empty((await scene.DoAsync("topic config get orders")).Out);
-        Assert.Contains("retention.ms 604800000 2592000000", (await scene.DoAsync("topic config set orders retention.ms=30d --yes")).Rows);
+        Assert.Contains(
+            "retention.ms 604800000 2592000000",
+            (await scene.DoAsync("topic config set orders retention.ms=30d --yes")).Rows
+        );
         await scene.DoAsync("topic config unset orders retention.ms --yes");
 
-        Assert.Equal("604800000", (await scene.DoAsync("topic config get orders retention.ms -o json")).Items.Single().GetProperty("value").GetString());
-        (await scene.RunAsync("topic config get orders retention.mss")).Fails(ExitCode.NotFound, "Did you mean retention.ms");
+        Assert.Equal(
+            "604800000",
+            (await scene.DoAsync("topic config get orders retention.ms -o json"))
+                .Items.Single()
+                .GetProperty("value")
+                .GetString()
+        );
+        (await scene.RunAsync("topic config get orders retention.mss")).Fails(
+            ExitCode.NotFound,
+            "Did you mean retention.ms"
+        );
     }
 
     [Fact]
@@ -75,11 +124,25 @@ public class TopicTests(LiveCluster live)
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         var line = $"topic trim orders --before {DisplayFormat.Time(CliScenario.Dawn.AddHours(4))} -p 0 -p 1";
 
-        Assert.Equal([$"Would delete 3 records of topic {scene.Orders}.", "PARTITION START NEW-START RECORDS", "0 0 2 2", "1 0 1 1"], (await scene.DoAsync($"{line} --dry-run")).Rows);
+        Assert.Equal(
+            [
+                $"Would delete 3 records of topic {scene.Orders}.",
+                "PARTITION START NEW-START RECORDS",
+                "0 0 2 2",
+                "1 0 1 1",
+            ],
+            (await scene.DoAsync($"{line} --dry-run")).Rows
+        );
         await scene.DoAsync($"{line} --yes");
 
-        Assert.Equal(["order 2", "order 4", "order 5"], (await scene.DoAsync("consume orders --until end")).Lines.Order());
-        (await scene.RunAsync("topic trim orders --before end -p 3 --yes")).Fails(ExitCode.NotFound, "has no partition 3");
+        Assert.Equal(
+            ["order 2", "order 4", "order 5"],
+            (await scene.DoAsync("consume orders --until end")).Lines.Order()
+        );
+        (await scene.RunAsync("topic trim orders --before end -p 3 --yes")).Fails(
+            ExitCode.NotFound,
+            "has no partition 3"
+        );
     }
 
     [Fact]
@@ -89,20 +152,29 @@ public class TopicTests(LiveCluster live)
 
         (await scene.RunAsync("topic delete orders payments --yes")).Fails(ExitCode.NotFound, scene.Payments);
 
-        await scene.Shell.UntilAsync($"topic delete {scene.Orders} --dry-run", static outcome => outcome.Out.Contains("with 6 records (", StringComparison.Ordinal));
+        await scene.Shell.UntilAsync($"topic delete {scene.Orders} --dry-run", static outcome =>
+            outcome.Out.Contains("with 6 records (", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task A_copy_in_another_cluster_has_the_same_records_in_the_same_partitions()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
-        await scene.DoAsync("produce orders -f json", """{"key": "gone", "value": null, "headers": {"why": "asked"}}""");
+        await scene.DoAsync(
+            "produce orders -f json",
+            """{"key": "gone", "value": null, "headers": {"why": "asked"}}"""
+        );
         var (dev, there) = await Samples.StartDevAsync(live, scene.Shell, "--ephemeral");
         await there.DoAsync($"topic create {scene.Orders} -p 3");
         await scene.DoAsync($"profile add there -b {there.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}");
 
         (await scene.RunAsync("topic copy orders orders")).Fails(ExitCode.UsageError, "the same topic");
-        Assert.StartsWith("Would copy up to 7 records", (await scene.DoAsync("topic copy orders orders --to-profile there --dry-run")).Out, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Would copy up to 7 records",
+            (await scene.DoAsync("topic copy orders orders --to-profile there --dry-run")).Out,
+            StringComparison.Ordinal
+        );
         await scene.DoAsync("topic copy orders orders --to-profile there");
 
         var all = $"consume {scene.Orders} --until end -o jsonl";

@@ -20,7 +20,10 @@ public class UseTests(LiveCluster live)
     [InlineData("topic list -o xml", "must be one of table, wide, json, jsonl, yaml.")]
     [InlineData("topic list -o json -o yaml", "expects a single argument")]
     [InlineData("topic list --timeout 5", "with a unit")]
-    [InlineData("topic list -b http://node1:9092", "bootstrap-servers (from --bootstrap-servers) must be a list of addresses such as localhost:9092")]
+    [InlineData(
+        "topic list -b http://node1:9092",
+        "bootstrap-servers (from --bootstrap-servers) must be a list of addresses such as localhost:9092"
+    )]
     [InlineData("topic list --sasl-mechanism gssapi", "must be one of SCRAM-SHA-512")]
     [InlineData("topic list --sasl-mechanism plain --sasl-user a", "add --tls")]
     [InlineData("topic list --sasl-user a", "set RAFTLOG_SASL_PASSWORD")]
@@ -48,17 +51,32 @@ public class UseTests(LiveCluster live)
     [InlineData("")]
     [InlineData("--help")]
     public async Task The_help_lists_commands_options_and_exit_codes(string line) =>
-        Assert.Matches("(?s)Commands:.*  topic .*--bootstrap-servers HOST:PORT.*Exit codes:", (await live.WithoutBroker().DoAsync(line)).Out);
+        Assert.Matches(
+            "(?s)Commands:.*  topic .*--bootstrap-servers HOST:PORT.*Exit codes:",
+            (await live.WithoutBroker().DoAsync(line)).Out
+        );
 
     [Fact]
     public async Task Nothing_is_destroyed_without_a_yes()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("topic delete orders", "y\n")).Fails(ExitCode.UsageError, "stdin is not a terminal", "--yes");
-        Assert.StartsWith($"Would delete topic {scene.Orders}", (await scene.DoAsync("topic delete orders --dry-run --yes")).Out, StringComparison.Ordinal);
+        (await scene.RunAsync("topic delete orders", "y\n")).Fails(
+            ExitCode.UsageError,
+            "stdin is not a terminal",
+            "--yes"
+        );
+        Assert.StartsWith(
+            $"Would delete topic {scene.Orders}",
+            (await scene.DoAsync("topic delete orders --dry-run --yes")).Out,
+            StringComparison.Ordinal
+        );
         scene.Shell.IsTerminal = true;
-        (await scene.RunAsync("topic delete orders", "\n")).Fails(ExitCode.Failed, $"This will delete topic {scene.Orders}", $"Continue on {live.LoginServers}? [y/N]");
+        (await scene.RunAsync("topic delete orders", "\n")).Fails(
+            ExitCode.Failed,
+            $"This will delete topic {scene.Orders}",
+            $"Continue on {live.LoginServers}? [y/N]"
+        );
         Assert.Contains(scene.Orders, (await scene.DoAsync("topic list -q")).Lines);
 
         await scene.DoAsync("topic delete orders", "Y\r\n");
@@ -70,7 +88,11 @@ public class UseTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
-        var outcome = (await scene.RunAsync("topic create orders payments -o json")).Fails(ExitCode.Failed, "TOPIC_ALREADY_EXISTS", "1 of 2 changes failed");
+        var outcome = (await scene.RunAsync("topic create orders payments -o json")).Fails(
+            ExitCode.Failed,
+            "TOPIC_ALREADY_EXISTS",
+            "1 of 2 changes failed"
+        );
 
         Assert.Equal(["failed", "done"], outcome.Items.Select(static item => item.GetProperty("status").GetString()));
         Assert.Equal(6, outcome.Items[0].GetProperty("error").GetProperty("exitCode").GetInt32());
@@ -94,12 +116,21 @@ public class UseTests(LiveCluster live)
         shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
         shell.Write("secret.txt", LiveCluster.Password + "\r\n", System.Text.Encoding.Unicode);
 
-        var rejected = (await shell.RunAsync("topic list -v")).Fails(ExitCode.NotAuthorized, "Cannot authenticate to", "sasl-user: admin (from RAFTLOG_SASL_USER)", "Check --sasl-mechanism");
+        var rejected = (await shell.RunAsync("topic list -v")).Fails(
+            ExitCode.NotAuthorized,
+            "Cannot authenticate to",
+            "sasl-user: admin (from RAFTLOG_SASL_USER)",
+            "Check --sasl-mechanism"
+        );
         Assert.DoesNotContain("not-the-password", rejected.Error, StringComparison.Ordinal);
         await shell.DoAsync("topic list --sasl-password-file secret.txt");
         shell.Variables.Remove("RAFTLOG_SASL_PASSWORD");
         shell.IsTerminal = true;
-        Assert.StartsWith("Password for admin: \n", (await shell.DoAsync("topic list", LiveCluster.Password)).Error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Password for admin: \n",
+            (await shell.DoAsync("topic list", LiveCluster.Password)).Error,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -109,7 +140,8 @@ public class UseTests(LiveCluster live)
         down.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var shell = live.Administrator();
         shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
-        shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{down.LocalEndPoint},{shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}";
+        shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] =
+            $"{down.LocalEndPoint},{shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}";
 
         (await shell.RunAsync("topic list")).Fails(ExitCode.NotAuthorized, "Cannot authenticate to");
     }

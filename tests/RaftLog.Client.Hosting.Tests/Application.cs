@@ -26,13 +26,16 @@ internal sealed class Application : IAsyncDisposable
         Action<HandlerOptions<string, string>>? configure = null,
         TimeSpan? shutdownTime = null,
         IHostedService? next = null,
-        ILoggerProvider? log = null)
+        ILoggerProvider? log = null
+    )
     {
         return StartAsync(servers, shutdownTime, raftLog =>
         {
             raftLog.AddHandler<Work, string, string>(o => Configure(o, configure)).Services.AddSingleton(work);
-            if (next is not null) raftLog.Services.AddSingleton(next);
-            if (log is not null) raftLog.Services.AddSingleton(log);
+            if (next is not null)
+                raftLog.Services.AddSingleton(next);
+            if (log is not null)
+                raftLog.Services.AddSingleton(log);
         });
     }
 
@@ -41,8 +44,13 @@ internal sealed class Application : IAsyncDisposable
         string servers,
         Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work,
         Action<HandlerOptions<string, string>>? configure = null,
-        TimeSpan? shutdownTime = null) =>
-        StartAsync(servers, shutdownTime, raftLog => raftLog.AddExactlyOnceHandler<Transform, string, string>(o => Configure(o, configure)).Services.AddSingleton(work));
+        TimeSpan? shutdownTime = null
+    ) =>
+        StartAsync(servers, shutdownTime, raftLog =>
+            raftLog
+                .AddExactlyOnceHandler<Transform, string, string>(o => Configure(o, configure))
+                .Services.AddSingleton(work)
+        );
 
     /// <summary>The same with a batch handler. By default only a full batch is delivered.</summary>
     internal static Task<Application> StartBatchesAsync(
@@ -50,13 +58,21 @@ internal sealed class Application : IAsyncDisposable
         int maxRecords,
         Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work,
         Action<HandlerOptions<string, string>>? configure = null,
-        TimeSpan? maxWait = null) =>
-        StartAsync(servers, shutdownTime: null, raftLog => raftLog
-            .AddBatchHandler<Batches, string, string>(
-                o => Configure(o, configure), new BatchOptions { MaxRecords = maxRecords, MaxWait = maxWait ?? TimeSpan.FromHours(1) })
-            .Services.AddSingleton(work));
+        TimeSpan? maxWait = null
+    ) =>
+        StartAsync(servers, shutdownTime: null, raftLog =>
+            raftLog
+                .AddBatchHandler<Batches, string, string>(
+                    o => Configure(o, configure),
+                    new BatchOptions { MaxRecords = maxRecords, MaxWait = maxWait ?? TimeSpan.FromHours(1) }
+                )
+                .Services.AddSingleton(work)
+        );
 
-    internal static void Configure(HandlerOptions<string, string> options, Action<HandlerOptions<string, string>>? configure)
+    internal static void Configure(
+        HandlerOptions<string, string> options,
+        Action<HandlerOptions<string, string>>? configure
+    )
     {
         (options.GroupId, options.Topics) = ("billing", ["orders"]);
         (options.RetryBackoff, options.RetryBackoffMax) = (TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20));
@@ -64,7 +80,11 @@ internal sealed class Application : IAsyncDisposable
     }
 
     /// <summary>Starts an application with the handlers that the test adds.</summary>
-    internal static async Task<Application> StartAsync(string servers, TimeSpan? shutdownTime, Action<RaftLogBuilder> add)
+    internal static async Task<Application> StartAsync(
+        string servers,
+        TimeSpan? shutdownTime,
+        Action<RaftLogBuilder> add
+    )
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = shutdownTime ?? TimeSpan.FromMinutes(1));
@@ -88,7 +108,9 @@ internal sealed class Application : IAsyncDisposable
 
     /// <summary>Waits until handlers have heard that the application ends.</summary>
     internal Task BeginsToStopAsync() =>
-        Waiting.UntilAsync(() => _host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
+        Waiting.UntilAsync(() =>
+            _host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested
+        );
 
     internal async Task<HealthReportEntry> CheckHealthAsync() =>
         (await _host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancel)).Entries["raftlog"];
@@ -101,20 +123,29 @@ internal sealed class Application : IAsyncDisposable
     }
 
     /// <summary>The handler.</summary>
-    internal sealed class Work(Func<ConsumedRecord<string, string>, CancellationToken, ValueTask> work) : IRecordHandler<string, string>
+    internal sealed class Work(Func<ConsumedRecord<string, string>, CancellationToken, ValueTask> work)
+        : IRecordHandler<string, string>
     {
         public ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct) => work(record, ct);
     }
 
     /// <summary>The batch handler.</summary>
-    internal sealed class Batches(Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work) : IBatchHandler<string, string>
+    internal sealed class Batches(Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work)
+        : IBatchHandler<string, string>
     {
-        public ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, string>> records, CancellationToken ct) => work(records);
+        public ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, string>> records, CancellationToken ct) =>
+            work(records);
     }
 
     /// <summary>The one that is exactly once.</summary>
-    internal sealed class Transform(Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work) : IExactlyOnceHandler<string, string>
+    internal sealed class Transform(
+        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work
+    ) : IExactlyOnceHandler<string, string>
     {
-        public ValueTask HandleAsync(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct) => work(record, output, ct);
+        public ValueTask HandleAsync(
+            ConsumedRecord<string, string> record,
+            IRecordOutput output,
+            CancellationToken ct
+        ) => work(record, output, ct);
     }
 }

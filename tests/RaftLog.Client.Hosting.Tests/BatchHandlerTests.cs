@@ -17,9 +17,12 @@ public sealed class BatchHandlerTests
         await using var broker = await Records.StartBrokerAsync("a", "b", "c", "d", "e");
         var batches = new ConcurrentQueue<string>();
 
-        await using (await Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 2, Collect)) await Waiting.UntilAsync(() => batches.Count == 2);
+        await using (await Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 2, Collect))
+            await Waiting.UntilAsync(() => batches.Count == 2);
         Assert.Equal(4, await broker.CommittedAsync());
-        await using (await Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 2, Collect, maxWait: Short))
+        await using (
+            await Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 2, Collect, maxWait: Short)
+        )
             await Waiting.UntilAsync(() => batches.Count == 3);
 
         Assert.Equal(["ab", "cd", "e"], batches);
@@ -35,17 +38,41 @@ public sealed class BatchHandlerTests
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
-    public async Task Only_the_failing_records_are_dead_lettered_or_skipped_and_their_neighbours_keep_their_order(int maxRecords)
+    public async Task Only_the_failing_records_are_dead_lettered_or_skipped_and_their_neighbours_keep_their_order(
+        int maxRecords
+    )
     {
-        await using var broker = await Records.StartBrokerAsync("poison", "a", "b", "unreadable", "c", "d", "duplicate", "e", "poison", "f");
+        await using var broker = await Records.StartBrokerAsync(
+            "poison",
+            "a",
+            "b",
+            "unreadable",
+            "c",
+            "d",
+            "duplicate",
+            "e",
+            "poison",
+            "f"
+        );
         var journal = new Journal();
 
-        await using (await Application.StartBatchesAsync(
-            broker.BootstrapServers,
-            maxRecords,
-            batch => Has(batch, "poison") ? throw new IOException() : Has(batch, "duplicate") ? throw new ArgumentException("duplicate") : journal.WriteAll(batch),
-            static o => (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer, o.RetryRules) =
-                ("orders.dlq", 2, new FailingDeserializer(), [RetryRule.Skip<ArgumentException>()])))
+        await using (
+            await Application.StartBatchesAsync(
+                broker.BootstrapServers,
+                maxRecords,
+                batch =>
+                    Has(batch, "poison") ? throw new IOException()
+                    : Has(batch, "duplicate") ? throw new ArgumentException("duplicate")
+                    : journal.WriteAll(batch),
+                static o =>
+                    (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer, o.RetryRules) = (
+                        "orders.dlq",
+                        2,
+                        new FailingDeserializer(),
+                        [RetryRule.Skip<ArgumentException>()]
+                    )
+            )
+        )
         {
             await journal.HasAsync("f");
         }
@@ -58,7 +85,10 @@ public sealed class BatchHandlerTests
     [Fact]
     public async Task A_record_that_keeps_failing_stops_only_its_partition_and_calls_never_overlap()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1, ["returns"] = 1 } }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 1, ["returns"] = 1 } },
+            Cancel
+        );
         await broker.SendAsync("orders", "a", "poison", "b");
         await broker.SendAsync("returns", "x");
         var (journal, repaired, running, overlaps) = (new Journal(), new TaskCompletionSource(), 0, 0);
@@ -67,16 +97,23 @@ public sealed class BatchHandlerTests
             maxRecords: 4,
             async batch =>
             {
-                if (Interlocked.Increment(ref running) > 1) Interlocked.Increment(ref overlaps);
+                if (Interlocked.Increment(ref running) > 1)
+                    Interlocked.Increment(ref overlaps);
                 await broker.CommittedAsync();
                 Interlocked.Decrement(ref running);
-                if (Has(batch, "poison") && !repaired.Task.IsCompleted) throw new IOException("no space");
+                if (Has(batch, "poison") && !repaired.Task.IsCompleted)
+                    throw new IOException("no space");
                 await journal.WriteAll(batch);
             },
             static o => (o.Topics, o.AttemptsMax) = (["orders", "returns"], 1),
-            Short);
+            Short
+        );
         await Waiting.UntilAsync(async () =>
-            (await application.CheckHealthAsync()).Description!.StartsWith("Batches: orders-0 is stalled at offset 1", StringComparison.Ordinal));
+            (await application.CheckHealthAsync()).Description!.StartsWith(
+                "Batches: orders-0 is stalled at offset 1",
+                StringComparison.Ordinal
+            )
+        );
 
         await broker.SendAsync("orders", "c");
         await broker.SendAsync("returns", "y");
@@ -100,12 +137,14 @@ public sealed class BatchHandlerTests
             maxRecords: 4,
             async batch =>
             {
-                if (batch.Count == 4) throw new IOException();
+                if (batch.Count == 4)
+                    throw new IOException();
                 begun.TrySetResult();
                 await release.Task.WaitAsync(Cancel);
                 await journal.WriteAll(batch);
             },
-            static o => o.StuckAfter = TimeSpan.FromTicks(1));
+            static o => o.StuckAfter = TimeSpan.FromTicks(1)
+        );
         await begun.Task.WaitAsync(Cancel);
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
 
@@ -125,16 +164,28 @@ public sealed class BatchHandlerTests
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 2 } }, Cancel);
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, string>();
-        for (var i = 0; i < 6; i++) await producer.SendAsync("orders", "key", i / 2 == 1 ? "poison" : $"{i}", new RecordOptions { Partition = i % 2 }, Cancel);
+        for (var i = 0; i < 6; i++)
+            await producer.SendAsync(
+                "orders",
+                "key",
+                i / 2 == 1 ? "poison" : $"{i}",
+                new RecordOptions { Partition = i % 2 },
+                Cancel
+            );
         var (first, second) = (new Journal(), new Journal());
         await using var failing = await Application.StartBatchesAsync(
             broker.BootstrapServers,
             maxRecords: 6,
             batch => Has(batch, "poison") ? throw new IOException() : first.WriteAll(batch),
-            static o => o.RetryBackoff = o.RetryBackoffMax = TimeSpan.FromHours(1));
+            static o => o.RetryBackoff = o.RetryBackoffMax = TimeSpan.FromHours(1)
+        );
         await first.HasAsync("0", "1");
 
-        await using var healthy = await Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 2, second.WriteAll);
+        await using var healthy = await Application.StartBatchesAsync(
+            broker.BootstrapServers,
+            maxRecords: 2,
+            second.WriteAll
+        );
         await Waiting.UntilAsync(() => second.Values.Length >= 2);
 
         Assert.Equal(["0", "1"], first.Values.Order());
@@ -146,14 +197,23 @@ public sealed class BatchHandlerTests
     {
         await using var broker = await Records.StartBrokerAsync();
 
-        var empty = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 0, new Journal().WriteAll));
-        var concurrent = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 1, new Journal().WriteAll, static o => o.Processing.MaxConcurrency = 4));
+        var empty = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 0, new Journal().WriteAll)
+        );
+        var concurrent = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Application.StartBatchesAsync(broker.BootstrapServers, maxRecords: 1, new Journal().WriteAll, static o =>
+                o.Processing.MaxConcurrency = 4
+            )
+        );
 
-        Assert.StartsWith("AddBatchHandler<Batches, String, String>: MaxRecords", empty.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "AddBatchHandler<Batches, String, String>: MaxRecords",
+            empty.Message,
+            StringComparison.Ordinal
+        );
         Assert.Contains("Processing does not apply to a batch handler", concurrent.Message, StringComparison.Ordinal);
     }
 
-    private static bool Has(IReadOnlyList<ConsumedRecord<string, string>> batch, string value) => batch.Any(r => r.Value == value);
+    private static bool Has(IReadOnlyList<ConsumedRecord<string, string>> batch, string value) =>
+        batch.Any(r => r.Value == value);
 }

@@ -16,13 +16,18 @@ public sealed class ClientTests
     public async Task An_injected_producer_sends_to_the_configured_cluster_and_the_rest_when_the_application_ends()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
-        var builder = Application(new() { ["RaftLog:BootstrapServers"] = broker.BootstrapServers, ["RaftLog:RequestTimeout"] = "00:00:10" });
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+        var builder = Application(
+            new() { ["RaftLog:BootstrapServers"] = broker.BootstrapServers, ["RaftLog:RequestTimeout"] = "00:00:10" }
+        );
+        builder
+            .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
             .AddProducer<string, string>(static o => o.Linger = TimeSpan.FromMinutes(1)); // longer than the test takes
         using (var host = builder.Build())
         {
             await host.StartAsync(Cancel);
-            await host.Services.GetRequiredService<Producer<string, string>>().EnqueueAsync("orders", "o-1", "one coffee", ct: Cancel);
+            await host
+                .Services.GetRequiredService<Producer<string, string>>()
+                .EnqueueAsync("orders", "o-1", "one coffee", ct: Cancel);
             await host.StopAsync(Cancel);
         }
 
@@ -36,11 +41,17 @@ public sealed class ClientTests
         await using var us = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
         var builder = Application(new() { ["ConnectionStrings:us"] = us.BootstrapServers });
         builder.Services.AddRaftLog("eu", o => o.BootstrapServers = eu.BootstrapServers).AddProducer<string, string>();
-        builder.Services.AddRaftLog("us", builder.Configuration.GetSection("ConnectionStrings:us")).AddProducer<string, string>();
+        builder
+            .Services.AddRaftLog("us", builder.Configuration.GetSection("ConnectionStrings:us"))
+            .AddProducer<string, string>();
         using var host = builder.Build();
 
-        await host.Services.GetRequiredKeyedService<Producer<string, string>>("eu").SendAsync("orders", "o-1", "tea", ct: Cancel);
-        await host.Services.GetRequiredKeyedService<Producer<string, string>>("us").SendAsync("orders", "o-1", "coffee", ct: Cancel);
+        await host
+            .Services.GetRequiredKeyedService<Producer<string, string>>("eu")
+            .SendAsync("orders", "o-1", "tea", ct: Cancel);
+        await host
+            .Services.GetRequiredKeyedService<Producer<string, string>>("us")
+            .SendAsync("orders", "o-1", "coffee", ct: Cancel);
 
         Assert.Equal(["tea"], await eu.ReadAsync("orders"));
         Assert.Equal(["coffee"], await us.ReadAsync("orders"));
@@ -51,8 +62,11 @@ public sealed class ClientTests
     [InlineData("till 3", "till 3")]
     public void Brokers_know_the_application_by_its_name_unless_it_says_another(string? chosen, string known)
     {
-        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true, ApplicationName = "shop" });
-        if (chosen is not null) builder.Services.Configure<RaftLogClientOptions>(o => o.ClientId = chosen);
+        var builder = new HostApplicationBuilder(
+            new HostApplicationBuilderSettings { DisableDefaults = true, ApplicationName = "shop" }
+        );
+        if (chosen is not null)
+            builder.Services.Configure<RaftLogClientOptions>(o => o.ClientId = chosen);
         builder.Services.AddRaftLog(static _ => { });
         using var host = builder.Build();
 
@@ -62,14 +76,16 @@ public sealed class ClientTests
     [Fact]
     public async Task All_keys_that_are_wrong_are_named_before_anything_starts()
     {
-        var builder = Application(new()
-        {
-            ["RaftLog:BootstrapServer"] = "node1:9092",
-            ["RaftLog:RequestTimeout"] = "30",
-            ["RaftLog:Tls:Enabled"] = "yes",
-            ["RaftLog:Sasl:Mechanism"] = "Scram",
-            ["RaftLog:Colour"] = "blue",
-        });
+        var builder = Application(
+            new()
+            {
+                ["RaftLog:BootstrapServer"] = "node1:9092",
+                ["RaftLog:RequestTimeout"] = "30",
+                ["RaftLog:Tls:Enabled"] = "yes",
+                ["RaftLog:Sasl:Mechanism"] = "Scram",
+                ["RaftLog:Colour"] = "blue",
+            }
+        );
         var started = false;
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
         builder.Services.AddHostedService(_ => new Starting(() => started = true));
@@ -85,29 +101,68 @@ public sealed class ClientTests
                 "RaftLog:Sasl:Mechanism: 'Scram' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.",
                 "RaftLog:Tls:Enabled: 'yes' is neither true nor false.",
             ],
-            rejection.Failures.Order());
+            rejection.Failures.Order()
+        );
         Assert.False(started);
     }
 
     [Theory]
-    [InlineData("""{ "Tls": "false" }""", "RaftLog:Tls: a plain value is not valid here. Write RaftLog:Tls:Enabled, which is true or false.")]
-    [InlineData("""{ "Tls": null }""", "RaftLog:Tls: null or {} is not valid here. Write RaftLog:Tls:Enabled, which is true or false.")]
-    [InlineData("""{ "Tls": {} }""", "RaftLog:Tls: null or {} is not valid here. Write RaftLog:Tls:Enabled, which is true or false.")]
-    [InlineData("""{ "Sasl": "Plain" }""", "RaftLog:Sasl: a plain value is not valid here. Write RaftLog:Sasl:Mechanism and the keys that it needs.")]
-    [InlineData("""{ "Sasl": { "Extensions": "tenant=7" } }""", "RaftLog:Sasl:Extensions: a plain value is not valid here. Write RaftLog:Sasl:Extensions:name, with the value to send to the broker.")]
-    [InlineData("""{ "Sasl": { "Extensions": { "tenant": null } } }""", "RaftLog:Sasl:Extensions:tenant: has no value. Write one, or leave the key out.")]
-    [InlineData("""{ "Sasl": { "Mechanism": 2 } }""", "RaftLog:Sasl:Mechanism: '2' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.")]
+    [InlineData(
+        """{ "Tls": "false" }""",
+        "RaftLog:Tls: a plain value is not valid here. Write RaftLog:Tls:Enabled, which is true or false."
+    )]
+    [InlineData(
+        """{ "Tls": null }""",
+        "RaftLog:Tls: null or {} is not valid here. Write RaftLog:Tls:Enabled, which is true or false."
+    )]
+    [InlineData(
+        """{ "Tls": {} }""",
+        "RaftLog:Tls: null or {} is not valid here. Write RaftLog:Tls:Enabled, which is true or false."
+    )]
+    [InlineData(
+        """{ "Sasl": "Plain" }""",
+        "RaftLog:Sasl: a plain value is not valid here. Write RaftLog:Sasl:Mechanism and the keys that it needs."
+    )]
+    [InlineData(
+        """{ "Sasl": { "Extensions": "tenant=7" } }""",
+        "RaftLog:Sasl:Extensions: a plain value is not valid here. Write RaftLog:Sasl:Extensions:name, with the value to send to the broker."
+    )]
+    [InlineData(
+        """{ "Sasl": { "Extensions": { "tenant": null } } }""",
+        "RaftLog:Sasl:Extensions:tenant: has no value. Write one, or leave the key out."
+    )]
+    [InlineData(
+        """{ "Sasl": { "Mechanism": 2 } }""",
+        "RaftLog:Sasl:Mechanism: '2' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer."
+    )]
     [InlineData("""{ "ClientId": null }""", "RaftLog:ClientId: has no value. Write one, or leave the key out.")]
     [InlineData("""{ "ClientId": "" }""", "RaftLog:ClientId: has no value. Write one, or leave the key out.")]
-    [InlineData("""{ "ClientId": ["a", "b"] }""", "RaftLog:ClientId: expected a single value, found a list or a section.")]
-    [InlineData("""{ "CallTimeout": "24:00:00" }""", "RaftLog:CallTimeout: '24:00:00' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30.")]
-    [InlineData("""{ "BootstrapServers": null }""", "RaftLog:BootstrapServers: has no value. Write one, or leave the key out.")]
-    [InlineData("""{ "BootstrapServers": ["node1", ""] }""", "RaftLog:BootstrapServers:1: has no value. Write one, or leave the key out.")]
-    [InlineData("""{ "BootstrapServers": { "node1": 9092 } }""", "RaftLog:BootstrapServers: must be a string or a list of strings. Write node1:9092,node2:9092.")]
+    [InlineData(
+        """{ "ClientId": ["a", "b"] }""",
+        "RaftLog:ClientId: expected a single value, found a list or a section."
+    )]
+    [InlineData(
+        """{ "CallTimeout": "24:00:00" }""",
+        "RaftLog:CallTimeout: '24:00:00' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30."
+    )]
+    [InlineData(
+        """{ "BootstrapServers": null }""",
+        "RaftLog:BootstrapServers: has no value. Write one, or leave the key out."
+    )]
+    [InlineData(
+        """{ "BootstrapServers": ["node1", ""] }""",
+        "RaftLog:BootstrapServers:1: has no value. Write one, or leave the key out."
+    )]
+    [InlineData(
+        """{ "BootstrapServers": { "node1": 9092 } }""",
+        "RaftLog:BootstrapServers: must be a string or a list of strings. Write node1:9092,node2:9092."
+    )]
     public async Task A_misplaced_setting_fails_startup(string section, string fault)
     {
         var builder = Application([]);
-        builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "RaftLog": {{section}} }""")));
+        builder.Configuration.AddJsonStream(
+            new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "RaftLog": {{section}} }"""))
+        );
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
         using var host = builder.Build();
 
@@ -119,11 +174,17 @@ public sealed class ClientTests
     [Theory]
     [InlineData("""{ "CaFile": "ca.pem" }""", "null", 1)]
     [InlineData("null", """{ "CaFile": "ca.pem" }""", 0)]
-    public void Null_takes_nothing_back_that_an_earlier_source_has_set_and_says_so(string earlier, string later, int warnings)
+    public void Null_takes_nothing_back_that_an_earlier_source_has_set_and_says_so(
+        string earlier,
+        string later,
+        int warnings
+    )
     {
         var builder = Application(new() { ["RaftLog:BootstrapServers"] = "node1:9093" });
         foreach (var tls in (string[])[earlier, later])
-            builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "RaftLog": { "Tls": {{tls}} } }""")));
+            builder.Configuration.AddJsonStream(
+                new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "RaftLog": { "Tls": {{tls}} } }"""))
+            );
         var logs = new RecordingLogs();
         builder.Services.AddSingleton<ILoggerFactory>(logs);
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
@@ -135,24 +196,33 @@ public sealed class ClientTests
         Assert.Equal(
             Enumerable.Repeat(
                 "RaftLog:Tls: null or {} has no effect: values from earlier configuration sources still apply. Write RaftLog:Tls:Enabled, which is true or false",
-                warnings),
-            logs.Of(LogLevel.Warning));
+                warnings
+            ),
+            logs.Of(LogLevel.Warning)
+        );
     }
 
     [Fact]
     public void Brokers_may_be_a_list()
     {
-        var builder = Application(new() { ["RaftLog:BootstrapServers:0"] = "node1:9092", ["RaftLog:BootstrapServers:1"] = "node2:9092" });
+        var builder = Application(
+            new() { ["RaftLog:BootstrapServers:0"] = "node1:9092", ["RaftLog:BootstrapServers:1"] = "node2:9092" }
+        );
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
         using var host = builder.Build();
 
-        Assert.Equal("node1:9092,node2:9092", host.Services.GetRequiredService<IOptions<RaftLogClientOptions>>().Value.BootstrapServers);
+        Assert.Equal(
+            "node1:9092,node2:9092",
+            host.Services.GetRequiredService<IOptions<RaftLogClientOptions>>().Value.BootstrapServers
+        );
     }
 
     [Fact]
     public async Task Options_that_do_not_fit_together_end_the_start()
     {
-        var builder = Application(new() { ["RaftLog:BootstrapServers"] = "node1:9092", ["RaftLog:Sasl:Mechanism"] = "ScramSha512" });
+        var builder = Application(
+            new() { ["RaftLog:BootstrapServers"] = "node1:9092", ["RaftLog:Sasl:Mechanism"] = "ScramSha512" }
+        );
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
         using var host = builder.Build();
 
@@ -170,7 +240,10 @@ public sealed class ClientTests
 
         var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("Raftlgo: the configuration has no such section. Add it with a BootstrapServers.", rejection.Message);
+        Assert.Equal(
+            "Raftlgo: the configuration has no such section. Add it with a BootstrapServers.",
+            rejection.Message
+        );
     }
 
     [Fact]
@@ -182,7 +255,11 @@ public sealed class ClientTests
 
         var rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.StartsWith("AddProducer<String, Uri>: There is no default serde for Uri: set ValueSerializer", rejection.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "AddProducer<String, Uri>: There is no default serde for Uri: set ValueSerializer",
+            rejection.Message,
+            StringComparison.Ordinal
+        );
     }
 
     private static HostApplicationBuilder Application(Dictionary<string, string?> configuration)

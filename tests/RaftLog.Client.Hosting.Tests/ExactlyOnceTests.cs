@@ -18,13 +18,20 @@ public sealed class ExactlyOnceTests
         var failures = 2;
         ValueTask Work(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
         {
-            if (record.Value != "quiet") output.Add("invoices", record.Key, record.Value);
-            if (record.Value == "large") output.Add("invoices", record.Key, TooLarge);
-            if (record.Value == "nowhere") output.Add("invoices", record.Key, record.Value, new() { Partition = 7 });
-            return record.Value == "bad" || (record.Value == "shaky" && failures-- > 0) ? throw new TimeoutException() : ValueTask.CompletedTask;
+            if (record.Value != "quiet")
+                output.Add("invoices", record.Key, record.Value);
+            if (record.Value == "large")
+                output.Add("invoices", record.Key, TooLarge);
+            if (record.Value == "nowhere")
+                output.Add("invoices", record.Key, record.Value, new() { Partition = 7 });
+            return record.Value == "bad" || (record.Value == "shaky" && failures-- > 0)
+                ? throw new TimeoutException()
+                : ValueTask.CompletedTask;
         }
 
-        await using var application = await Application.StartExactlyOnceAsync(broker.BootstrapServers, Work, static o => o.DeadLetterTopic = "orders.dlq");
+        await using var application = await Application.StartExactlyOnceAsync(broker.BootstrapServers, Work, static o =>
+            o.DeadLetterTopic = "orders.dlq"
+        );
 
         Assert.Equal(["one", "shaky", "two"], await ReadUpToAsync(broker, "two"));
         Assert.Equal(["bad", "large", "nowhere"], await ReadUpToAsync(broker, "nowhere", "orders.dlq"));
@@ -35,17 +42,27 @@ public sealed class ExactlyOnceTests
     [InlineData("TxnOffsetCommit", "UNKNOWN_MEMBER_ID", 1, false)]
     [InlineData("EndTxn", "PRODUCER_FENCED", 2, false)]
     [InlineData("EndTxn", "PRODUCER_FENCED", 2, true)]
-    public async Task A_transaction_that_fails_is_made_again_without_the_handler_unless_it_was_committed(string api, string error, int times, bool isDone)
+    public async Task A_transaction_that_fails_is_made_again_without_the_handler_unless_it_was_committed(
+        string api,
+        string error,
+        int times,
+        bool isDone
+    )
     {
         await using var broker = await StartBrokerAsync("one");
         var (journal, faults) = (new Journal(), broker.Faults);
-        await using var application = await Application.StartExactlyOnceAsync(broker.BootstrapServers, async (record, output, ct) =>
-        {
-            if (record.Value == "two" && isDone) faults.LoseNextAnswer(api);
-            if (record.Value == "two") faults.FailNext(api, error, times);
-            await Copy(record, output, ct);
-            await journal.Write(record, ct);
-        });
+        await using var application = await Application.StartExactlyOnceAsync(
+            broker.BootstrapServers,
+            async (record, output, ct) =>
+            {
+                if (record.Value == "two" && isDone)
+                    faults.LoseNextAnswer(api);
+                if (record.Value == "two")
+                    faults.FailNext(api, error, times);
+                await Copy(record, output, ct);
+                await journal.Write(record, ct);
+            }
+        );
 
         await ReadUpToAsync(broker, "one");
         await broker.SendAsync("orders", "two");
@@ -65,11 +82,16 @@ public sealed class ExactlyOnceTests
         async ValueTask Work(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
         {
             await Copy(record, output, ct);
-            if (record.Value == "stuck") throw new TimeoutException();
+            if (record.Value == "stuck")
+                throw new TimeoutException();
             await journal.Write(record, ct);
         }
 
-        await using (await Application.StartExactlyOnceAsync(broker.BootstrapServers, Work, static o => o.Processing.Ordering = Ordering.None))
+        await using (
+            await Application.StartExactlyOnceAsync(broker.BootstrapServers, Work, static o =>
+                o.Processing.Ordering = Ordering.None
+            )
+        )
             await journal.HasAsync("one", "two");
         Assert.Equal(["one"], await ReadUpToAsync(broker, "one"));
 
@@ -84,19 +106,31 @@ public sealed class ExactlyOnceTests
         await using var broker = await StartBrokerAsync([.. Enumerable.Range(0, Records).Select(static i => $"{i}")]);
         await using var client = new RaftLogClient(broker.BootstrapServers);
         var journal = new Journal();
-        await using var application = await Application.StartExactlyOnceAsync(broker.BootstrapServers, async (record, output, ct) =>
-        {
-            output.Add("attachments", record.Key, TooLarge);
-            await Copy(record, output, ct);
-            await journal.Write(record, ct);
-        });
+        await using var application = await Application.StartExactlyOnceAsync(
+            broker.BootstrapServers,
+            async (record, output, ct) =>
+            {
+                output.Add("attachments", record.Key, TooLarge);
+                await Copy(record, output, ct);
+                await journal.Write(record, ct);
+            }
+        );
 
-        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()) is { Status: HealthStatus.Unhealthy, Description: { } text }
-            && text.Contains("orders-0 is stalled at offset 0", StringComparison.Ordinal));
+        await Waiting.UntilAsync(async () =>
+            (await application.CheckHealthAsync()) is { Status: HealthStatus.Unhealthy, Description: { } text }
+            && text.Contains("orders-0 is stalled at offset 0", StringComparison.Ordinal)
+        );
         Assert.InRange(journal.Values.Length, 1, Records / 2);
-        await client.Admin.AlterTopicConfigAsync("attachments", new Dictionary<string, string?> { ["max.message.bytes"] = "3000000" }, Cancel);
+        await client.Admin.AlterTopicConfigAsync(
+            "attachments",
+            new Dictionary<string, string?> { ["max.message.bytes"] = "3000000" },
+            Cancel
+        );
 
-        Assert.Equal(Enumerable.Range(0, Records).Select(static i => $"{i}"), await ReadUpToAsync(broker, $"{Records - 1}"));
+        Assert.Equal(
+            Enumerable.Range(0, Records).Select(static i => $"{i}"),
+            await ReadUpToAsync(broker, $"{Records - 1}")
+        );
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Healthy);
     }
 
@@ -106,27 +140,35 @@ public sealed class ExactlyOnceTests
     {
         const int Partitions = 4;
         var options = new EmbeddedBrokerOptions { Topics = { ["orders"] = Partitions, ["invoices"] = 1 } };
-        options.Groups["group.consumer.min.heartbeat.interval.ms"] = options.Groups["group.consumer.heartbeat.interval.ms"] = "100";
-        options.Groups["offsets.topic.num.partitions"] = options.Transactions["transaction.state.log.num.partitions"] = "3";
+        options.Groups["group.consumer.min.heartbeat.interval.ms"] = options.Groups[
+            "group.consumer.heartbeat.interval.ms"
+        ] = "100";
+        options.Groups["offsets.topic.num.partitions"] = options.Transactions["transaction.state.log.num.partitions"] =
+            "3";
         await using var cluster = await TestCluster.StartAsync(3, options, Cancel);
         await using var client = new RaftLogClient(cluster.BootstrapServers);
         var producer = client.CreateProducer<string, string>();
         var (sent, working) = (new List<string>(), new ConcurrentDictionary<int, bool>());
-        Task SendUntilAsync(Func<bool> isEnough) => Waiting.UntilAsync(async () =>
-        {
-            sent.Add($"{sent.Count}");
-            for (var p = 0; p < Partitions; p++) await producer.EnqueueAsync("orders", $"{p}", sent[^1], new() { Partition = p }, Cancel);
-            return isEnough();
-        });
+        Task SendUntilAsync(Func<bool> isEnough) =>
+            Waiting.UntilAsync(async () =>
+            {
+                sent.Add($"{sent.Count}");
+                for (var p = 0; p < Partitions; p++)
+                    await producer.EnqueueAsync("orders", $"{p}", sent[^1], new() { Partition = p }, Cancel);
+                return isEnough();
+            });
 
         await using var steady = await Application.StartExactlyOnceAsync(cluster.BootstrapServers, Copy);
         foreach (var node in Enumerable.Range(1, 3))
         {
-            await using var passing = await Application.StartExactlyOnceAsync(cluster.BootstrapServers, (record, output, ct) =>
-            {
-                working[node] = true;
-                return Copy(record, output, ct);
-            });
+            await using var passing = await Application.StartExactlyOnceAsync(
+                cluster.BootstrapServers,
+                (record, output, ct) =>
+                {
+                    working[node] = true;
+                    return Copy(record, output, ct);
+                }
+            );
             await SendUntilAsync(() => working.ContainsKey(node));
             await cluster[node].CrashAsync();
             var restart = cluster[node].StartAgainAsync(Cancel);
@@ -136,8 +178,11 @@ public sealed class ExactlyOnceTests
 
         await SendUntilAsync(static () => true);
         List<ConsumedRecord<string, string>> invoices = [];
-        await Waiting.UntilAsync(async () => (invoices = await cluster[1].ReadRecordsAsync("invoices")).Count(r => r.Value == sent[^1]) >= Partitions);
-        Assert.All(invoices.GroupBy(static r => r.Key, static r => r.Value!), values => Assert.Equal(sent, values)); // no tombstones
+        await Waiting.UntilAsync(async () =>
+            (invoices = await cluster[1].ReadRecordsAsync("invoices")).Count(r => r.Value == sent[^1]) >= Partitions
+        );
+        // no tombstones
+        Assert.All(invoices.GroupBy(static r => r.Key, static r => r.Value!), values => Assert.Equal(sent, values));
     }
 
     private static ValueTask Copy(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
@@ -149,13 +194,28 @@ public sealed class ExactlyOnceTests
     private static async Task<List<string>> ReadUpToAsync(EmbeddedBroker broker, string last, string topic = "invoices")
     {
         List<string> values = [];
-        await Waiting.UntilAsync(async () => (values = await broker.ReadAsync(topic)).Contains(last), $"{topic} has {last}");
+        await Waiting.UntilAsync(
+            async () => (values = await broker.ReadAsync(topic)).Contains(last),
+            $"{topic} has {last}"
+        );
         return values;
     }
 
     private static async Task<EmbeddedBroker> StartBrokerAsync(params string[] orders)
     {
-        var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1, ["orders.dlq"] = 1, ["invoices"] = 1, ["attachments"] = 1 } }, Cancel);
+        var broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                Topics =
+                {
+                    ["orders"] = 1,
+                    ["orders.dlq"] = 1,
+                    ["invoices"] = 1,
+                    ["attachments"] = 1,
+                },
+            },
+            Cancel
+        );
         await broker.SendAsync("orders", orders);
         return broker;
     }

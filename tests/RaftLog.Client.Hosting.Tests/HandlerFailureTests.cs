@@ -20,7 +20,8 @@ public sealed class HandlerFailureTests
         var (journal, middle) = (new Journal(), new TaskCompletionSource());
         await using var application = await Application.StartAsync(broker.BootstrapServers, async (r, ct) =>
         {
-            if (r.Value == Many[100]) await middle.Task.WaitAsync(ct);
+            if (r.Value == Many[100])
+                await middle.Task.WaitAsync(ct);
             await journal.Write(r, ct);
         });
         await journal.HasAsync(Many[99]);
@@ -42,7 +43,8 @@ public sealed class HandlerFailureTests
         var (journal, middle) = (new Journal(), new TaskCompletionSource());
         await using var application = await Application.StartAsync(cluster.BootstrapServers, async (r, ct) =>
         {
-            if (r.Value == Many[100]) await middle.Task.WaitAsync(ct);
+            if (r.Value == Many[100])
+                await middle.Task.WaitAsync(ct);
             await journal.Write(r, ct);
         });
         await journal.HasAsync(Many[99]);
@@ -60,13 +62,18 @@ public sealed class HandlerFailureTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "one", "two");
-        var (first, second, begun, release) = (new Journal(), new Journal(), new TaskCompletionSource(), new TaskCompletionSource());
+        var (first, second, begun, release) = (
+            new Journal(),
+            new Journal(),
+            new TaskCompletionSource(),
+            new TaskCompletionSource()
+        );
         await using (var application = await Application.StartAsync(broker.BootstrapServers, async (r, ct) =>
-        {
-            begun.TrySetResult();
-            await release.Task.WaitAsync(ct);
-            await first.Write(r, ct);
-        }))
+            {
+                begun.TrySetResult();
+                await release.Task.WaitAsync(ct);
+                await first.Write(r, ct);
+            }))
         {
             await begun.Task.WaitAsync(Cancel);
             var stopping = application.StopAsync();
@@ -76,7 +83,8 @@ public sealed class HandlerFailureTests
             await stopping;
         }
 
-        await using (await Application.StartAsync(broker.BootstrapServers, second.Write)) await second.HasAsync("two");
+        await using (await Application.StartAsync(broker.BootstrapServers, second.Write))
+            await second.HasAsync("two");
 
         Assert.Equal(["one"], first.Values);
         Assert.Equal(["two"], second.Values);
@@ -89,25 +97,34 @@ public sealed class HandlerFailureTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "one", "two");
-        var (first, second, begun, release) = (new Journal(), new Journal(), new TaskCompletionSource(), new TaskCompletionSource());
-        await using (await Application.StartAsync(
-            broker.BootstrapServers,
-            async (r, ct) =>
-            {
-                if (r.Value == "two")
+        var (first, second, begun, release) = (
+            new Journal(),
+            new Journal(),
+            new TaskCompletionSource(),
+            new TaskCompletionSource()
+        );
+        await using (
+            await Application.StartAsync(
+                broker.BootstrapServers,
+                async (r, ct) =>
                 {
-                    begun.TrySetResult();
-                    await release.Task.WaitAsync(looksAtToken ? ct : CancellationToken.None);
-                }
+                    if (r.Value == "two")
+                    {
+                        begun.TrySetResult();
+                        await release.Task.WaitAsync(looksAtToken ? ct : CancellationToken.None);
+                    }
 
-                await first.Write(r, ct);
-            },
-            shutdownTime: TimeSpan.FromMilliseconds(100)))
+                    await first.Write(r, ct);
+                },
+                shutdownTime: TimeSpan.FromMilliseconds(100)
+            )
+        )
         {
             await begun.Task.WaitAsync(Cancel);
         }
 
-        await using (await Application.StartAsync(broker.BootstrapServers, second.Write)) await second.HasAsync("two");
+        await using (await Application.StartAsync(broker.BootstrapServers, second.Write))
+            await second.HasAsync("two");
 
         Assert.Equal(["one"], first.Values);
         Assert.Equal(["two"], second.Values);
@@ -121,7 +138,8 @@ public sealed class HandlerFailureTests
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 2 } }, Cancel);
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, string>();
-        for (var i = 0; i < 2; i++) await producer.SendAsync("orders", "key", $"partition {i}", new RecordOptions { Partition = i }, Cancel);
+        for (var i = 0; i < 2; i++)
+            await producer.SendAsync("orders", "key", $"partition {i}", new RecordOptions { Partition = i }, Cancel);
         var (failed, journal) = (new ConcurrentDictionary<string, bool>(), new Journal());
         await using var sick = await Application.StartAsync(
             broker.BootstrapServers,
@@ -134,7 +152,8 @@ public sealed class HandlerFailureTests
             {
                 (o.RetryBackoff, o.RetryBackoffMax) = (TimeSpan.FromHours(1), TimeSpan.FromHours(1));
                 o.Processing = new ProcessingOptions { Ordering = Ordering.None };
-            });
+            }
+        );
         await Waiting.UntilAsync(() => failed.Count == 2);
 
         await using var well = await Application.StartAsync(broker.BootstrapServers, journal.Write);
@@ -152,7 +171,8 @@ public sealed class HandlerFailureTests
             broker.BootstrapServers,
             (r, ct) =>
             {
-                if (r.Value != "bad") return journal.Write(r, ct);
+                if (r.Value != "bad")
+                    return journal.Write(r, ct);
                 failed.TrySetResult();
                 throw new TimeoutException();
             },
@@ -160,11 +180,14 @@ public sealed class HandlerFailureTests
             {
                 (o.RetryBackoff, o.RetryBackoffMax) = (TimeSpan.FromHours(1), TimeSpan.FromHours(1));
                 o.Processing = new ProcessingOptions { Ordering = Ordering.None };
-            });
+            }
+        );
         await failed.Task.WaitAsync(Cancel);
 
         broker.Faults.FailNext("Fetch", "TOPIC_AUTHORIZATION_FAILED"); // which ends the reading at once
-        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Description!.Contains("consuming failed", StringComparison.Ordinal));
+        await Waiting.UntilAsync(async () =>
+            (await application.CheckHealthAsync()).Description!.Contains("consuming failed", StringComparison.Ordinal)
+        );
         await broker.SendAsync("orders", "good");
 
         await journal.HasAsync("good");
@@ -177,12 +200,21 @@ public sealed class HandlerFailureTests
         await broker.SendAsync("orders", "one");
         var (journal, witness, early) = (new Journal(), new Journal(), Array.Empty<string>());
 
-        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, next: new NextService(start: async () =>
-        {
-            // As long as the handler would need.
-            await using (await Application.StartAsync(broker.BootstrapServers, witness.Write, static o => o.GroupId = "witness")) await witness.HasAsync("one");
-            early = journal.Values;
-        }));
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            journal.Write,
+            next: new NextService(start: async () =>
+            {
+                // As long as the handler would need.
+                await using (
+                    await Application.StartAsync(broker.BootstrapServers, witness.Write, static o =>
+                        o.GroupId = "witness"
+                    )
+                )
+                    await witness.HasAsync("one");
+                early = journal.Values;
+            })
+        );
 
         await journal.HasAsync("one");
         Assert.Empty(early);
@@ -191,7 +223,10 @@ public sealed class HandlerFailureTests
     [Fact]
     public async Task An_application_that_fails_to_start_leaves_its_records_to_the_next()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1, ["orders.dlq"] = 1 } }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 1, ["orders.dlq"] = 1 } },
+            Cancel
+        );
         await broker.SendAsync("orders", "one", "two");
         var (journal, begun) = (new Journal(), new TaskCompletionSource());
 
@@ -207,11 +242,13 @@ public sealed class HandlerFailureTests
             {
                 await begun.Task.WaitAsync(Cancel);
                 throw new NotSupportedException();
-            }));
+            })
+        );
         await Waiting.UntilAsync(() => start.IsCompleted);
         await Assert.ThrowsAsync<NotSupportedException>(() => start);
 
-        await using (await Application.StartAsync(broker.BootstrapServers, journal.Write)) await journal.HasAsync("one", "two");
+        await using (await Application.StartAsync(broker.BootstrapServers, journal.Write))
+            await journal.HasAsync("one", "two");
         Assert.Empty(await broker.ReadAsync("orders.dlq"));
     }
 
@@ -230,17 +267,20 @@ public sealed class HandlerFailureTests
                 await release.Task.WaitAsync(ct);
                 await journal.Write(r, ct);
             },
-            static o => o.HandoverTimeMax = TimeSpan.FromMilliseconds(500));
+            static o => o.HandoverTimeMax = TimeSpan.FromMilliseconds(500)
+        );
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await begun.Task.WaitAsync(Cancel);
 
         // The same without a host, which shows that the time is over.
-        await using var consumer = client.CreateConsumer<string, string>(new()
-        {
-            GroupId = "forgotten",
-            Topics = ["orders"],
-            ProcessingTimeMax = TimeSpan.FromSeconds(1),
-        });
+        await using var consumer = client.CreateConsumer<string, string>(
+            new()
+            {
+                GroupId = "forgotten",
+                Topics = ["orders"],
+                ProcessingTimeMax = TimeSpan.FromSeconds(1),
+            }
+        );
         await using var records = consumer.ReadAsync(Cancel).GetAsyncEnumerator(Cancel);
         await records.MoveNextAsync();
         await Waiting.UntilAsync(async () => !await HasMembersAsync("forgotten"));
@@ -250,23 +290,30 @@ public sealed class HandlerFailureTests
         await journal.HasAsync(Many);
         Assert.Equal(Many, journal.Values);
 
-        async Task<bool> HasMembersAsync(string group) => (await client.Admin.DescribeGroupAsync(group, Cancel)).Members.Count > 0;
+        async Task<bool> HasMembersAsync(string group) =>
+            (await client.Admin.DescribeGroupAsync(group, Cancel)).Members.Count > 0;
     }
 
     [Fact]
     public async Task A_record_that_fits_its_topic_only_compressed_reaches_the_dead_letter_topic()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1, ["orders.dlq"] = 1 } }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 1, ["orders.dlq"] = 1 } },
+            Cancel
+        );
         await using var client = new RaftLogClient(broker.BootstrapServers);
         var large = new string('x', 3_000_000);
-        await client.CreateProducer<string, string>(new() { Compression = CompressionCodec.Zstd }).SendAsync("orders", "key", large, ct: Cancel);
+        await client
+            .CreateProducer<string, string>(new() { Compression = CompressionCodec.Zstd })
+            .SendAsync("orders", "key", large, ct: Cancel);
         await broker.SendAsync("orders", "next");
         var journal = new Journal();
 
         await using var application = await Application.StartAsync(
             broker.BootstrapServers,
             (r, ct) => r.Offset == 0 ? throw new InvalidDataException() : journal.Write(r, ct),
-            static o => (o.DeadLetterTopic, o.AttemptsMax) = ("orders.dlq", 1));
+            static o => (o.DeadLetterTopic, o.AttemptsMax) = ("orders.dlq", 1)
+        );
 
         await journal.HasAsync("next");
         Assert.Equal([large], await broker.ReadAsync("orders.dlq"));

@@ -16,10 +16,12 @@ public sealed class HandlerTests
     {
         await using var broker = await StartBrokerAsync("one", "two");
         var (first, second) = (new Journal(), new Journal());
-        await using (await Application.StartAsync(broker.BootstrapServers, first.Write)) await first.HasAsync("one", "two");
+        await using (await Application.StartAsync(broker.BootstrapServers, first.Write))
+            await first.HasAsync("one", "two");
         await broker.SendAsync("orders", "three");
 
-        await using (await Application.StartAsync(broker.BootstrapServers, second.Write)) await second.HasAsync("three");
+        await using (await Application.StartAsync(broker.BootstrapServers, second.Write))
+            await second.HasAsync("three");
 
         Assert.Equal(["three"], second.Values);
     }
@@ -30,7 +32,11 @@ public sealed class HandlerTests
         await using var broker = await StartBrokerAsync("one", "two");
         var (journal, failures) = (new Journal(), 3);
 
-        await using (await Application.StartAsync(broker.BootstrapServers, (r, ct) => failures-- > 0 ? throw new TimeoutException() : journal.Write(r, ct)))
+        await using (
+            await Application.StartAsync(broker.BootstrapServers, (r, ct) =>
+                failures-- > 0 ? throw new TimeoutException() : journal.Write(r, ct)
+            )
+        )
             await journal.HasAsync("one", "two");
 
         Assert.Equal(["one", "two"], journal.Values);
@@ -44,14 +50,24 @@ public sealed class HandlerTests
         await using var producer = client.CreateProducer<byte[], byte[]>();
         RecordHeader[] headers = [new("trace", [0, 255]), new("empty", []), new("none", null)];
         var time = DateTimeOffset.FromUnixTimeMilliseconds(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 1000);
-        await producer.SendAsync("orders", null!, [0xC3, 0x28], new RecordOptions { Headers = headers, Timestamp = time }, Cancel); // no UTF-8
+        // no UTF-8
+        await producer.SendAsync(
+            "orders",
+            null!,
+            [0xC3, 0x28],
+            new RecordOptions { Headers = headers, Timestamp = time },
+            Cancel
+        );
         await producer.SendTombstoneAsync("orders", [], ct: Cancel);
         var journal = new Journal();
 
-        await using (await Application.StartAsync(
-            broker.BootstrapServers,
-            (r, ct) => r.Value == "good" ? journal.Write(r, ct) : throw new TimeoutException("too late"),
-            static o => (o.DeadLetterTopic, o.AttemptsMax) = ("orders.dlq", 3)))
+        await using (
+            await Application.StartAsync(
+                broker.BootstrapServers,
+                (r, ct) => r.Value == "good" ? journal.Write(r, ct) : throw new TimeoutException("too late"),
+                static o => (o.DeadLetterTopic, o.AttemptsMax) = ("orders.dlq", 3)
+            )
+        )
         {
             await broker.SendAsync("orders", "good");
             await journal.HasAsync("good");
@@ -64,14 +80,22 @@ public sealed class HandlerTests
         Assert.Equal(headers.Select(Show), dead[0].Headers.Take(3).Select(Show));
         Assert.Equal(
             [
-                "raftlog-dlq-topic=orders", "raftlog-dlq-partition=0", "raftlog-dlq-offset=0", $"raftlog-dlq-timestamp={time:O}", "raftlog-dlq-group=billing",
-                "raftlog-dlq-attempts=3", "raftlog-dlq-exception=System.TimeoutException", "raftlog-dlq-message=too late",
+                "raftlog-dlq-topic=orders",
+                "raftlog-dlq-partition=0",
+                "raftlog-dlq-offset=0",
+                $"raftlog-dlq-timestamp={time:O}",
+                "raftlog-dlq-group=billing",
+                "raftlog-dlq-attempts=3",
+                "raftlog-dlq-exception=System.TimeoutException",
+                "raftlog-dlq-message=too late",
             ],
-            dead[0].Headers.Skip(3).Select(static h => $"{h.Key}={Encoding.UTF8.GetString(h.Value!)}"));
+            dead[0].Headers.Skip(3).Select(static h => $"{h.Key}={Encoding.UTF8.GetString(h.Value!)}")
+        );
         Assert.Equal([], dead[1].Key!);
         Assert.True(dead[1].IsTombstone);
 
-        static string Show(RecordHeader header) => $"{header.Key}={(header.Value is null ? "null" : Convert.ToHexString(header.Value))}";
+        static string Show(RecordHeader header) =>
+            $"{header.Key}={(header.Value is null ? "null" : Convert.ToHexString(header.Value))}";
     }
 
     [Fact]
@@ -80,14 +104,21 @@ public sealed class HandlerTests
         await using var broker = await StartBrokerAsync("1", "two", "3");
         var (journal, attempts) = (new Journal(), 0);
 
-        await using (await Application.StartAsync(broker.BootstrapServers, Count, static o => (o.DeadLetterTopic, o.ValueDeserializer) = ("orders.dlq", new Digits())))
+        await using (
+            await Application.StartAsync(broker.BootstrapServers, Count, static o =>
+                (o.DeadLetterTopic, o.ValueDeserializer) = ("orders.dlq", new Digits())
+            )
+        )
             await journal.HasAsync("1", "3");
 
         Assert.Equal(["1", "3"], journal.Values);
         Assert.Equal(2, attempts);
         var dead = Assert.Single(await broker.ReadRecordsAsync("orders.dlq"));
         Assert.Equal("two", dead.Value);
-        Assert.Equal("1", Encoding.UTF8.GetString(dead.Headers.Single(static h => h.Key == DeadLetterHeaders.Attempts).Value!));
+        Assert.Equal(
+            "1",
+            Encoding.UTF8.GetString(dead.Headers.Single(static h => h.Key == DeadLetterHeaders.Attempts).Value!)
+        );
 
         ValueTask Count(ConsumedRecord<string, string> record, CancellationToken ct)
         {
@@ -102,7 +133,9 @@ public sealed class HandlerTests
         await using var broker = await StartBrokerAsync("1", "2");
         var (journal, registry) = (new Journal(), new Registry(failures: 4));
 
-        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, o => (o.DeadLetterTopic, o.ValueDeserializer) = ("orders.dlq", registry));
+        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, o =>
+            (o.DeadLetterTopic, o.ValueDeserializer) = ("orders.dlq", registry)
+        );
 
         await journal.HasAsync("1", "2");
         Assert.Equal(["1", "2"], journal.Values);
@@ -115,14 +148,24 @@ public sealed class HandlerTests
         string[] values = [.. Enumerable.Range(0, 40).Select(static i => $"word {i}")];
         await using var broker = await StartBrokerAsync(values);
         var (first, second) = (new Journal(), new Journal());
-        await using (var application = await Application.StartAsync(
-            broker.BootstrapServers, first.Write, static o => (o.DeadLetterTopic, o.UnreadableMax, o.ValueDeserializer) = ("orders.dlq", 5, new Digits())))
+        await using (
+            var application = await Application.StartAsync(broker.BootstrapServers, first.Write, static o =>
+                (o.DeadLetterTopic, o.UnreadableMax, o.ValueDeserializer) = ("orders.dlq", 5, new Digits())
+            )
+        )
         {
-            await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy);
-            Assert.Contains("which cannot be deserialized, like every record before it", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
+            await Waiting.UntilAsync(async () =>
+                (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy
+            );
+            Assert.Contains(
+                "which cannot be deserialized, like every record before it",
+                (await application.CheckHealthAsync()).Description,
+                StringComparison.Ordinal
+            );
         }
 
-        await using (await Application.StartAsync(broker.BootstrapServers, second.Write)) await second.HasAsync(values[5..]);
+        await using (await Application.StartAsync(broker.BootstrapServers, second.Write))
+            await second.HasAsync(values[5..]);
 
         Assert.Equal(values[..5], await broker.ReadAsync("orders.dlq"));
         Assert.Empty(first.Values);
@@ -133,7 +176,9 @@ public sealed class HandlerTests
     {
         await using var broker = await StartBrokerAsync();
         var journal = new Journal();
-        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, static o => o.Topics = ["ordres"]);
+        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, static o =>
+            o.Topics = ["ordres"]
+        );
 
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
         Assert.Equal("Work: missing topic ordres", (await application.CheckHealthAsync()).Description);
@@ -147,10 +192,18 @@ public sealed class HandlerTests
     {
         await using var broker = await StartBrokerAsync();
         var log = new RecordingLogs();
-        await using var application = await Application.StartAsync(broker.BootstrapServers, new Journal().Write, static o => o.DeadLetterTopic = "orders.dql", log: log);
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            new Journal().Write,
+            static o => o.DeadLetterTopic = "orders.dql",
+            log: log
+        );
 
-        await Waiting.UntilAsync(() => log.Has(
-            "Warning: Work: dead-letter topic orders.dql does not exist. Unless a broker creates it, a failing record will block later records"));
+        await Waiting.UntilAsync(() =>
+            log.Has(
+                "Warning: Work: dead-letter topic orders.dql does not exist. Unless a broker creates it, a failing record will block later records"
+            )
+        );
         Assert.Equal(HealthStatus.Healthy, (await application.CheckHealthAsync()).Status);
     }
 
@@ -163,14 +216,23 @@ public sealed class HandlerTests
             broker.BootstrapServers,
             async (r, ct) =>
             {
-                if (r.Value == "slow") await release.Task.WaitAsync(ct);
+                if (r.Value == "slow")
+                    await release.Task.WaitAsync(ct);
                 await journal.Write(r, ct);
             },
-            static o => (o.StuckAfter, o.Processing) = (TimeSpan.FromMilliseconds(1), new ProcessingOptions { Ordering = Ordering.None }));
+            static o =>
+                (o.StuckAfter, o.Processing) = (
+                    TimeSpan.FromMilliseconds(1),
+                    new ProcessingOptions { Ordering = Ordering.None }
+                )
+        );
         await journal.HasAsync("quick");
 
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
-        Assert.Matches("^Work may be stuck. It has been working on orders-0 at offset 0 for 00:0[0-9]:[0-9]{2}$", (await application.CheckHealthAsync()).Description);
+        Assert.Matches(
+            "^Work may be stuck. It has been working on orders-0 at offset 0 for 00:0[0-9]:[0-9]{2}$",
+            (await application.CheckHealthAsync()).Description
+        );
 
         release.SetResult();
         await journal.HasAsync("slow");
@@ -183,15 +245,33 @@ public sealed class HandlerTests
         await using var broker = await StartBrokerAsync("bad", "good");
         var (first, second) = (new Journal(), new Journal());
         broker.Faults.FailNext("Produce", "TOPIC_AUTHORIZATION_FAILED", times: 10_000);
-        await using (var application = await Application.StartAsync(broker.BootstrapServers, (r, ct) => Work(first, r, ct), WithDeadLetters))
+        await using (
+            var application = await Application.StartAsync(
+                broker.BootstrapServers,
+                (r, ct) => Work(first, r, ct),
+                WithDeadLetters
+            )
+        )
         {
-            await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy);
-            Assert.StartsWith("Work: orders-0 is stalled at offset 0, which cannot be written to orders.dlq: ", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
+            await Waiting.UntilAsync(async () =>
+                (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy
+            );
+            Assert.StartsWith(
+                "Work: orders-0 is stalled at offset 0, which cannot be written to orders.dlq: ",
+                (await application.CheckHealthAsync()).Description,
+                StringComparison.Ordinal
+            );
         }
 
         Assert.Empty(first.Values);
         await broker.Faults.HealAsync();
-        await using (var application = await Application.StartAsync(broker.BootstrapServers, (r, ct) => Work(second, r, ct), WithDeadLetters))
+        await using (
+            var application = await Application.StartAsync(
+                broker.BootstrapServers,
+                (r, ct) => Work(second, r, ct),
+                WithDeadLetters
+            )
+        )
         {
             await second.HasAsync("good");
             Assert.Equal(HealthStatus.Healthy, (await application.CheckHealthAsync()).Status);
@@ -199,7 +279,8 @@ public sealed class HandlerTests
 
         Assert.Equal(["bad"], await broker.ReadAsync("orders.dlq"));
 
-        static void WithDeadLetters(HandlerOptions<string, string> options) => (options.DeadLetterTopic, options.AttemptsMax) = ("orders.dlq", 1);
+        static void WithDeadLetters(HandlerOptions<string, string> options) =>
+            (options.DeadLetterTopic, options.AttemptsMax) = ("orders.dlq", 1);
 
         static ValueTask Work(Journal journal, ConsumedRecord<string, string> record, CancellationToken ct) =>
             record.Value == "bad" ? throw new FormatException() : journal.Write(record, ct);
@@ -210,8 +291,11 @@ public sealed class HandlerTests
     {
         await using var broker = await StartBrokerAsync("bad", "good");
         var (journal, isMended) = (new Journal(), false);
-        await using var application = await Application.StartAsync(
-            broker.BootstrapServers, (r, ct) => r.Value == "bad" && !Volatile.Read(ref isMended) ? throw new FormatException("no sum") : journal.Write(r, ct));
+        await using var application = await Application.StartAsync(broker.BootstrapServers, (r, ct) =>
+            r.Value == "bad" && !Volatile.Read(ref isMended)
+                ? throw new FormatException("no sum")
+                : journal.Write(r, ct)
+        );
 
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy);
         var sick = await application.CheckHealthAsync();
@@ -233,21 +317,37 @@ public sealed class HandlerTests
         var health = await application.CheckHealthAsync();
 
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
-        Assert.StartsWith($"Connecting to {broker.BootstrapServers} failed", health.Description, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Connecting to {broker.BootstrapServers} failed",
+            health.Description,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task A_handler_that_lacks_something_ends_the_start()
     {
-        var nameless = await Assert.ThrowsAsync<InvalidOperationException>(() => Application.StartAsync("localhost", new Journal().Write, static o => o.GroupId = ""));
-        var looping = await Assert.ThrowsAsync<InvalidOperationException>(() => Application.StartAsync("localhost", new Journal().Write, static o => o.DeadLetterTopic = "orders"));
+        var nameless = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Application.StartAsync("localhost", new Journal().Write, static o => o.GroupId = "")
+        );
+        var looping = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Application.StartAsync("localhost", new Journal().Write, static o => o.DeadLetterTopic = "orders")
+        );
         var builder = new HostApplicationBuilder();
-        builder.Services.AddRaftLog(static _ => { }).AddHandler<Application.Work, string, string>(static o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
+        builder
+            .Services.AddRaftLog(static _ => { })
+            .AddHandler<Application.Work, string, string>(static o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
         using var host = builder.Build();
         var orphan = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("AddHandler<Work, String, String>: GroupId is empty: set it to the consumer group's id.", nameless.Message);
-        Assert.Equal("AddHandler<Work, String, String>: DeadLetterTopic is orders, which is one of Topics: a failing record would be redelivered forever.", looping.Message);
+        Assert.Equal(
+            "AddHandler<Work, String, String>: GroupId is empty: set it to the consumer group's id.",
+            nameless.Message
+        );
+        Assert.Equal(
+            "AddHandler<Work, String, String>: DeadLetterTopic is orders, which is one of Topics: a failing record would be redelivered forever.",
+            looping.Message
+        );
         Assert.Contains("Unable to resolve service", orphan.Message, StringComparison.Ordinal);
     }
 
@@ -255,14 +355,18 @@ public sealed class HandlerTests
     public async Task Resolving_an_unregistered_producer_explains_how_to_register_it()
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddRaftLog("eu", static _ => { })
+        builder
+            .Services.AddRaftLog("eu", static _ => { })
             .AddProducer<string, byte[]>()
             .AddHandler<Forwarding, string, string>(static o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
         using var host = builder.Build();
 
         var rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("Forwarding requires a Producer<String, String>, but none is registered. Call AddRaftLog(\"eu\", …).AddProducer<String, String>().", rejection.Message);
+        Assert.Equal(
+            "Forwarding requires a Producer<String, String>, but none is registered. Call AddRaftLog(\"eu\", …).AddProducer<String, String>().",
+            rejection.Message
+        );
     }
 
     private static async Task<EmbeddedBroker> StartBrokerAsync(params string[] values)
@@ -276,11 +380,13 @@ public sealed class HandlerTests
     {
         await using var reader = client.CreateReader<byte[], byte[]>("orders.dlq");
         var records = new List<ConsumedRecord<byte[], byte[]>>();
-        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel)) records.Add(record);
+        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel))
+            records.Add(record);
         return records;
     }
 
-    private sealed class Forwarding([FromKeyedServices("eu")] Producer<string, string> producer) : IRecordHandler<string, string>
+    private sealed class Forwarding([FromKeyedServices("eu")] Producer<string, string> producer)
+        : IRecordHandler<string, string>
     {
         public async ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct) =>
             await producer.SendAsync("forwarded", record.Key!, record.Value!, ct: ct);
@@ -292,12 +398,16 @@ public sealed class HandlerTests
         private int _left = failures;
 
         public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
-            Interlocked.Decrement(ref _left) >= 0 ? throw new AggregateException(new HttpRequestException()) : Encoding.UTF8.GetString(data);
+            Interlocked.Decrement(ref _left) >= 0
+                ? throw new AggregateException(new HttpRequestException())
+                : Encoding.UTF8.GetString(data);
     }
 
     private sealed class Digits : IDeserializer<string>
     {
         public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
-            data.ContainsAnyExceptInRange((byte)'0', (byte)'9') ? throw new FormatException("not a number") : Encoding.UTF8.GetString(data);
+            data.ContainsAnyExceptInRange((byte)'0', (byte)'9')
+                ? throw new FormatException("not a number")
+                : Encoding.UTF8.GetString(data);
     }
 }

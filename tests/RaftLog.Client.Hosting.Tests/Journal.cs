@@ -17,10 +17,12 @@ internal sealed class Journal
 
     internal ValueTask WriteAll(IReadOnlyList<ConsumedRecord<string, string>> records)
     {
-        foreach (var record in records) _values.Enqueue(record.Value!); // likewise
+        foreach (var record in records)
+            _values.Enqueue(record.Value!); // likewise
         return ValueTask.CompletedTask;
     }
 
     /// <summary>Waits until each of these is there, in whatever order, and maybe more than once.</summary>
-    internal Task HasAsync(params string[] values) => Waiting.UntilAsync(() => values.All(_values.Contains), $"{string.Join(", ", values)} are handled");
+    internal Task HasAsync(params string[] values) =>
+        Waiting.UntilAsync(() => values.All(_values.Contains), $"{string.Join(", ", values)} are handled");
 }

@@ -12,25 +12,49 @@ public sealed class MiddlewareTests
         await using var broker = await Records.StartBrokerAsync("one");
         var (traces, other) = (new ConcurrentQueue<string>(), new Journal());
 
-        await using (await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog => raftLog
-            .AddMiddleware<Outer, FailsOnce>()
-            .AddHandler<FailsOnce, string, string>(static o => Application.Configure(o, null))
-            .AddHandler<Application.Work, string, string>(static o => (o.GroupId, o.Topics) = ("other", ["orders"]))
-            .AddMiddleware<Inner>()
-            .Services.AddScoped<Steps>().AddSingleton(traces).AddSingleton<Func<ConsumedRecord<string, string>, CancellationToken, ValueTask>>(other.Write)))
+        await using (
+            await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog =>
+                raftLog
+                    .AddMiddleware<Outer, FailsOnce>()
+                    .AddHandler<FailsOnce, string, string>(static o => Application.Configure(o, null))
+                    .AddHandler<Application.Work, string, string>(static o =>
+                        (o.GroupId, o.Topics) = ("other", ["orders"])
+                    )
+                    .AddMiddleware<Inner>()
+                    .Services.AddScoped<Steps>()
+                    .AddSingleton(traces)
+                    .AddSingleton<Func<ConsumedRecord<string, string>, CancellationToken, ValueTask>>(other.Write)
+            )
+        )
         {
             await Waiting.UntilAsync(() => traces.Count == 2);
             await other.HasAsync("one");
         }
 
-        Assert.Equal(["FailsOnce billing one 1, inner, handler", "FailsOnce billing one 2, inner, handler, inner done"], traces);
+        Assert.Equal(
+            ["FailsOnce billing one 1, inner, handler", "FailsOnce billing one 2, inner, handler, inner done"],
+            traces
+        );
     }
 
     [Fact]
     public async Task Middleware_decides_the_outcome_and_only_the_last_successful_call_has_output()
     {
-        await using var broker = await Records.StartBrokerAsync("filtered", "swallowed", "translated", "cancelled", "twice", "undone", "unreadable", "good");
-        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work = static (r, output, ct) =>
+        await using var broker = await Records.StartBrokerAsync(
+            "filtered",
+            "swallowed",
+            "translated",
+            "cancelled",
+            "twice",
+            "undone",
+            "unreadable",
+            "good"
+        );
+        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work = static (
+            r,
+            output,
+            ct
+        ) =>
         {
             output.Add("invoices", r.Key, r.Value);
             ct.ThrowIfCancellationRequested();
@@ -38,19 +62,31 @@ public sealed class MiddlewareTests
         };
 
         await using (await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog => raftLog
-            .AddMiddleware<Swallows>()
-            .AddMiddleware<ActsOnValue>()
-            .AddExactlyOnceHandler<Application.Transform, string, string>(static o => Application.Configure(o, static o =>
-            {
-                (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = ("orders.dlq", 2, new FailingDeserializer());
-                o.RetryRules = [RetryRule.DeadLetter<NotSupportedException>(), RetryRule.Skip<FormatException>()];
-            }))
-            .Services.AddSingleton(work)))
+                    .AddMiddleware<Swallows>()
+                    .AddMiddleware<ActsOnValue>()
+                    .AddExactlyOnceHandler<Application.Transform, string, string>(static o =>
+                        Application.Configure(o, static o =>
+                        {
+                            (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = (
+                                "orders.dlq",
+                                2,
+                                new FailingDeserializer()
+                            );
+                            o.RetryRules =
+                            [
+                                RetryRule.DeadLetter<NotSupportedException>(),
+                                RetryRule.Skip<FormatException>(),
+                            ];
+                        })
+                    )
+                    .Services.AddSingleton(work)))
         {
             await Waiting.UntilAsync(async () => await broker.CommittedAsync() == 8);
         }
 
-        await Waiting.UntilAsync(async () => (await broker.ReadAsync("invoices")).Contains("good") && (await broker.DeadLettersAsync()).Count >= 2);
+        await Waiting.UntilAsync(async () =>
+            (await broker.ReadAsync("invoices")).Contains("good") && (await broker.DeadLettersAsync()).Count >= 2
+        );
         Assert.Equal(["twice", "good"], await broker.ReadAsync("invoices"));
         Assert.Equal(["translated:1", "cancelled:2"], await broker.DeadLettersAsync());
     }
@@ -60,16 +96,29 @@ public sealed class MiddlewareTests
     {
         await using var broker = await Records.StartBrokerAsync();
 
-        Assert.Contains(nameof(Steps), await FailureAsync(static raftLog => raftLog.AddMiddleware<Inner>()), StringComparison.Ordinal);
+        Assert.Contains(
+            nameof(Steps),
+            await FailureAsync(static raftLog => raftLog.AddMiddleware<Inner>()),
+            StringComparison.Ordinal
+        );
         Assert.StartsWith(
             "AddMiddleware<Swallows, FailsOnce>: FailsOnce is not a handler of this cluster.",
             await FailureAsync(static raftLog => raftLog.AddMiddleware<Swallows, FailsOnce>()),
-            StringComparison.Ordinal);
+            StringComparison.Ordinal
+        );
 
-        async Task<string> FailureAsync(Func<RaftLogBuilder, RaftLogBuilder> add) => (await Assert.ThrowsAsync<InvalidOperationException>(
-            () => Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog => add(raftLog)
-                .AddHandler<Application.Work, string, string>(static o => Application.Configure(o, null))
-                .Services.AddSingleton<Func<ConsumedRecord<string, string>, CancellationToken, ValueTask>>(new Journal().Write)))).Message;
+        async Task<string> FailureAsync(Func<RaftLogBuilder, RaftLogBuilder> add) =>
+            (
+                await Assert.ThrowsAsync<InvalidOperationException>(() =>
+                    Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog =>
+                        add(raftLog)
+                            .AddHandler<Application.Work, string, string>(static o => Application.Configure(o, null))
+                            .Services.AddSingleton<Func<ConsumedRecord<string, string>, CancellationToken, ValueTask>>(
+                                new Journal().Write
+                            )
+                    )
+                )
+            ).Message;
     }
 
     /// <summary>The steps of one scope.</summary>
@@ -86,9 +135,15 @@ public sealed class MiddlewareTests
 
     internal sealed class Outer(Steps steps, ConcurrentQueue<string> traces) : IHandlerMiddleware
     {
-        public async ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
         {
-            steps.Add($"{context.HandlerType.Name} {context.GroupId} {context.Records.Single().Value} {context.Attempt}");
+            steps.Add(
+                $"{context.HandlerType.Name} {context.GroupId} {context.Records.Single().Value} {context.Attempt}"
+            );
             try
             {
                 await next(ct);
@@ -102,7 +157,11 @@ public sealed class MiddlewareTests
 
     internal sealed class Inner(Steps steps) : IHandlerMiddleware
     {
-        public async ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
         {
             steps.Add("inner");
             await next(ct);
@@ -112,7 +171,11 @@ public sealed class MiddlewareTests
 
     internal sealed class Swallows : IHandlerMiddleware
     {
-        public async ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
         {
             try
             {
@@ -127,14 +190,22 @@ public sealed class MiddlewareTests
 
     internal sealed class ActsOnValue : IHandlerMiddleware
     {
-        public async ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
         {
             var value = context.Records[0].Value as string;
-            if (value == "filtered") return;
+            if (value == "filtered")
+                return;
             await next(value == "cancelled" ? new CancellationToken(canceled: true) : ct);
-            if (value == "twice") await next(ct);
-            if (value == "translated") throw new NotSupportedException();
-            if (value == "undone") throw new IOException();
+            if (value == "twice")
+                await next(ct);
+            if (value == "translated")
+                throw new NotSupportedException();
+            if (value == "undone")
+                throw new IOException();
         }
     }
 }

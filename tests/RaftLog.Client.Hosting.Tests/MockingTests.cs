@@ -11,35 +11,50 @@ public sealed class MockingTests
     [Fact]
     public async Task The_admin_client_of_each_cluster_is_injected_as_its_interface()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            cancellationToken: TestContext.Current.CancellationToken
+        );
         var services = new ServiceCollection();
         services.AddRaftLog(o => o.BootstrapServers = broker.BootstrapServers);
         services.AddRaftLog("eu", o => o.BootstrapServers = broker.BootstrapServers);
         await using var provider = services.BuildServiceProvider();
 
-        Assert.Same(provider.GetRequiredService<RaftLogClient>().Admin, provider.GetRequiredService<IRaftLogAdminClient>());
-        Assert.Same(provider.GetRequiredKeyedService<RaftLogClient>("eu").Admin, provider.GetRequiredKeyedService<IRaftLogAdminClient>("eu"));
+        Assert.Same(
+            provider.GetRequiredService<RaftLogClient>().Admin,
+            provider.GetRequiredService<IRaftLogAdminClient>()
+        );
+        Assert.Same(
+            provider.GetRequiredKeyedService<RaftLogClient>("eu").Admin,
+            provider.GetRequiredKeyedService<IRaftLogAdminClient>("eu")
+        );
     }
 
     [Fact]
-    public void The_admin_interface_has_every_public_method_of_the_admin_client() => Assert.Empty(
-        typeof(AdminClient).GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
-            .Except(typeof(AdminClient).GetInterfaceMap(typeof(IRaftLogAdminClient)).TargetMethods));
+    public void The_admin_interface_has_every_public_method_of_the_admin_client() =>
+        Assert.Empty(
+            typeof(AdminClient)
+                .GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
+                .Except(typeof(AdminClient).GetInterfaceMap(typeof(IRaftLogAdminClient)).TargetMethods)
+        );
 
     [Fact]
     public void A_mock_can_create_every_result_of_the_admin_client()
     {
         var results = new HashSet<Type>();
-        foreach (var method in typeof(IRaftLogAdminClient).GetMethods()) Collect(method.ReturnType);
+        foreach (var method in typeof(IRaftLogAdminClient).GetMethods())
+            Collect(method.ReturnType);
 
         Assert.Contains(typeof(PartitionDescription), results);
         Assert.DoesNotContain(results, static t => t.IsClass && t.GetConstructors().Length == 0);
 
         void Collect(Type type)
         {
-            foreach (var argument in type.GenericTypeArguments) Collect(argument);
-            if (type.Assembly != typeof(AdminClient).Assembly || !results.Add(type)) return;
-            foreach (var property in type.GetProperties()) Collect(property.PropertyType);
+            foreach (var argument in type.GenericTypeArguments)
+                Collect(argument);
+            if (type.Assembly != typeof(AdminClient).Assembly || !results.Add(type))
+                return;
+            foreach (var property in type.GetProperties())
+                Collect(property.PropertyType);
         }
     }
 
@@ -48,11 +63,18 @@ public sealed class MockingTests
     {
         var cause = new IOException();
         var plain = new RaftLogException(ErrorCode.NotEnoughReplicas);
-        var fenced = new RaftLogException(ErrorCode.ProducerFenced, "fenced", cause) { IsFatal = true, Where = "node1:9092" };
+        var fenced = new RaftLogException(ErrorCode.ProducerFenced, "fenced", cause)
+        {
+            IsFatal = true,
+            Where = "node1:9092",
+        };
 
         Assert.Equal((ErrorCode.NotEnoughReplicas, true, false), (plain.ErrorCode, plain.IsRetriable, plain.IsFatal));
         Assert.Contains("replicas", plain.Message, StringComparison.Ordinal);
-        Assert.Equal(("fenced", false, true, "node1:9092"), (fenced.Message, fenced.IsRetriable, fenced.IsFatal, fenced.Where));
+        Assert.Equal(
+            ("fenced", false, true, "node1:9092"),
+            (fenced.Message, fenced.IsRetriable, fenced.IsFatal, fenced.Where)
+        );
         Assert.Same(cause, fenced.InnerException);
     }
 }

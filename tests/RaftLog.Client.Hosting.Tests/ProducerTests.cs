@@ -16,13 +16,16 @@ public sealed class ProducerTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddRaftLog(o => o.BootstrapServers = broker.BootstrapServers)
+        builder
+            .Services.AddRaftLog(o => o.BootstrapServers = broker.BootstrapServers)
             .AddProducer<Uri, string>(static o => o.KeySerializer = new Address())
             .AddProducer<Uri, string>(static o => o.Linger = TimeSpan.Zero);
         using var host = builder.Build();
         await host.StartAsync(Cancel);
 
-        await host.Services.GetRequiredService<Producer<Uri, string>>().SendAsync("orders", new Uri("shop:7"), "tea", ct: Cancel);
+        await host
+            .Services.GetRequiredService<Producer<Uri, string>>()
+            .SendAsync("orders", new Uri("shop:7"), "tea", ct: Cancel);
 
         Assert.Equal("shop:7", Assert.Single(await broker.ReadRecordsAsync("orders")).Key);
         await host.StopAsync(Cancel);
@@ -35,26 +38,32 @@ public sealed class ProducerTests
         var logs = new RecordingLogs();
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.Configure<HostOptions>(static o => o.ShutdownTimeout = TimeSpan.FromMilliseconds(100));
-        builder.Services.AddRaftLog(o => (o.BootstrapServers, o.LoggerFactory) = (broker.BootstrapServers, logs))
-            .AddProducer<string, string>(static o => (o.DeliveryTimeout, o.DisposeTimeout) = (TimeSpan.FromHours(1), TimeSpan.FromHours(1)));
+        builder
+            .Services.AddRaftLog(o => (o.BootstrapServers, o.LoggerFactory) = (broker.BootstrapServers, logs))
+            .AddProducer<string, string>(static o =>
+                (o.DeliveryTimeout, o.DisposeTimeout) = (TimeSpan.FromHours(1), TimeSpan.FromHours(1))
+            );
         var host = builder.Build();
         await host.StartAsync(Cancel);
         var producer = host.Services.GetRequiredService<Producer<string, string>>();
         await producer.SendAsync("orders", "o-1", "tea", ct: Cancel);
         await broker.StopAsync();
 
-        for (var i = 0; i < 3; i++) await producer.EnqueueAsync("orders", "o-2", "coffee", ct: Cancel);
+        for (var i = 0; i < 3; i++)
+            await producer.EnqueueAsync("orders", "o-2", "coffee", ct: Cancel);
         await host.StopAsync(Cancel);
         await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1), Cancel);
 
         Assert.StartsWith(
             "3 enqueued records were not delivered before the producer was disposed. First failure: Sending to orders-0 failed",
             Assert.Single(logs.Of(LogLevel.Error)),
-            StringComparison.Ordinal);
+            StringComparison.Ordinal
+        );
     }
 
     private sealed class Address : ISerializer<Uri>
     {
-        public void Serialize(Uri value, IBufferWriter<byte> writer, in SerializationContext context) => writer.Write(Encoding.UTF8.GetBytes(value.ToString()));
+        public void Serialize(Uri value, IBufferWriter<byte> writer, in SerializationContext context) =>
+            writer.Write(Encoding.UTF8.GetBytes(value.ToString()));
     }
 }

@@ -16,41 +16,47 @@ public sealed class ReadmeTests
         string[] args = ["--RaftLog:BootstrapServers=node1:9092"];
 
         var builder = Host.CreateApplicationBuilder(args);
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
-            .AddProducer<string, string>();
+        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog")).AddProducer<string, string>();
 
         builder.Services.Configure<RaftLogClientOptions>(o => o.RetryBackoffMax = TimeSpan.FromSeconds(5));
 
         using var host = builder.Build();
         Assert.NotNull(host.Services.GetRequiredService<Producer<string, string>>());
-        Assert.Equal(TimeSpan.FromSeconds(5), host.Services.GetRequiredService<IOptions<RaftLogClientOptions>>().Value.RetryBackoffMax);
+        Assert.Equal(
+            TimeSpan.FromSeconds(5),
+            host.Services.GetRequiredService<IOptions<RaftLogClientOptions>>().Value.RetryBackoffMax
+        );
     }
 
     [Fact]
-    public Task Code_for_a_handler_works() => AssertBillsAsync(builder =>
-    {
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
-            .AddProducer<string, string>()
-            .AddHandler<BillOrders, string, string>(o =>
-            {
-                o.GroupId = "billing";
-                o.Topics = ["orders"];
-                o.DeadLetterTopic = "orders.dlq";
-            })
-            .AddHealthCheck();
-    });
+    public Task Code_for_a_handler_works() =>
+        AssertBillsAsync(builder =>
+        {
+            builder
+                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .AddProducer<string, string>()
+                .AddHandler<BillOrders, string, string>(o =>
+                {
+                    o.GroupId = "billing";
+                    o.Topics = ["orders"];
+                    o.DeadLetterTopic = "orders.dlq";
+                })
+                .AddHealthCheck();
+        });
 
     [Fact]
-    public Task Code_for_exactly_once_works() => AssertBillsAsync(builder =>
-    {
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
-            .AddExactlyOnceHandler<BillOnce, string, string>(o =>
-            {
-                o.GroupId = "billing";
-                o.Topics = ["orders"];
-                o.DeadLetterTopic = "orders.dlq";
-            });
-    });
+    public Task Code_for_exactly_once_works() =>
+        AssertBillsAsync(builder =>
+        {
+            builder
+                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .AddExactlyOnceHandler<BillOnce, string, string>(o =>
+                {
+                    o.GroupId = "billing";
+                    o.Topics = ["orders"];
+                    o.DeadLetterTopic = "orders.dlq";
+                });
+        });
 
     [Fact]
     public void Code_for_retry_rules_is_valid()
@@ -60,8 +66,13 @@ public sealed class ReadmeTests
         o.DeadLetterTopic = "orders.dlq";
         o.RetryRules =
         [
-            RetryRule.RetryForever<HttpRequestException>(e => e.StatusCode is null or HttpStatusCode.ServiceUnavailable),
-            RetryRule.Retry<TimeoutException>(attemptsMax: 10) with { RetryBackoff = TimeSpan.FromSeconds(5) },
+            RetryRule.RetryForever<HttpRequestException>(e =>
+                e.StatusCode is null or HttpStatusCode.ServiceUnavailable
+            ),
+            RetryRule.Retry<TimeoutException>(attemptsMax: 10) with
+            {
+                RetryBackoff = TimeSpan.FromSeconds(5),
+            },
             RetryRule.DeadLetter<ArgumentException>(),
             RetryRule.Skip<JsonException>(),
         ];
@@ -70,23 +81,28 @@ public sealed class ReadmeTests
     }
 
     [Fact]
-    public Task Code_for_middleware_works() => AssertBillsAsync(builder =>
-    {
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
-            .AddProducer<string, string>()
-            .AddMiddleware<AttemptTimeout>()
-            .AddHandler<BillOrders, string, string>(o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
-    });
+    public Task Code_for_middleware_works() =>
+        AssertBillsAsync(builder =>
+        {
+            builder
+                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .AddProducer<string, string>()
+                .AddMiddleware<AttemptTimeout>()
+                .AddHandler<BillOrders, string, string>(o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
+        });
 
     [Fact]
-    public Task Code_for_batches_works() => AssertBillsAsync(builder =>
-    {
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
-            .AddProducer<string, string>()
-            .AddBatchHandler<BillInBatches, string, string>(
-                o => (o.GroupId, o.Topics, o.DeadLetterTopic) = ("billing", ["orders"], "orders.dlq"),
-                new BatchOptions { MaxRecords = 100, MaxWait = TimeSpan.FromMilliseconds(50) });
-    });
+    public Task Code_for_batches_works() =>
+        AssertBillsAsync(builder =>
+        {
+            builder
+                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .AddProducer<string, string>()
+                .AddBatchHandler<BillInBatches, string, string>(
+                    o => (o.GroupId, o.Topics, o.DeadLetterTopic) = ("billing", ["orders"], "orders.dlq"),
+                    new BatchOptions { MaxRecords = 100, MaxWait = TimeSpan.FromMilliseconds(50) }
+                );
+        });
 
     [Fact]
     public void Code_for_several_clusters_works()
@@ -98,16 +114,24 @@ public sealed class ReadmeTests
         builder.Services.AddRaftLog("us", builder.Configuration.GetSection("RaftLog:Us")).AddProducer<string, string>();
 
         using var host = builder.Build();
-        Assert.NotSame(host.Services.GetRequiredKeyedService<Producer<string, string>>("eu"), host.Services.GetRequiredKeyedService<Producer<string, string>>("us"));
+        Assert.NotSame(
+            host.Services.GetRequiredKeyedService<Producer<string, string>>("eu"),
+            host.Services.GetRequiredKeyedService<Producer<string, string>>("us")
+        );
     }
 
     [Fact]
     public void The_readme_shows_no_other_code() =>
-        ReadmeCode.AssertRuns("clients/RaftLog.Client.Hosting/README.md", "tests/RaftLog.Client.Hosting.Tests/ReadmeTests.cs");
+        ReadmeCode.AssertRuns(
+            "clients/RaftLog.Client.Hosting/README.md",
+            "tests/RaftLog.Client.Hosting.Tests/ReadmeTests.cs"
+        );
 
     private static async Task AssertBillsAsync(Action<HostApplicationBuilder> add)
     {
-        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            cancellationToken: TestContext.Current.CancellationToken
+        );
         await broker.SendAsync("orders", "one coffee");
         string[] args = [$"--RaftLog:BootstrapServers={broker.BootstrapServers}"];
         var builder = Host.CreateApplicationBuilder(args);
@@ -129,7 +153,11 @@ public sealed class ReadmeTests
 
     public sealed class AttemptTimeout : IHandlerMiddleware
     {
-        public async ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
         {
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
             timeout.CancelAfter(TimeSpan.FromSeconds(30));
@@ -141,7 +169,8 @@ public sealed class ReadmeTests
     {
         public async ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, string>> records, CancellationToken ct)
         {
-            foreach (var record in records) await invoices.EnqueueAsync("invoices", record.Key!, $"invoice for {record.Value}", ct: ct);
+            foreach (var record in records)
+                await invoices.EnqueueAsync("invoices", record.Key!, $"invoice for {record.Value}", ct: ct);
             await invoices.FlushAsync(ct);
         }
     }

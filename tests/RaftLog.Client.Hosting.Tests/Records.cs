@@ -7,28 +7,42 @@ namespace RaftLog.Client.Hosting.Tests;
 /// <summary>Short ways to what a test wants to know of a topic.</summary>
 internal static class Records
 {
-    /// <summary>Starts a broker with the topics <c>orders</c>, which has these records, <c>orders.dlq</c> and <c>invoices</c>.</summary>
+    /// <summary>
+    /// Starts a broker with the topics <c>orders</c>, which has these records, <c>orders.dlq</c> and <c>invoices</c>.
+    /// </summary>
     internal static async Task<EmbeddedBroker> StartBrokerAsync(params string[] orders)
     {
-        var options = new EmbeddedBrokerOptions { Topics = { ["orders"] = 1, ["orders.dlq"] = 1, ["invoices"] = 1 } };
+        var options = new EmbeddedBrokerOptions
+        {
+            Topics =
+            {
+                ["orders"] = 1,
+                ["orders.dlq"] = 1,
+                ["invoices"] = 1,
+            },
+        };
         var broker = await EmbeddedBroker.StartAsync(options, TestContext.Current.CancellationToken);
         await broker.SendAsync("orders", orders);
         return broker;
     }
 
     /// <summary>Sends records of one key, in this order.</summary>
-    internal static Task SendAsync(this EmbeddedBroker broker, string topic, params string[] values) => broker.BootstrapServers.SendAsync(topic, values);
+    internal static Task SendAsync(this EmbeddedBroker broker, string topic, params string[] values) =>
+        broker.BootstrapServers.SendAsync(topic, values);
 
     /// <inheritdoc cref="SendAsync(EmbeddedBroker, string, string[])"/>
     internal static async Task SendAsync(this string servers, string topic, params string[] values)
     {
         await using var client = new RaftLogClient(servers);
         await using var producer = client.CreateProducer<string, string>();
-        foreach (var value in values) await producer.EnqueueAsync(topic, "key", value, ct: TestContext.Current.CancellationToken);
+        foreach (var value in values)
+            await producer.EnqueueAsync(topic, "key", value, ct: TestContext.Current.CancellationToken);
         await producer.FlushAsync(TestContext.Current.CancellationToken);
     }
 
-    /// <summary>The committed offset of the group <c>billing</c> in partition 0 of <c>orders</c>; -1 if there is none.</summary>
+    /// <summary>
+    /// The committed offset of the group <c>billing</c> in partition 0 of <c>orders</c>; -1 if there is none.
+    /// </summary>
     internal static async Task<long> CommittedAsync(this EmbeddedBroker broker)
     {
         await using var client = new RaftLogClient(broker.BootstrapServers);
@@ -36,24 +50,37 @@ internal static class Records
         return offsets.GetValueOrDefault(new TopicPartition("orders", 0), -1);
     }
 
-    /// <summary>The value and the number of attempts of each record in <c>orders.dlq</c>, as <c>value:attempts</c>.</summary>
+    /// <summary>
+    /// The value and the number of attempts of each record in <c>orders.dlq</c>, as <c>value:attempts</c>.
+    /// </summary>
     internal static async Task<List<string>> DeadLettersAsync(this EmbeddedBroker broker) =>
-    [
-        .. (await broker.ReadRecordsAsync("orders.dlq"))
-            .Select(static r => $"{r.Value}:{Encoding.UTF8.GetString(r.Headers.Single(static h => h.Key == DeadLetterHeaders.Attempts).Value!)}"),
-    ];
+        [
+            .. (await broker.ReadRecordsAsync("orders.dlq")).Select(static r =>
+                $"{r.Value}:{Encoding.UTF8.GetString(r.Headers.Single(static h => h.Key == DeadLetterHeaders.Attempts).Value!)}"
+            ),
+        ];
 
     /// <summary>The values of all records that are there now.</summary>
     internal static async Task<List<string>> ReadAsync(this EmbeddedBroker broker, string topic) =>
         [.. (await broker.ReadRecordsAsync(topic)).Select(static r => r.Value!)]; // nobody sends tombstones
 
     /// <summary>All records that are there now.</summary>
-    internal static async Task<List<ConsumedRecord<string, string>>> ReadRecordsAsync(this EmbeddedBroker broker, string topic)
+    internal static async Task<List<ConsumedRecord<string, string>>> ReadRecordsAsync(
+        this EmbeddedBroker broker,
+        string topic
+    )
     {
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var reader = client.CreateReader<string, string>(topic);
         var records = new List<ConsumedRecord<string, string>>();
-        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, TestContext.Current.CancellationToken)) records.Add(record);
+        await foreach (
+            var record in reader.ReadAsync(
+                Position.Earliest,
+                until: Position.End,
+                TestContext.Current.CancellationToken
+            )
+        )
+            records.Add(record);
         return records;
     }
 }

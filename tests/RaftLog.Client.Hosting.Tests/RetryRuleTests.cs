@@ -8,32 +8,50 @@ public sealed class RetryRuleTests
     [Fact]
     public async Task The_first_matching_rule_decides_and_other_exceptions_keep_the_default()
     {
-        await using var broker = await Records.StartBrokerAsync("derived", "skipped", "slow", "other", "unreadable", "good");
+        await using var broker = await Records.StartBrokerAsync(
+            "derived",
+            "skipped",
+            "slow",
+            "other",
+            "unreadable",
+            "good"
+        );
         var (journal, log) = (new Journal(), new RecordingLogs());
 
-        await using (await Application.StartAsync(
-            broker.BootstrapServers,
-            (r, ct) => r.Value switch
-            {
-                "derived" => throw new ArgumentNullException(nameof(r)),
-                "skipped" => throw new ArgumentException("duplicate"),
-                "slow" => throw new TimeoutException(),
-                "other" => throw new InvalidOperationException("wrapped", new ArgumentException("inner")),
-                _ => journal.Write(r, ct),
-            },
-            static o =>
-            {
-                (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = ("orders.dlq", 2, new FailingDeserializer());
-                o.RetryRules =
-                [
-                    RetryRule.Skip<TimeoutException>(static _ => throw new NotSupportedException()),
-                    RetryRule.Skip<ArgumentException>(static e => e.Message == "duplicate") with { AttemptsMax = 3 },
-                    RetryRule.DeadLetter<ArgumentException>(),
-                    RetryRule.Retry<TimeoutException>(attemptsMax: 4),
-                    RetryRule.Skip<FormatException>(),
-                ];
-            },
-            log: log))
+        await using (
+            await Application.StartAsync(
+                broker.BootstrapServers,
+                (r, ct) =>
+                    r.Value switch
+                    {
+                        "derived" => throw new ArgumentNullException(nameof(r)),
+                        "skipped" => throw new ArgumentException("duplicate"),
+                        "slow" => throw new TimeoutException(),
+                        "other" => throw new InvalidOperationException("wrapped", new ArgumentException("inner")),
+                        _ => journal.Write(r, ct),
+                    },
+                static o =>
+                {
+                    (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = (
+                        "orders.dlq",
+                        2,
+                        new FailingDeserializer()
+                    );
+                    o.RetryRules =
+                    [
+                        RetryRule.Skip<TimeoutException>(static _ => throw new NotSupportedException()),
+                        RetryRule.Skip<ArgumentException>(static e => e.Message == "duplicate") with
+                        {
+                            AttemptsMax = 3,
+                        },
+                        RetryRule.DeadLetter<ArgumentException>(),
+                        RetryRule.Retry<TimeoutException>(attemptsMax: 4),
+                        RetryRule.Skip<FormatException>(),
+                    ];
+                },
+                log: log
+            )
+        )
         {
             await journal.HasAsync("good");
         }
@@ -41,7 +59,11 @@ public sealed class RetryRuleTests
         Assert.Equal(["derived:1", "slow:4", "other:2"], await broker.DeadLettersAsync());
         Assert.Equal(6, await broker.CommittedAsync());
         Assert.True(log.Has("Warning: Work: skipped orders-0 at offset 1 after attempt 3, as a retry rule specifies"));
-        Assert.True(log.Has("Error: Work: the predicate of RetryRules[0] threw an exception. The rule is treated as not matching"));
+        Assert.True(
+            log.Has(
+                "Error: Work: the predicate of RetryRules[0] threw an exception. The rule is treated as not matching"
+            )
+        );
     }
 
     [Fact]
@@ -53,12 +75,24 @@ public sealed class RetryRuleTests
             broker.BootstrapServers,
             (r, ct) =>
             {
-                if (!restored.Task.IsCompleted) throw new IOException("database is down");
+                if (!restored.Task.IsCompleted)
+                    throw new IOException("database is down");
                 return hiccups-- > 0 ? throw new InvalidOperationException() : journal.Write(r, ct);
             },
-            static o => (o.DeadLetterTopic, o.AttemptsMax, o.RetryRules) = ("orders.dlq", 2, [RetryRule.RetryForever<IOException>()]));
+            static o =>
+                (o.DeadLetterTopic, o.AttemptsMax, o.RetryRules) = (
+                    "orders.dlq",
+                    2,
+                    [RetryRule.RetryForever<IOException>()]
+                )
+        );
 
-        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Description!.EndsWith("times: database is down", StringComparison.Ordinal));
+        await Waiting.UntilAsync(async () =>
+            (await application.CheckHealthAsync()).Description!.EndsWith(
+                "times: database is down",
+                StringComparison.Ordinal
+            )
+        );
         restored.SetResult();
         await journal.HasAsync("two");
 
@@ -73,14 +107,25 @@ public sealed class RetryRuleTests
         await using var broker = await Records.StartBrokerAsync("good", "waits");
         var journal = new Journal();
 
-        await using (await Application.StartAsync(
-            broker.BootstrapServers,
-            async (r, ct) =>
-            {
-                await journal.Write(r, ct);
-                if (r.Value == "waits") throw new IOException();
-            },
-            static o => o.RetryRules = [RetryRule.Skip<IOException>() with { AttemptsMax = 2, RetryBackoff = TimeSpan.FromHours(1) }]))
+        await using (
+            await Application.StartAsync(
+                broker.BootstrapServers,
+                async (r, ct) =>
+                {
+                    await journal.Write(r, ct);
+                    if (r.Value == "waits")
+                        throw new IOException();
+                },
+                static o =>
+                    o.RetryRules = [
+                        RetryRule.Skip<IOException>() with
+                        {
+                            AttemptsMax = 2,
+                            RetryBackoff = TimeSpan.FromHours(1),
+                        },
+                    ]
+            )
+        )
         {
             await journal.HasAsync("waits");
         }
@@ -94,7 +139,10 @@ public sealed class RetryRuleTests
     {
         var rule = RetryRule.RetryForever<IOException>() with { RetryBackoff = TimeSpan.FromMinutes(10) };
 
-        Assert.Equal((TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(10)), rule.BackoffWith(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)));
+        Assert.Equal(
+            (TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(10)),
+            rule.BackoffWith(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1))
+        );
     }
 
     [Fact]
@@ -102,13 +150,20 @@ public sealed class RetryRuleTests
     {
         await using var broker = await Records.StartBrokerAsync("unreadable", "unreadable", "good");
         var journal = new Journal();
-        await using var application = await Application.StartAsync(
-            broker.BootstrapServers,
-            journal.Write,
-            static o => (o.ValueDeserializer, o.UnreadableMax, o.RetryRules) = (new FailingDeserializer(), 1, [RetryRule.Skip<FormatException>()]));
+        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, static o =>
+            (o.ValueDeserializer, o.UnreadableMax, o.RetryRules) = (
+                new FailingDeserializer(),
+                1,
+                [RetryRule.Skip<FormatException>()]
+            )
+        );
 
         await Waiting.UntilAsync(async () =>
-            (await application.CheckHealthAsync()).Description!.Contains("is stalled at offset 1, which cannot be deserialized", StringComparison.Ordinal));
+            (await application.CheckHealthAsync()).Description!.Contains(
+                "is stalled at offset 1, which cannot be deserialized",
+                StringComparison.Ordinal
+            )
+        );
 
         Assert.Empty(journal.Values);
     }
@@ -128,8 +183,17 @@ public sealed class RetryRuleTests
             [RetryRule.RetryForever<Exception>(), RetryRule.Skip<IOException>()],
         ];
 
-        var options = new HandlerOptions<string, string> { GroupId = "billing", Topics = ["orders"], RetryRules = examples[example] };
+        var options = new HandlerOptions<string, string>
+        {
+            GroupId = "billing",
+            Topics = ["orders"],
+            RetryRules = examples[example],
+        };
 
-        Assert.StartsWith(message, Assert.ThrowsAny<ArgumentException>(options.Check).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            message,
+            Assert.ThrowsAny<ArgumentException>(options.Check).Message,
+            StringComparison.Ordinal
+        );
     }
 }

@@ -14,14 +14,33 @@ public sealed class SerializationTests
         await broker.CreateTopicAsync("receipts", partitions: 3, cancellationToken: ct);
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, string>();
-        await producer.SendAsync("orders", "key", "coffee", new() { Headers = [RecordHeaders.Text("size", "large")] }, ct);
+        await producer.SendAsync(
+            "orders",
+            "key",
+            "coffee",
+            new() { Headers = [RecordHeaders.Text("size", "large")] },
+            ct
+        );
 
-        await using var application = await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, static raftLog => raftLog
-            .AddProducer<string, string>(static o => (o.ValueSerializer, o.CustomPartitioner) = (new Sizes(), static (_, _, _, _) => 2))
-            .AddExactlyOnceHandler<Copy, string, string>(static o => Application.Configure(o, static o => o.ValueDeserializer = new Sizes())));
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            shutdownTime: null,
+            static raftLog =>
+                raftLog
+                    .AddProducer<string, string>(static o =>
+                        (o.ValueSerializer, o.CustomPartitioner) = (new Sizes(), static (_, _, _, _) => 2)
+                    )
+                    .AddExactlyOnceHandler<Copy, string, string>(static o =>
+                        Application.Configure(o, static o => o.ValueDeserializer = new Sizes())
+                    )
+        );
 
         await using var reader = client.CreateReader<string, string>("receipts");
-        var receipt = await reader.ReadAsync(Position.Earliest, ct: ct).FirstAsync(ct).AsTask().WaitAsync(TimeSpan.FromMinutes(1), ct);
+        var receipt = await reader
+            .ReadAsync(Position.Earliest, ct: ct)
+            .FirstAsync(ct)
+            .AsTask()
+            .WaitAsync(TimeSpan.FromMinutes(1), ct);
         Assert.Equal((2, "large coffee", "12"), (receipt.Partition, receipt.Value, receipt.Headers.GetText("size")));
     }
 
@@ -32,7 +51,10 @@ public sealed class SerializationTests
         services.AddRaftLog(static o => o.BootstrapServers = "node1:9092").AddProducer<string, string>();
         await using var provider = services.BuildServiceProvider();
 
-        Assert.Same(provider.GetRequiredService<Producer<string, string>>(), provider.GetRequiredService<IRaftLogProducer<string, string>>());
+        Assert.Same(
+            provider.GetRequiredService<Producer<string, string>>(),
+            provider.GetRequiredService<IRaftLogProducer<string, string>>()
+        );
     }
 
     private sealed class Copy : IExactlyOnceHandler<string, string>
@@ -52,12 +74,17 @@ public sealed class SerializationTests
             Serdes.String.Serialize(value, writer, context);
         }
 
-        public async ValueTask<string> DeserializeAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken ct)
+        public async ValueTask<string> DeserializeAsync(
+            ReadOnlyMemory<byte> data,
+            SerializationContext context,
+            CancellationToken ct
+        )
         {
             await Task.Yield();
             return $"{context.Headers.GetText("size")} {Serdes.String.Deserialize(data.Span, context)}";
         }
 
-        string IDeserializer<string>.Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) => throw new NotSupportedException();
+        string IDeserializer<string>.Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+            throw new NotSupportedException();
     }
 }

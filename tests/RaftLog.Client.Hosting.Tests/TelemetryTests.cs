@@ -6,7 +6,10 @@ using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests;
 
-/// <summary>What those who listen hear. They hear the whole process, and records get headers meanwhile, so no other test runs beside these.</summary>
+/// <summary>
+/// What those who listen hear. They hear the whole process, and records get headers meanwhile, so no other test runs
+/// beside these.
+/// </summary>
 [Collection(nameof(Alone))]
 public sealed class TelemetryTests
 {
@@ -28,38 +31,62 @@ public sealed class TelemetryTests
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync("traced", "key", "sent", ct: Cancel);
         await (await producer.EnqueueAsync("traced", "key", "enqueued", ct: Cancel));
-        await Assert.ThrowsAsync<RaftLogException>(async () => await producer.EnqueueAsync("not a topic", "key", "refused", ct: Cancel));
+        await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await producer.EnqueueAsync("not a topic", "key", "refused", ct: Cancel)
+        );
         var (journal, failures, current) = (new Journal(), 1, new ConcurrentDictionary<string, ActivityTraceId>());
 
-        await using (await Application.StartAsync(
-            broker.BootstrapServers,
-            async (r, ct) =>
-            {
-                current[r.Value!] = Activity.Current!.TraceId;
-                if (failures-- > 0) throw new TimeoutException("too late");
-                await journal.Write(r, ct);
-            },
-            static o => o.Topics = ["traced"]))
+        await using (
+            await Application.StartAsync(
+                broker.BootstrapServers,
+                async (r, ct) =>
+                {
+                    current[r.Value!] = Activity.Current!.TraceId;
+                    if (failures-- > 0)
+                        throw new TimeoutException("too late");
+                    await journal.Write(r, ct);
+                },
+                static o => o.Topics = ["traced"]
+            )
+        )
         {
             await journal.HasAsync("sent", "enqueued");
         }
 
         var mine = spans.Where(static s => s.DisplayName.EndsWith(" traced", StringComparison.Ordinal)).ToArray();
-        Assert.Equal(["send traced", "create traced", "process traced", "process traced", "process traced"], mine.Select(static s => s.DisplayName));
+        Assert.Equal(
+            ["send traced", "create traced", "process traced", "process traced", "process traced"],
+            mine.Select(static s => s.DisplayName)
+        );
         var (send, create, failed, processed) = (mine[0], mine[1], mine[2], mine[3]);
         Assert.Equal([send.TraceId, create.TraceId], [current["sent"], current["enqueued"]]);
         Assert.Equal((ActivityKind.Producer, ActivityKind.Consumer), (send.Kind, processed.Kind));
         Assert.Equal(send.SpanId, Assert.Single(processed.Links).Context.SpanId);
-        Assert.Equal((ActivityStatusCode.Error, "System.TimeoutException"), (failed.Status, failed.GetTagItem("error.type")));
+        Assert.Equal(
+            (ActivityStatusCode.Error, "System.TimeoutException"),
+            (failed.Status, failed.GetTagItem("error.type"))
+        );
         var rejected = Assert.Single(spans, static s => s.DisplayName == "create not a topic");
-        Assert.Equal((ActivityStatusCode.Error, "INVALID_TOPIC_EXCEPTION"), (rejected.Status, rejected.GetTagItem("error.type")));
+        Assert.Equal(
+            (ActivityStatusCode.Error, "INVALID_TOPIC_EXCEPTION"),
+            (rejected.Status, rejected.GetTagItem("error.type"))
+        );
         Assert.Equal(
             [
-                ("messaging.client.id", "raftlog"), ("messaging.destination.name", "traced"), ("messaging.destination.partition.id", "0"), ("messaging.kafka.offset", 0L),
-                ("messaging.operation.name", "send"), ("messaging.operation.type", "send"), ("messaging.system", "kafka"),
+                ("messaging.client.id", "raftlog"),
+                ("messaging.destination.name", "traced"),
+                ("messaging.destination.partition.id", "0"),
+                ("messaging.kafka.offset", 0L),
+                ("messaging.operation.name", "send"),
+                ("messaging.operation.type", "send"),
+                ("messaging.system", "kafka"),
             ],
-            send.TagObjects.Select(static t => (t.Key, t.Value)).Order());
-        Assert.Equal(("billing", 0L), (processed.GetTagItem("messaging.consumer.group.name"), processed.GetTagItem("messaging.kafka.offset")));
+            send.TagObjects.Select(static t => (t.Key, t.Value)).Order()
+        );
+        Assert.Equal(
+            ("billing", 0L),
+            (processed.GetTagItem("messaging.consumer.group.name"), processed.GetTagItem("messaging.kafka.offset"))
+        );
     }
 
     [Fact]
@@ -75,20 +102,34 @@ public sealed class TelemetryTests
         ActivitySource.AddActivityListener(listener);
         await using var broker = await Records.StartBrokerAsync("one", "two");
         var journal = new Journal();
-        Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work = batch => batch.Count > 1 ? throw new TimeoutException() : journal.WriteAll(batch);
+        Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work = batch =>
+            batch.Count > 1 ? throw new TimeoutException() : journal.WriteAll(batch);
 
-        await using (await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog => raftLog
-            .AddMiddleware<TagsSpan>()
-            .AddBatchHandler<Application.Batches, string, string>(
-                static o => Application.Configure(o, null), new BatchOptions { MaxRecords = 2, MaxWait = TimeSpan.FromHours(1) })
-            .Services.AddSingleton(work)))
+        await using (
+            await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog =>
+                raftLog
+                    .AddMiddleware<TagsSpan>()
+                    .AddBatchHandler<Application.Batches, string, string>(
+                        static o => Application.Configure(o, null),
+                        new BatchOptions { MaxRecords = 2, MaxWait = TimeSpan.FromHours(1) }
+                    )
+                    .Services.AddSingleton(work)
+            )
+        )
         {
             await journal.HasAsync("two");
         }
 
         Assert.Equal(
-            [("one two", 2, ActivityStatusCode.Error), ("one", 1, ActivityStatusCode.Unset), ("two", 1, ActivityStatusCode.Unset)],
-            spans.Where(static s => s.DisplayName == "process orders").Select(static s => (s.GetTagItem("values") as string, s.Links.Count(), s.Status)));
+            [
+                ("one two", 2, ActivityStatusCode.Error),
+                ("one", 1, ActivityStatusCode.Unset),
+                ("two", 1, ActivityStatusCode.Unset),
+            ],
+            spans
+                .Where(static s => s.DisplayName == "process orders")
+                .Select(static s => (s.GetTagItem("values") as string, s.Links.Count(), s.Status))
+        );
     }
 
     [Fact]
@@ -98,7 +139,8 @@ public sealed class TelemetryTests
         using var listener = new MeterListener();
         listener.InstrumentPublished = static (instrument, l) =>
         {
-            if (instrument.Meter.Name == RaftLogTelemetry.MeterName) l.EnableMeasurementEvents(instrument);
+            if (instrument.Meter.Name == RaftLogTelemetry.MeterName)
+                l.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Count(instrument, value, tags));
         listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => Count(instrument, 1, tags));
@@ -108,13 +150,20 @@ public sealed class TelemetryTests
         broker.Faults.FailNext("Produce", "TOPIC_AUTHORIZATION_FAILED");
         await Assert.ThrowsAsync<RaftLogException>(() => broker.SendAsync("measured", "four"));
         await using var client = new RaftLogClient(broker.BootstrapServers);
-        await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeSpan.FromSeconds(1) });
+        await using var producer = client.CreateProducer<string, string>(
+            new() { DeliveryTimeout = TimeSpan.FromSeconds(1) }
+        );
         broker.Faults.FailNext("Produce", "NOT_ENOUGH_REPLICAS", times: 10_000);
-        await Assert.ThrowsAsync<RaftLogException>(async () => await producer.SendAsync("measured", "key", "five", ct: Cancel));
+        await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await producer.SendAsync("measured", "key", "five", ct: Cancel)
+        );
         await broker.Faults.HealAsync();
         var journal = new Journal();
 
-        await using (await Application.StartAsync(broker.BootstrapServers, journal.Write, static o => o.Topics = ["measured"])) await journal.HasAsync("three");
+        await using (
+            await Application.StartAsync(broker.BootstrapServers, journal.Write, static o => o.Topics = ["measured"])
+        )
+            await journal.HasAsync("three");
 
         Assert.Equal(3, counts["messaging.client.sent.messages"]);
         Assert.Equal(1, counts["messaging.client.sent.messages TOPIC_AUTHORIZATION_FAILED"]);
@@ -126,14 +175,23 @@ public sealed class TelemetryTests
         void Count(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             var all = tags.ToArray().ToDictionary();
-            if (all["messaging.destination.name"] is not "measured") return;
-            counts.AddOrUpdate(all.TryGetValue("error.type", out var error) ? $"{instrument.Name} {error}" : instrument.Name, value, (_, sum) => sum + value);
+            if (all["messaging.destination.name"] is not "measured")
+                return;
+            counts.AddOrUpdate(
+                all.TryGetValue("error.type", out var error) ? $"{instrument.Name} {error}" : instrument.Name,
+                value,
+                (_, sum) => sum + value
+            );
         }
     }
 
     internal sealed class TagsSpan : IHandlerMiddleware
     {
-        public ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        public ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
         {
             Activity.Current?.SetTag("values", string.Join(' ', context.Records.Select(static r => r.Value)));
             return next(ct);

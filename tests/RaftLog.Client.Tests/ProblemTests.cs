@@ -8,13 +8,21 @@ public class ProblemTests
     [Fact]
     public void Any_broker_would_do_so_one_that_may_come_back_keeps_the_hope_up()
     {
-        var expired = new Problem(ErrorCode.NetworkException, "a:1", "Its certificate is not valid.", Remedy: "Renew it.");
+        var expired = new Problem(
+            ErrorCode.NetworkException,
+            "a:1",
+            "Its certificate is not valid.",
+            Remedy: "Renew it."
+        );
         var restarting = new Problem(ErrorCode.NetworkException, "b:2", "It refused.");
 
         Assert.All([Problem.OfBrokers(expired, restarting), Problem.OfBrokers(restarting, expired)], static p =>
         {
             Assert.True(p.IsRetriable);
-            Assert.Equal(("b:2", "It refused. Also failed at a:1: Its certificate is not valid. Renew it."), (p.Where, p.Detail));
+            Assert.Equal(
+                ("b:2", "It refused. Also failed at a:1: Its certificate is not valid. Renew it."),
+                (p.Where, p.Detail)
+            );
         });
         Assert.False(Problem.OfBrokers(expired, expired).IsRetriable);
     }

@@ -16,7 +16,9 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     public async Task A_client_finds_its_cluster_behind_any_address_that_responds()
     {
         using var deaf = Deaf();
-        await using var client = broker.Connect(o => o.BootstrapServers = $"{deaf.LocalEndPoint}, {broker.Proxy.Address}");
+        await using var client = broker.Connect(o =>
+            o.BootstrapServers = $"{deaf.LocalEndPoint}, {broker.Proxy.Address}"
+        );
 
         await client.ConnectAsync(Ct);
 
@@ -32,7 +34,11 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
         Assert.Equal(ErrorCode.NetworkException, failure.ErrorCode);
-        Assert.StartsWith($"Connecting to {deaf.LocalEndPoint} failed at {deaf.LocalEndPoint}", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Connecting to {deaf.LocalEndPoint} failed at {deaf.LocalEndPoint}",
+            failure.Message,
+            StringComparison.Ordinal
+        );
         Assert.EndsWith("Check the address, and that a broker runs there.", failure.Message, StringComparison.Ordinal);
     }
 
@@ -44,19 +50,32 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldAnswer);
         var before = broker.Proxy.Requests[ApiKey.Metadata];
 
-        var calls = Enumerable.Range(0, 3).Select(_ => client.Calls.RequestAnyAsync<MetadataRequest, MetadataResponse>(
-            client.Metadata.View, new MetadataRequest { Topics = [] }, TimeSpan.FromMinutes(1), Ct)).ToList();
-        while (broker.Proxy.Requests[ApiKey.Metadata] < before + 3) await Task.Yield();
+        var calls = Enumerable
+            .Range(0, 3)
+            .Select(_ =>
+                client.Calls.RequestAnyAsync<MetadataRequest, MetadataResponse>(
+                    client.Metadata.View,
+                    new MetadataRequest { Topics = [] },
+                    TimeSpan.FromMinutes(1),
+                    Ct
+                )
+            )
+            .ToList();
+        while (broker.Proxy.Requests[ApiKey.Metadata] < before + 3)
+            await Task.Yield();
 
         Assert.DoesNotContain(calls, static c => c.IsCompleted);
         broker.Proxy.ReleaseHeldResponses();
-        foreach (var response in await Task.WhenAll(calls)) response.Dispose();
+        foreach (var response in await Task.WhenAll(calls))
+            response.Dispose();
     }
 
     [Fact]
     public async Task A_connection_whose_opening_gets_no_response_is_given_up_for_another()
     {
-        await using var client = broker.Connect(static o => (o.ConnectTimeout, o.RequestTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)));
+        await using var client = broker.Connect(static o =>
+            (o.ConnectTimeout, o.RequestTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromHours(1))
+        );
         broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
 
         await client.Admin.CreateTopicAsync(new NewTopic(BrokerUnderTest.NewTopic()) { Partitions = 1 }, ct: Ct);
@@ -70,13 +89,21 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     {
         using var silent = Silent();
         using var next = Silent();
-        await using var client = new RaftLogClient(new RaftLogClientOptions
-        {
-            BootstrapServers = $"{silent.LocalEndpoint},{next.LocalEndpoint}",
-            CallTimeout = TimeSpan.FromMilliseconds(100),
-        });
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = $"{silent.LocalEndpoint},{next.LocalEndpoint}",
+                CallTimeout = TimeSpan.FromMilliseconds(100),
+            }
+        );
 
-        foreach (var call in (Func<Task>[])[() => client.Admin.ListGroupOffsetsAsync("g", Ct), () => client.Admin.ListOffsetsAsync("t", Position.End, Ct)])
+        foreach (
+            var call in (Func<Task>[])
+                [
+                    () => client.Admin.ListGroupOffsetsAsync("g", Ct),
+                    () => client.Admin.ListOffsetsAsync("t", Position.End, Ct),
+                ]
+        )
             Assert.Equal(ErrorCode.NetworkException, (await Assert.ThrowsAsync<RaftLogException>(call)).ErrorCode);
 
         Assert.False(next.Pending());
@@ -87,7 +114,10 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     {
         using var silent = Silent();
         var clock = new FakeTimeProvider();
-        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = silent.LocalEndpoint.ToString()!, TimeProvider = clock }); // bound
+        // bound
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions { BootstrapServers = silent.LocalEndpoint.ToString()!, TimeProvider = clock }
+        );
         var connecting = client.ConnectAsync(Ct);
         using var connection = await silent.AcceptTcpClientAsync(Ct);
         await connection.GetStream().ReadExactlyAsync(new byte[1], Ct);
@@ -95,7 +125,11 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => connecting);
 
-        Assert.Contains(": The broker accepted the connection but did not respond within 10 s.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            ": The broker accepted the connection but did not respond within 10 s.",
+            failure.Message,
+            StringComparison.Ordinal
+        );
         Assert.Equal(ErrorCode.NetworkException, failure.ErrorCode);
     }
 
@@ -104,7 +138,9 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     {
         using var silent = Silent();
         var clock = new FakeTimeProvider();
-        await using var client = broker.Connect(o => (o.BootstrapServers, o.TimeProvider) = ($"{silent.LocalEndpoint},{broker.Proxy.Address}", clock));
+        await using var client = broker.Connect(o =>
+            (o.BootstrapServers, o.TimeProvider) = ($"{silent.LocalEndpoint},{broker.Proxy.Address}", clock)
+        );
         var before = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ApiVersions);
         broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
 
@@ -127,8 +163,14 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         await client.DisposeAsync();
         await client.DisposeAsync();
 
-        var late = await Assert.ThrowsAsync<ObjectDisposedException>(() => producer.SendAsync("t", "k", "v", ct: Ct).AsTask());
-        Assert.StartsWith("This object, or the RaftLogClient that created it, was disposed.", late.Message, StringComparison.Ordinal);
+        var late = await Assert.ThrowsAsync<ObjectDisposedException>(() =>
+            producer.SendAsync("t", "k", "v", ct: Ct).AsTask()
+        );
+        Assert.StartsWith(
+            "This object, or the RaftLogClient that created it, was disposed.",
+            late.Message,
+            StringComparison.Ordinal
+        );
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.ConnectAsync(Ct));
         Assert.Throws<ObjectDisposedException>(() => client.CreateReader<string, string>("t"));
     }
@@ -139,7 +181,11 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     [InlineData("http://localhost:9092")]
     [InlineData("localhost:99999")]
     public void A_list_of_brokers_that_is_none_is_refused_at_once(string servers) =>
-        Assert.Contains("host:port", Assert.Throws<ArgumentException>(() => new RaftLogClient(servers)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "host:port",
+            Assert.Throws<ArgumentException>(() => new RaftLogClient(servers)).Message,
+            StringComparison.Ordinal
+        );
 
     /// <summary>An address that takes connections, and never answers.</summary>
     private static TcpListener Silent()
@@ -158,7 +204,9 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     }
 }
 
-public class RaftLogClientTestsOnRaftLog(RaftLogBroker broker) : RaftLogClientTests(broker), IClassFixture<RaftLogBroker>;
+public class RaftLogClientTestsOnRaftLog(RaftLogBroker broker)
+    : RaftLogClientTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -13,7 +13,9 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
         using var admin = Client.Admin(broker.Bootstrap);
 
         var described = await admin.DescribeTopicsAsync(
-            TopicCollection.OfTopicNames(["described"]), new DescribeTopicsOptions { RequestTimeout = Client.WaitMax });
+            TopicCollection.OfTopicNames(["described"]),
+            new DescribeTopicsOptions { RequestTimeout = Client.WaitMax }
+        );
 
         var topic = Assert.Single(described.TopicDescriptions);
         Assert.Equal([0, 1, 2, 3, 4], topic.Partitions.Select(p => p.Partition));
@@ -25,7 +27,9 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
     {
         await Client.CreateTopicAsync(broker.Bootstrap, "once");
 
-        var rejected = await Assert.ThrowsAsync<CreateTopicsException>(() => Client.CreateTopicAsync(broker.Bootstrap, "once"));
+        var rejected = await Assert.ThrowsAsync<CreateTopicsException>(() =>
+            Client.CreateTopicAsync(broker.Bootstrap, "once")
+        );
 
         Assert.Equal(ErrorCode.TopicAlreadyExists, Assert.Single(rejected.Results).Error.Code);
     }
@@ -36,13 +40,19 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
         await Client.CreateTopicAsync(broker.Bootstrap, "configs", configs: new() { ["retention.ms"] = "1000000" });
         using var admin = Client.Admin(broker.Bootstrap);
         var created = await ConfigsOfAsync(admin, "configs");
-        Assert.Equal(("1000000", ConfigSource.DynamicTopicConfig), (created["retention.ms"].Value, created["retention.ms"].Source));
+        Assert.Equal(
+            ("1000000", ConfigSource.DynamicTopicConfig),
+            (created["retention.ms"].Value, created["retention.ms"].Source)
+        );
         Assert.Equal(ConfigSource.DefaultConfig, created["segment.bytes"].Source);
 
         await AlterAsync(admin, "configs", Set("segment.bytes", "1048576"), Set("retention.ms", null));
 
         var altered = await ConfigsOfAsync(admin, "configs");
-        Assert.Equal(("1048576", ConfigSource.DynamicTopicConfig), (altered["segment.bytes"].Value, altered["segment.bytes"].Source));
+        Assert.Equal(
+            ("1048576", ConfigSource.DynamicTopicConfig),
+            (altered["segment.bytes"].Value, altered["segment.bytes"].Source)
+        );
         Assert.NotEqual(ConfigSource.DynamicTopicConfig, altered["retention.ms"].Source);
     }
 
@@ -52,7 +62,9 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
         await Client.CreateTopicAsync(broker.Bootstrap, "refuses-config");
         using var admin = Client.Admin(broker.Bootstrap);
 
-        var rejected = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => AlterAsync(admin, "refuses-config", Set("retention.sm", "1")));
+        var rejected = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() =>
+            AlterAsync(admin, "refuses-config", Set("retention.sm", "1"))
+        );
 
         Assert.Equal(ErrorCode.InvalidConfig, Assert.Single(rejected.Results).Error.Code);
     }
@@ -65,12 +77,17 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
 
         await admin.CreatePartitionsAsync(
             [new PartitionsSpecification { Topic = "grows", IncreaseTo = 4 }],
-            new CreatePartitionsOptions { OperationTimeout = Client.WaitMax, RequestTimeout = Client.WaitMax });
+            new CreatePartitionsOptions { OperationTimeout = Client.WaitMax, RequestTimeout = Client.WaitMax }
+        );
 
         using var producer = Client.Producer(broker.Bootstrap);
         for (var i = 0; i < 4; i++)
         {
-            await producer.ProduceAsync(new TopicPartition("grows", i), new Message<byte[]?, byte[]?> { Value = [(byte)i] }, TestContext.Current.CancellationToken);
+            await producer.ProduceAsync(
+                new TopicPartition("grows", i),
+                new Message<byte[]?, byte[]?> { Value = [(byte)i] },
+                TestContext.Current.CancellationToken
+            );
             Assert.Equal<byte>([(byte)i], Assert.Single(Client.ReadToEnd(broker.Bootstrap, "grows", i)).Message.Value!);
         }
     }
@@ -83,7 +100,8 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
 
         var results = await admin.DeleteRecordsAsync(
             [new TopicPartitionOffset("trimmed", 0, 6)],
-            new DeleteRecordsOptions { OperationTimeout = Client.WaitMax, RequestTimeout = Client.WaitMax });
+            new DeleteRecordsOptions { OperationTimeout = Client.WaitMax, RequestTimeout = Client.WaitMax }
+        );
 
         Assert.Equal(6, Assert.Single(results).Offset.Value);
         using var consumer = Client.Consumer(broker.Bootstrap);
@@ -97,7 +115,10 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
         await ProduceAsync("reborn", 10);
         using var admin = Client.Admin(broker.Bootstrap);
 
-        await admin.DeleteTopicsAsync(["reborn"], new DeleteTopicsOptions { OperationTimeout = Client.WaitMax, RequestTimeout = Client.WaitMax });
+        await admin.DeleteTopicsAsync(
+            ["reborn"],
+            new DeleteTopicsOptions { OperationTimeout = Client.WaitMax, RequestTimeout = Client.WaitMax }
+        );
 
         Assert.DoesNotContain(admin.GetMetadata(Client.WaitMax).Topics, t => t.Topic == "reborn");
         await ProduceAsync("reborn", 1);
@@ -132,37 +153,59 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
     internal static async Task<Dictionary<string, ConfigEntryResult>> ConfigsOfAsync(IAdminClient admin, string topic)
     {
         var resource = new ConfigResource { Type = ResourceType.Topic, Name = topic };
-        var results = await admin.DescribeConfigsAsync([resource], new DescribeConfigsOptions { RequestTimeout = Client.WaitMax });
+        var results = await admin.DescribeConfigsAsync(
+            [resource],
+            new DescribeConfigsOptions { RequestTimeout = Client.WaitMax }
+        );
         return results.Single().Entries;
     }
 
-    private static ConfigEntry Set(string name, string? value) => new()
-    {
-        Name = name,
-        Value = value!,
-        IncrementalOperation = value is null ? AlterConfigOpType.Delete : AlterConfigOpType.Set,
-    };
+    private static ConfigEntry Set(string name, string? value) =>
+        new()
+        {
+            Name = name,
+            Value = value!,
+            IncrementalOperation = value is null ? AlterConfigOpType.Delete : AlterConfigOpType.Set,
+        };
 
-    private static async Task AlterAsync(IAdminClient admin, string topic, params ConfigEntry[] entries) => await admin.IncrementalAlterConfigsAsync(
-        new Dictionary<ConfigResource, List<ConfigEntry>> { [new ConfigResource { Type = ResourceType.Topic, Name = topic }] = [.. entries] },
-        new IncrementalAlterConfigsOptions { RequestTimeout = Client.WaitMax });
+    private static async Task AlterAsync(IAdminClient admin, string topic, params ConfigEntry[] entries) =>
+        await admin.IncrementalAlterConfigsAsync(
+            new Dictionary<ConfigResource, List<ConfigEntry>>
+            {
+                [new ConfigResource { Type = ResourceType.Topic, Name = topic }] = [.. entries],
+            },
+            new IncrementalAlterConfigsOptions { RequestTimeout = Client.WaitMax }
+        );
 
     private static async Task<long> ListOffsetAsync(IAdminClient admin, string topic, OffsetSpec spec)
     {
         var result = await admin.ListOffsetsAsync(
             [new TopicPartitionOffsetSpec { TopicPartition = new TopicPartition(topic, 0), OffsetSpec = spec }],
-            new ListOffsetsOptions { RequestTimeout = Client.WaitMax });
+            new ListOffsetsOptions { RequestTimeout = Client.WaitMax }
+        );
         return Assert.Single(result.ResultInfos).TopicPartitionOffsetError.Offset.Value;
     }
 
-    private static long TimeOf(int number) => new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).AddSeconds(number).ToUnixTimeMilliseconds();
+    private static long TimeOf(int number) =>
+        new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).AddSeconds(number).ToUnixTimeMilliseconds();
 
     /// <summary>One record a second, which creates the topic when it is not there.</summary>
     private async Task ProduceAsync(string topic, int count)
     {
         using var producer = Client.Producer(broker.Bootstrap);
-        await Task.WhenAll(Enumerable.Range(0, count).Select(i => producer.ProduceAsync(
-            new TopicPartition(topic, 0),
-            new Message<byte[]?, byte[]?> { Value = [(byte)i], Timestamp = new Timestamp(TimeOf(i), TimestampType.CreateTime) })));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, count)
+                .Select(i =>
+                    producer.ProduceAsync(
+                        new TopicPartition(topic, 0),
+                        new Message<byte[]?, byte[]?>
+                        {
+                            Value = [(byte)i],
+                            Timestamp = new Timestamp(TimeOf(i), TimestampType.CreateTime),
+                        }
+                    )
+                )
+        );
     }
 }

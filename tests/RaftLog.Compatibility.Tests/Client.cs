@@ -10,13 +10,25 @@ internal static class Client
 
     internal static IProducer<byte[]?, byte[]?> Producer(string bootstrap, Action<ProducerConfig>? configure = null)
     {
-        var config = new ProducerConfig { BootstrapServers = bootstrap, Acks = Acks.All, LingerMs = 2, MessageTimeoutMs = 60_000 };
+        var config = new ProducerConfig
+        {
+            BootstrapServers = bootstrap,
+            Acks = Acks.All,
+            LingerMs = 2,
+            MessageTimeoutMs = 60_000,
+        };
         configure?.Invoke(config);
-        return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, _) => { }).SetErrorHandler((_, _) => { }).Build();
+        return new ProducerBuilder<byte[]?, byte[]?>(config)
+            .SetLogHandler((_, _) => { })
+            .SetErrorHandler((_, _) => { })
+            .Build();
     }
 
     internal static IConsumer<byte[]?, byte[]?> Consumer(
-        string bootstrap, Action<ConsumerConfig>? configure = null, Action<string>? statistics = null)
+        string bootstrap,
+        Action<ConsumerConfig>? configure = null,
+        Action<string>? statistics = null
+    )
     {
         var config = new ConsumerConfig
         {
@@ -29,37 +41,67 @@ internal static class Client
             FetchWaitMaxMs = 50,
         };
         configure?.Invoke(config);
-        var builder = new ConsumerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, _) => { }).SetErrorHandler((_, _) => { });
-        if (statistics is not null) builder.SetStatisticsHandler((_, json) => statistics(json));
+        var builder = new ConsumerBuilder<byte[]?, byte[]?>(config)
+            .SetLogHandler((_, _) => { })
+            .SetErrorHandler((_, _) => { });
+        if (statistics is not null)
+            builder.SetStatisticsHandler((_, json) => statistics(json));
         return builder.Build();
     }
 
-    internal static IAdminClient Admin(string bootstrap) => new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap })
-        .SetLogHandler((_, _) => { }).SetErrorHandler((_, _) => { }).Build();
+    internal static IAdminClient Admin(string bootstrap) =>
+        new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap })
+            .SetLogHandler((_, _) => { })
+            .SetErrorHandler((_, _) => { })
+            .Build();
 
-    internal static async Task CreateTopicAsync(string bootstrap, string topic, int partitions = 1, Dictionary<string, string>? configs = null)
+    internal static async Task CreateTopicAsync(
+        string bootstrap,
+        string topic,
+        int partitions = 1,
+        Dictionary<string, string>? configs = null
+    )
     {
         using var admin = Admin(bootstrap);
         await admin.CreateTopicsAsync(
-            [new TopicSpecification { Name = topic, NumPartitions = partitions, ReplicationFactor = 1, Configs = configs ?? [] }],
-            new CreateTopicsOptions { OperationTimeout = WaitMax, RequestTimeout = WaitMax });
+            [
+                new TopicSpecification
+                {
+                    Name = topic,
+                    NumPartitions = partitions,
+                    ReplicationFactor = 1,
+                    Configs = configs ?? [],
+                },
+            ],
+            new CreateTopicsOptions { OperationTimeout = WaitMax, RequestTimeout = WaitMax }
+        );
     }
 
     /// <summary>
-    /// Everything in a partition from an offset to the end, which lies behind at least so many records: what was acknowledged with acks=1 may be
-    /// committed only later.
+    /// Everything in a partition from an offset to the end, which lies behind at least so many records: what was
+    /// acknowledged with acks=1 may be committed only later.
     /// </summary>
     internal static List<ConsumeResult<byte[]?, byte[]?>> ReadToEnd(
-        string bootstrap, string topic, int partition = 0, long from = 0, int recordsMin = 0, Action<ConsumerConfig>? configure = null, Action<string>? statistics = null)
+        string bootstrap,
+        string topic,
+        int partition = 0,
+        long from = 0,
+        int recordsMin = 0,
+        Action<ConsumerConfig>? configure = null,
+        Action<string>? statistics = null
+    )
     {
         using var consumer = Consumer(bootstrap, configure, statistics);
         consumer.Assign(new TopicPartitionOffset(topic, partition, from));
         var records = new List<ConsumeResult<byte[]?, byte[]?>>();
         while (true)
         {
-            var result = consumer.Consume(WaitMax) ?? throw new TimeoutException($"Nothing came from {topic}-{partition} in {WaitMax}.");
-            if (!result.IsPartitionEOF) records.Add(result);
-            else if (records.Count >= recordsMin) return records;
+            var result = consumer.Consume(WaitMax)
+                ?? throw new TimeoutException($"Nothing came from {topic}-{partition} in {WaitMax}.");
+            if (!result.IsPartitionEOF)
+                records.Add(result);
+            else if (records.Count >= recordsMin)
+                return records;
         }
     }
 }

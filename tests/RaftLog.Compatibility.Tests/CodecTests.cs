@@ -4,7 +4,9 @@ using Confluent.Kafka;
 
 namespace RaftLog.Compatibility.Tests;
 
-/// <summary>Every codec, with and without keys, with and without idempotence: what was sent is what is read, in order.</summary>
+/// <summary>
+/// Every codec, with and without keys, with and without idempotence: what was sent is what is read, in order.
+/// </summary>
 public sealed class CodecTests(HostedBroker broker) : IClassFixture<HostedBroker>
 {
     private const int Partitions = 3;
@@ -27,20 +29,31 @@ public sealed class CodecTests(HostedBroker broker) : IClassFixture<HostedBroker
 
     [Theory]
     [MemberData(nameof(Combinations))]
-    public async Task Records_come_back_equal_in_order_and_without_gaps(CompressionType codec, bool isKeyed, bool isIdempotent)
+    public async Task Records_come_back_equal_in_order_and_without_gaps(
+        CompressionType codec,
+        bool isKeyed,
+        bool isIdempotent
+    )
     {
-        var topic = $"{codec}-{(isKeyed ? "keyed" : "unkeyed")}-{(isIdempotent ? "idempotent" : "plain")}".ToLowerInvariant();
+        var topic =
+            $"{codec}-{(isKeyed ? "keyed" : "unkeyed")}-{(isIdempotent ? "idempotent" : "plain")}".ToLowerInvariant();
         await Client.CreateTopicAsync(broker.Bootstrap, topic, Partitions);
 
         var acknowledged = Produce(topic, codec, isKeyed, isIdempotent);
 
         Assert.Equal(Records, acknowledged.Count);
         var seen = new HashSet<int>();
-        for (var partition = 0; partition < Partitions; partition++) Judge(topic, partition, isKeyed, acknowledged, seen);
+        for (var partition = 0; partition < Partitions; partition++)
+            Judge(topic, partition, isKeyed, acknowledged, seen);
         Assert.Equal(Records, seen.Count);
     }
 
-    private ConcurrentDictionary<int, TopicPartitionOffset> Produce(string topic, CompressionType codec, bool isKeyed, bool isIdempotent)
+    private ConcurrentDictionary<int, TopicPartitionOffset> Produce(
+        string topic,
+        CompressionType codec,
+        bool isKeyed,
+        bool isIdempotent
+    )
     {
         using var producer = Client.Producer(broker.Bootstrap, c =>
         {
@@ -54,11 +67,17 @@ public sealed class CodecTests(HostedBroker broker) : IClassFixture<HostedBroker
         for (var i = 0; i < Records; i++)
         {
             var number = i;
-            producer.Produce(topic, new Message<byte[]?, byte[]?> { Key = isKeyed ? KeyOf(i) : null, Value = ValueOf(i) }, report =>
-            {
-                if (report.Error.IsError) failures.Enqueue(report.Error);
-                else acknowledged[number] = report.TopicPartitionOffset;
-            });
+            producer.Produce(
+                topic,
+                new Message<byte[]?, byte[]?> { Key = isKeyed ? KeyOf(i) : null, Value = ValueOf(i) },
+                report =>
+                {
+                    if (report.Error.IsError)
+                        failures.Enqueue(report.Error);
+                    else
+                        acknowledged[number] = report.TopicPartitionOffset;
+                }
+            );
         }
 
         producer.Flush(Client.WaitMax);
@@ -67,12 +86,21 @@ public sealed class CodecTests(HostedBroker broker) : IClassFixture<HostedBroker
     }
 
     private void Judge(
-        string topic, int partition, bool isKeyed, ConcurrentDictionary<int, TopicPartitionOffset> acknowledged, HashSet<int> seen)
+        string topic,
+        int partition,
+        bool isKeyed,
+        ConcurrentDictionary<int, TopicPartitionOffset> acknowledged,
+        HashSet<int> seen
+    )
     {
         var last = -1;
         var expectedOffset = 0L;
         var records = acknowledged.Values.Count(at => at.Partition == partition);
-        foreach (var result in Client.ReadToEnd(broker.Bootstrap, topic, partition, recordsMin: records, configure: c => c.CheckCrcs = true))
+        foreach (
+            var result in Client.ReadToEnd(broker.Bootstrap, topic, partition, recordsMin: records, configure: c =>
+                c.CheckCrcs = true
+            )
+        )
         {
             var number = BinaryPrimitives.ReadInt32BigEndian(result.Message.Value);
             Assert.Equal(expectedOffset++, result.Offset.Value);

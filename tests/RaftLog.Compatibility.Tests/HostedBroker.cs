@@ -4,7 +4,9 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Compatibility.Tests;
 
-/// <summary>A broker in this process on ports it chose itself, with a data directory of its own that goes with it.</summary>
+/// <summary>
+/// A broker in this process on ports it chose itself, with a data directory of its own that goes with it.
+/// </summary>
 public sealed class HostedBroker : IAsyncLifetime
 {
     private readonly DirectoryInfo _work = Directory.CreateTempSubdirectory("raftlog-compat-");
@@ -14,9 +16,7 @@ public sealed class HostedBroker : IAsyncLifetime
 
     /// <summary>What a test class shares: all defaults.</summary>
     public HostedBroker()
-        : this(_ => { })
-    {
-    }
+        : this(_ => { }) { }
 
     internal HostedBroker(Action<BrokerOptions> configure) => _configure = configure;
 
@@ -53,7 +53,8 @@ public sealed class HostedBroker : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        if (_server is not null) await _server.DisposeAsync();
+        if (_server is not null)
+            await _server.DisposeAsync();
         _work.Delete(recursive: true);
     }
 }

@@ -20,6 +20,9 @@ public sealed class IsolatedBrokerTests
 
         cluster.Isolate(leader);
 
-        Assert.Equal(PersistenceStatus.Persisted, (await producer.ProduceAsync("orders", message, cancellation)).Status);
+        Assert.Equal(
+            PersistenceStatus.Persisted,
+            (await producer.ProduceAsync("orders", message, cancellation)).Status
+        );
     }
 }

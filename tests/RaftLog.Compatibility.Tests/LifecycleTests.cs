@@ -33,7 +33,9 @@ public sealed class LifecycleTests
             for (var end = sent + RecordsBetweenRestarts; sent < end; sent++)
             {
                 var number = sent;
-                producer.Produce("survives", new Message<byte[]?, byte[]?> { Value = Text(number) }, report => reports[number] = report);
+                producer.Produce("survives", new Message<byte[]?, byte[]?> { Value = Text(number) }, report =>
+                    reports[number] = report
+                );
             }
         }
 
@@ -60,7 +62,11 @@ public sealed class LifecycleTests
         await Client.CreateTopicAsync(broker.Bootstrap, "kept", partitions: 4, new() { ["retention.ms"] = "3600000" });
         using (var producer = Client.Producer(broker.Bootstrap))
         {
-            await producer.ProduceAsync(new TopicPartition("kept", 3), new Message<byte[]?, byte[]?> { Value = Text(3) }, TestContext.Current.CancellationToken);
+            await producer.ProduceAsync(
+                new TopicPartition("kept", 3),
+                new Message<byte[]?, byte[]?> { Value = Text(3) },
+                TestContext.Current.CancellationToken
+            );
         }
 
         await broker.RestartAsync();
@@ -82,7 +88,11 @@ public sealed class LifecycleTests
         for (var i = 0; i < brokers.Length; i++)
         {
             using var producer = Client.Producer(brokers[i].Bootstrap);
-            await producer.ProduceAsync("shared-name", new Message<byte[]?, byte[]?> { Value = Text(i) }, TestContext.Current.CancellationToken);
+            await producer.ProduceAsync(
+                "shared-name",
+                new Message<byte[]?, byte[]?> { Value = Text(i) },
+                TestContext.Current.CancellationToken
+            );
         }
 
         for (var i = 0; i < brokers.Length; i++)

@@ -20,7 +20,9 @@ public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBrok
         Assert.Equal(501, OffsetAt(consumer, "by-time", TimeSpan.FromSeconds(500) + TimeSpan.FromMilliseconds(1)));
         Assert.Equal(Offset.End.Value, OffsetAt(consumer, "by-time", TimeSpan.FromSeconds(Records)));
 
-        consumer.Assign(new TopicPartitionOffset("by-time", 0, OffsetAt(consumer, "by-time", TimeSpan.FromSeconds(700))));
+        consumer.Assign(
+            new TopicPartitionOffset("by-time", 0, OffsetAt(consumer, "by-time", TimeSpan.FromSeconds(700)))
+        );
         var first = consumer.Consume(Client.WaitMax);
         Assert.Equal(700, first.Offset.Value);
         Assert.Equal(Start.AddSeconds(700), first.Message.Timestamp.UtcDateTime);
@@ -61,10 +63,14 @@ public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBrok
     {
         await ProduceSecondsAsync("past-end");
 
-        var reset = Client.ReadToEnd(broker.Bootstrap, "past-end", from: Records + 50, configure: c => c.AutoOffsetReset = AutoOffsetReset.Earliest);
+        var reset = Client.ReadToEnd(broker.Bootstrap, "past-end", from: Records + 50, configure: c =>
+            c.AutoOffsetReset = AutoOffsetReset.Earliest
+        );
         Assert.Equal(Records, reset.Count);
 
-        var rejected = Assert.Throws<ConsumeException>(() => Client.ReadToEnd(broker.Bootstrap, "past-end", from: Records + 50));
+        var rejected = Assert.Throws<ConsumeException>(() =>
+            Client.ReadToEnd(broker.Bootstrap, "past-end", from: Records + 50)
+        );
         Assert.Equal(ErrorCode.Local_AutoOffsetReset, rejected.Error.Code);
     }
 
@@ -77,7 +83,11 @@ public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBrok
         Assert.True(consumer.Consume(Client.WaitMax).IsPartitionEOF);
 
         using var producer = Client.Producer(broker.Bootstrap);
-        await producer.ProduceAsync("tail", new Message<byte[]?, byte[]?> { Value = "late"u8.ToArray() }, TestContext.Current.CancellationToken);
+        await producer.ProduceAsync(
+            "tail",
+            new Message<byte[]?, byte[]?> { Value = "late"u8.ToArray() },
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal("late"u8.ToArray(), consumer.Consume(Client.WaitMax).Message.Value);
     }
@@ -87,7 +97,9 @@ public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBrok
     {
         await ProduceSecondsAsync("committed");
 
-        var records = Client.ReadToEnd(broker.Bootstrap, "committed", configure: c => c.IsolationLevel = IsolationLevel.ReadCommitted);
+        var records = Client.ReadToEnd(broker.Bootstrap, "committed", configure: c =>
+            c.IsolationLevel = IsolationLevel.ReadCommitted
+        );
 
         Assert.Equal(Enumerable.Range(0, Records).Select(i => (long)i), records.Select(r => r.Offset.Value));
     }
@@ -96,15 +108,28 @@ public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBrok
     {
         await Client.CreateTopicAsync(broker.Bootstrap, topic);
         using var producer = Client.Producer(broker.Bootstrap, c => c.BatchNumMessages = 64);
-        var sent = Enumerable.Range(0, Records).Select(i => producer.ProduceAsync(topic, new Message<byte[]?, byte[]?>
-        {
-            Value = BitConverter.GetBytes(i),
-            Timestamp = new Timestamp(Start.AddSeconds(i), TimestampType.CreateTime),
-        })).ToList();
+        var sent = Enumerable
+            .Range(0, Records)
+            .Select(i =>
+                producer.ProduceAsync(
+                    topic,
+                    new Message<byte[]?, byte[]?>
+                    {
+                        Value = BitConverter.GetBytes(i),
+                        Timestamp = new Timestamp(Start.AddSeconds(i), TimestampType.CreateTime),
+                    }
+                )
+            )
+            .ToList();
         await Task.WhenAll(sent);
     }
 
-    private static long OffsetAt(IConsumer<byte[]?, byte[]?> consumer, string topic, TimeSpan sinceStart) => consumer
-        .OffsetsForTimes([new TopicPartitionTimestamp(topic, 0, new Timestamp(Start + sinceStart, TimestampType.CreateTime))], Client.WaitMax)
-        .Single().Offset.Value;
+    private static long OffsetAt(IConsumer<byte[]?, byte[]?> consumer, string topic, TimeSpan sinceStart) =>
+        consumer
+            .OffsetsForTimes(
+                [new TopicPartitionTimestamp(topic, 0, new Timestamp(Start + sinceStart, TimestampType.CreateTime))],
+                Client.WaitMax
+            )
+            .Single()
+            .Offset.Value;
 }

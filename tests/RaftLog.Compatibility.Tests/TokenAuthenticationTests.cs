@@ -23,7 +23,12 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
         _issuer = builder.Build();
         _issuer.Urls.Add("http://127.0.0.1:0");
         _issuer.MapGet("/keys", Keys);
-        _issuer.MapPost("/token", () => Results.Text($$"""{"access_token":"{{Token()}}","token_type":"Bearer","expires_in":600}""", "application/json"));
+        _issuer.MapPost("/token", () =>
+            Results.Text(
+                $$"""{"access_token":"{{Token()}}","token_type":"Bearer","expires_in":600}""",
+                "application/json"
+            )
+        );
     }
 
     public async ValueTask InitializeAsync() => await _issuer.StartAsync();
@@ -40,10 +45,17 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
         await using var broker = await StartAsync();
         using var producer = Client.Producer(broker.Bootstrap, LogIn);
 
-        var written = await producer.ProduceAsync(new TopicPartition("tokens", 0), new Message<byte[]?, byte[]?> { Value = [1] }, TestContext.Current.CancellationToken);
+        var written = await producer.ProduceAsync(
+            new TopicPartition("tokens", 0),
+            new Message<byte[]?, byte[]?> { Value = [1] },
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(0, written.Offset.Value);
-        Assert.Equal([1], Assert.Single(Client.ReadToEnd(broker.Bootstrap, "tokens", recordsMin: 1, configure: LogIn)).Message.Value);
+        Assert.Equal(
+            [1],
+            Assert.Single(Client.ReadToEnd(broker.Bootstrap, "tokens", recordsMin: 1, configure: LogIn)).Message.Value
+        );
     }
 
     [Fact]
@@ -54,20 +66,36 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
         var rejected = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var config = new AdminClientConfig { BootstrapServers = broker.Bootstrap };
         LogIn(config);
-        using var admin = new AdminClientBuilder(config).SetLogHandler((_, _) => { }).SetErrorHandler((_, error) =>
-        {
-            if (error.Code == ErrorCode.Local_Authentication) rejected.TrySetResult(error.Reason);
-        }).Build();
+        using var admin = new AdminClientBuilder(config)
+            .SetLogHandler((_, _) => { })
+            .SetErrorHandler(
+                (_, error) =>
+                {
+                    if (error.Code == ErrorCode.Local_Authentication)
+                        rejected.TrySetResult(error.Reason);
+                }
+            )
+            .Build();
 
-        Assert.Contains("invalid_token", await rejected.Task.WaitAsync(Client.WaitMax, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "invalid_token",
+            await rejected.Task.WaitAsync(Client.WaitMax, TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
     }
 
-    private Task<HostedBroker> StartAsync() => HostedBroker.StartAsync(options =>
-    {
-        options.Listeners[0].Security = ListenerSecurity.SaslPlaintext;
-        options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.OAuthBearer];
-        options.Listeners[0].Sasl.OAuth = new() { Issuer = "https://issuer.test", Audience = "raftlog", JwksUrl = _issuer.Urls.First() + "/keys" };
-    });
+    private Task<HostedBroker> StartAsync() =>
+        HostedBroker.StartAsync(options =>
+        {
+            options.Listeners[0].Security = ListenerSecurity.SaslPlaintext;
+            options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.OAuthBearer];
+            options.Listeners[0].Sasl.OAuth = new()
+            {
+                Issuer = "https://issuer.test",
+                Audience = "raftlog",
+                JwksUrl = _issuer.Urls.First() + "/keys",
+            };
+        });
 
     private void LogIn(ClientConfig config)
     {
@@ -88,7 +116,8 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
     private string Token()
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-        var claims = $$"""{"iss":"https://issuer.test","aud":"{{_audience}}","sub":"librdkafka","iat":{{now}},"exp":{{now + 600}}}""";
+        var claims =
+            $$"""{"iss":"https://issuer.test","aud":"{{_audience}}","sub":"librdkafka","iat":{{now}},"exp":{{now + 600}}}""";
         var unsigned = $"{Encode("""{"alg":"RS256","kid":"1"}"""u8)}.{Encode(Encoding.UTF8.GetBytes(claims))}";
         return $"{unsigned}.{Encode(_key.SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
     }

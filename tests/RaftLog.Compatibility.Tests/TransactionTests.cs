@@ -42,7 +42,11 @@ public sealed class TransactionTests(HostedBroker broker) : IClassFixture<Hosted
         using var producer = await BeginAsync("restarted");
         using var consumer = Client.Consumer(broker.Bootstrap, static c => c.GroupId = "restarted");
         await WriteAsync(producer, "restarted", "kept");
-        producer.SendOffsetsToTransaction([new TopicPartitionOffset("restarted", 0, 7)], consumer.ConsumerGroupMetadata, Client.WaitMax);
+        producer.SendOffsetsToTransaction(
+            [new TopicPartitionOffset("restarted", 0, 7)],
+            consumer.ConsumerGroupMetadata,
+            Client.WaitMax
+        );
 
         await broker.RestartAsync();
         Assert.Empty(Client.ReadToEnd(broker.Bootstrap, "restarted"));
@@ -55,7 +59,9 @@ public sealed class TransactionTests(HostedBroker broker) : IClassFixture<Hosted
     [Fact]
     public void A_timeout_above_the_brokers_limit_is_rejected_permanently()
     {
-        using var producer = Client.Producer(broker.Bootstrap, static c => (c.TransactionalId, c.TransactionTimeoutMs) = ("patient", 3_600_000));
+        using var producer = Client.Producer(broker.Bootstrap, static c =>
+            (c.TransactionalId, c.TransactionTimeoutMs) = ("patient", 3_600_000)
+        );
 
         var rejected = Assert.Throws<KafkaException>(() => producer.InitTransactions(Client.WaitMax));
 
@@ -81,7 +87,8 @@ public sealed class TransactionTests(HostedBroker broker) : IClassFixture<Hosted
         return producer;
     }
 
-    private IEnumerable<string> Read(string topic, IsolationLevel isolation) => Client
-        .ReadToEnd(broker.Bootstrap, topic, recordsMin: 1, configure: c => c.IsolationLevel = isolation)
-        .Select(static record => $"{record.Offset.Value} {Encoding.UTF8.GetString(record.Message.Value ?? [])}");
+    private IEnumerable<string> Read(string topic, IsolationLevel isolation) =>
+        Client
+            .ReadToEnd(broker.Bootstrap, topic, recordsMin: 1, configure: c => c.IsolationLevel = isolation)
+            .Select(static record => $"{record.Offset.Value} {Encoding.UTF8.GetString(record.Message.Value ?? [])}");
 }

@@ -11,24 +11,33 @@ internal static class ConfluentLogins
     internal static async Task<int> RunAsync(string authority)
     {
         var lines = (await Console.In.ReadToEndAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        await Task.WhenAll(lines.Select(static line => line.Split(' ')).Select(async words =>
-        {
-            var config = new ProducerConfig
-            {
-                ClientId = words[0],
-                BootstrapServers = words[1],
-                SecurityProtocol = SecurityProtocol.SaslSsl,
-                SslCaLocation = authority,
-                MessageTimeoutMs = (int)Tool.TimeMax.TotalMilliseconds,
-                LingerMs = 100, // the pace of one that keeps writing
-            };
-            var builder = await LoggingInAsync(config, mechanism: words[2], user: words[3], secret: words[4]);
-            Console.WriteLine($"{words[0]}: {await WriteAsync(builder, words.ElementAtOrDefault(5))}");
-        }));
+        await Task.WhenAll(
+            lines
+                .Select(static line => line.Split(' '))
+                .Select(async words =>
+                {
+                    var config = new ProducerConfig
+                    {
+                        ClientId = words[0],
+                        BootstrapServers = words[1],
+                        SecurityProtocol = SecurityProtocol.SaslSsl,
+                        SslCaLocation = authority,
+                        MessageTimeoutMs = (int)Tool.TimeMax.TotalMilliseconds,
+                        LingerMs = 100, // the pace of one that keeps writing
+                    };
+                    var builder = await LoggingInAsync(config, mechanism: words[2], user: words[3], secret: words[4]);
+                    Console.WriteLine($"{words[0]}: {await WriteAsync(builder, words.ElementAtOrDefault(5))}");
+                })
+        );
         return 0;
     }
 
-    private static async Task<ProducerBuilder<Null, string>> LoggingInAsync(ProducerConfig config, string mechanism, string user, string secret)
+    private static async Task<ProducerBuilder<Null, string>> LoggingInAsync(
+        ProducerConfig config,
+        string mechanism,
+        string user,
+        string secret
+    )
     {
         config.Set("sasl.mechanism", mechanism);
         if (mechanism != "OAUTHBEARER")
@@ -39,7 +48,10 @@ internal static class ConfluentLogins
 
         if (!secret.EndsWith("/expired", StringComparison.Ordinal))
         {
-            (config.SaslOauthbearerMethod, config.SaslOauthbearerTokenEndpointUrl) = (SaslOauthbearerMethod.Oidc, secret);
+            (config.SaslOauthbearerMethod, config.SaslOauthbearerTokenEndpointUrl) = (
+                SaslOauthbearerMethod.Oidc,
+                secret
+            );
             (config.SaslOauthbearerClientId, config.SaslOauthbearerClientSecret) = (user, "any");
             return new(config);
         }
@@ -51,7 +63,9 @@ internal static class ConfluentLogins
         using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         var token = json.RootElement.GetProperty("access_token").GetString();
         var end = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
-        return new ProducerBuilder<Null, string>(config).SetOAuthBearerTokenRefreshHandler((client, _) => client.OAuthBearerSetToken(token, end, user));
+        return new ProducerBuilder<Null, string>(config).SetOAuthBearerTokenRefreshHandler(
+            (client, _) => client.OAuthBearerSetToken(token, end, user)
+        );
     }
 
     /// <summary>librdkafka tells the error handler of a refusal, and keeps the record for its next try.</summary>
@@ -60,10 +74,13 @@ internal static class ConfluentLogins
         var rejection = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var producer = builder
             .SetLogHandler(static (_, _) => { })
-            .SetErrorHandler((_, error) =>
-            {
-                if (error.Code == Confluent.Kafka.ErrorCode.Local_Authentication) rejection.TrySetResult($"{error.Code}: {error.Reason}");
-            })
+            .SetErrorHandler(
+                (_, error) =>
+                {
+                    if (error.Code == Confluent.Kafka.ErrorCode.Local_Authentication)
+                        rejection.TrySetResult($"{error.Code}: {error.Reason}");
+                }
+            )
             .Build();
         return await await Task.WhenAny(rejection.Task, KeepWritingAsync(producer, file));
     }

@@ -12,13 +12,14 @@ namespace RaftLog.Exchange;
 internal sealed record ExchangedRecord(byte[]? Key, byte[]? Value, long? Timestamp, IReadOnlyList<RecordHeader> Headers)
 {
     /// <summary>One line of JSON, bytes as base64: what scripts take and give, and what is compared.</summary>
-    internal string ToJson() => new JsonObject
-    {
-        ["key"] = Encode(Key),
-        ["value"] = Encode(Value),
-        ["timestamp"] = Timestamp,
-        ["headers"] = new JsonArray([.. Headers.Select(static h => new JsonArray(h.Key, Encode(h.Value)))]),
-    }.ToJsonString();
+    internal string ToJson() =>
+        new JsonObject
+        {
+            ["key"] = Encode(Key),
+            ["value"] = Encode(Value),
+            ["timestamp"] = Timestamp,
+            ["headers"] = new JsonArray([.. Headers.Select(static h => new JsonArray(h.Key, Encode(h.Value)))]),
+        }.ToJsonString();
 
     internal static ExchangedRecord FromJson(string line)
     {
@@ -28,10 +29,19 @@ internal sealed record ExchangedRecord(byte[]? Key, byte[]? Value, long? Timesta
             Decode(record.GetProperty("key")),
             Decode(record.GetProperty("value")),
             record.GetProperty("timestamp").GetInt64(),
-            [.. record.GetProperty("headers").EnumerateArray().Select(static h => new RecordHeader(h[0].GetString()!, Decode(h[1])))]); // a header has a name
+            // a header has a name
+            [
+                .. record
+                    .GetProperty("headers")
+                    .EnumerateArray()
+                    .Select(static h => new RecordHeader(h[0].GetString()!, Decode(h[1]))),
+            ]
+        );
     }
 
-    private static JsonValue? Encode(byte[]? bytes) => bytes is null ? null : JsonValue.Create(Convert.ToBase64String(bytes));
+    private static JsonValue? Encode(byte[]? bytes) =>
+        bytes is null ? null : JsonValue.Create(Convert.ToBase64String(bytes));
 
-    private static byte[]? Decode(JsonElement text) => text.ValueKind == JsonValueKind.Null ? null : text.GetBytesFromBase64();
+    private static byte[]? Decode(JsonElement text) =>
+        text.ValueKind == JsonValueKind.Null ? null : text.GetBytesFromBase64();
 }

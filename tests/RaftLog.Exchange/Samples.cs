@@ -9,27 +9,35 @@ internal static class Samples
     private const long FirstTimestamp = 1_700_000_000_000;
 
     /// <summary>What also a console can type and print.</summary>
-    internal static IReadOnlyList<ExchangedRecord> Text { get; } = Stamp(
-    [
-        Record("order-1", string.Concat(Enumerable.Repeat("much that compresses, ", 200)), Header("source", "shop")),
-        Record("schlüssel", "größer als ASCII: 注文 🙂", Header("a", "1"), Header("b", "2")),
-        Record(null, "without a key", Header("again", "1"), Header("again", "2")),
-        Record("gone", null, Header("why", "cancelled")),
-        Record("last", "x", Header("end", "yes")),
-    ]);
+    internal static IReadOnlyList<ExchangedRecord> Text { get; } =
+        Stamp([
+            Record(
+                "order-1",
+                string.Concat(Enumerable.Repeat("much that compresses, ", 200)),
+                Header("source", "shop")
+            ),
+            Record("schlüssel", "größer als ASCII: 注文 🙂", Header("a", "1"), Header("b", "2")),
+            Record(null, "without a key", Header("again", "1"), Header("again", "2")),
+            Record("gone", null, Header("why", "cancelled")),
+            Record("last", "x", Header("end", "yes")),
+        ]);
 
-    /// <summary>What only programs can write: bytes that are no text, and the difference between empty and nothing.</summary>
-    internal static IReadOnlyList<ExchangedRecord> All { get; } = Stamp(
-    [
-        .. Text,
-        new ExchangedRecord(AllBytes(), AllBytes(), null, [new RecordHeader("bytes", AllBytes())]),
-        new ExchangedRecord([], [], null, []),
-        new ExchangedRecord([0], "\0\r\n\t"u8.ToArray(), null, [new RecordHeader("empty", [])]),
-    ]);
+    /// <summary>
+    /// What only programs can write: bytes that are no text, and the difference between empty and nothing.
+    /// </summary>
+    internal static IReadOnlyList<ExchangedRecord> All { get; } =
+        Stamp([
+            .. Text,
+            new ExchangedRecord(AllBytes(), AllBytes(), null, [new RecordHeader("bytes", AllBytes())]),
+            new ExchangedRecord([], [], null, []),
+            new ExchangedRecord([0], "\0\r\n\t"u8.ToArray(), null, [new RecordHeader("empty", [])]),
+        ]);
 
-    private static List<ExchangedRecord> Stamp(IEnumerable<ExchangedRecord> records) => [.. records.Select(static (r, i) => r with { Timestamp = FirstTimestamp + (i * 1001) })];
+    private static List<ExchangedRecord> Stamp(IEnumerable<ExchangedRecord> records) =>
+        [.. records.Select(static (r, i) => r with { Timestamp = FirstTimestamp + (i * 1001) })];
 
-    private static ExchangedRecord Record(string? key, string? value, params RecordHeader[] headers) => new(Bytes(key), Bytes(value), null, headers);
+    private static ExchangedRecord Record(string? key, string? value, params RecordHeader[] headers) =>
+        new(Bytes(key), Bytes(value), null, headers);
 
     private static RecordHeader Header(string name, string value) => new(name, Bytes(value));
 

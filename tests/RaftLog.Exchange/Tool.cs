@@ -13,7 +13,9 @@ internal static class Tool
 
     /// <summary>Why the scripts in that folder cannot use kafkajs; null when they can.</summary>
     internal static string? LacksKafkaJs(string scripts) =>
-        Directory.Exists(Path.Combine(scripts, "kafkajs", "node_modules", "kafkajs")) ? null : "not installed (npm install in tests/interop/kafkajs)";
+        Directory.Exists(Path.Combine(scripts, "kafkajs", "node_modules", "kafkajs"))
+            ? null
+            : "not installed (npm install in tests/interop/kafkajs)";
 
     /// <summary>False when it fails or is not installed.</summary>
     internal static async Task<bool> SucceedsAsync(string program, params string[] arguments)
@@ -30,20 +32,25 @@ internal static class Tool
     }
 
     /// <summary>Where a program is; null when it is not installed.</summary>
-    internal static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
-        .Split(Path.PathSeparator).Select(d => Path.Combine(d, program)).FirstOrDefault(File.Exists);
+    internal static string? Find(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .Select(d => Path.Combine(d, program))
+            .FirstOrDefault(File.Exists);
 
     /// <summary>Runs one to its end.</summary>
     /// <returns>What it printed.</returns>
     /// <exception cref="InvalidOperationException">It failed; the message has what it complained of.</exception>
     internal static async Task<byte[]> RunAsync(string program, IEnumerable<string> arguments, string input = "")
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!; // not a shell's
+        using var process = Process.Start(
+            new ProcessStartInfo(program, arguments)
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!; // not a shell's
         using var tooLong = new CancellationTokenSource(TimeMax);
         using var killing = tooLong.Token.Register(process.Kill);
         var complaints = process.StandardError.ReadToEndAsync(CancellationToken.None);
@@ -53,6 +60,8 @@ internal static class Tool
         process.StandardInput.Close();
         await copying;
         await process.WaitForExitAsync(CancellationToken.None);
-        return process.ExitCode == 0 ? output.ToArray() : throw new InvalidOperationException($"{program} ended with {process.ExitCode}: {await complaints}");
+        return process.ExitCode == 0
+            ? output.ToArray()
+            : throw new InvalidOperationException($"{program} ended with {process.ExitCode}: {await complaints}");
     }
 }

@@ -38,11 +38,16 @@ internal sealed record FuzzOptions
         {
             switch (args[i])
             {
-                case "--plant": options = options with { PlantsOnly = true }; continue;
-                case "--list": options = options with { List = true }; continue;
+                case "--plant":
+                    options = options with { PlantsOnly = true };
+                    continue;
+                case "--list":
+                    options = options with { List = true };
+                    continue;
             }
 
-            if (i + 1 == args.Length) return null;
+            if (i + 1 == args.Length)
+                return null;
             var value = args[++i];
             if (args[i - 1] == "--target")
             {
@@ -50,14 +55,24 @@ internal sealed record FuzzOptions
                 continue;
             }
 
-            if (!long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)) return null;
+            if (!long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+                return null;
             switch (args[i - 1])
             {
-                case "--executions": options = options with { Executions = number }; break;
-                case "--seed": options = options with { Seed = (ulong)number }; break;
-                case "--threads" when number is > 0 and <= 256: options = options with { Threads = (int)number }; break;
-                case "--iteration": options = options with { Iteration = number }; break;
-                default: return null;
+                case "--executions":
+                    options = options with { Executions = number };
+                    break;
+                case "--seed":
+                    options = options with { Seed = (ulong)number };
+                    break;
+                case "--threads" when number is > 0 and <= 256:
+                    options = options with { Threads = (int)number };
+                    break;
+                case "--iteration":
+                    options = options with { Iteration = number };
+                    break;
+                default:
+                    return null;
             }
         }
 

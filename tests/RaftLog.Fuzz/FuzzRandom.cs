@@ -32,14 +32,17 @@ internal sealed class FuzzRandom
 
     public void Fill(Span<byte> bytes)
     {
-        foreach (ref var word in MemoryMarshal.Cast<byte, ulong>(bytes)) word = NextUInt64();
-        for (var i = bytes.Length & ~7; i < bytes.Length; i++) bytes[i] = (byte)NextUInt64();
+        foreach (ref var word in MemoryMarshal.Cast<byte, ulong>(bytes))
+            word = NextUInt64();
+        for (var i = bytes.Length & ~7; i < bytes.Length; i++)
+            bytes[i] = (byte)NextUInt64();
     }
 
     /// <summary>A seed for a part of the program that draws on its own, from a seed and the part's name.</summary>
     public static ulong Derive(ulong seed, string name)
     {
-        foreach (var character in name) seed = Mix(seed ^ character) + Golden;
+        foreach (var character in name)
+            seed = Mix(seed ^ character) + Golden;
         return seed;
     }
 

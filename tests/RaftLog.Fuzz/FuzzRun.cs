@@ -3,7 +3,9 @@ using System.Diagnostics;
 namespace RaftLog.Fuzz;
 
 /// <summary>Runs one target on several threads until the executions are used up or enough has failed.</summary>
-/// <remarks>Threads take blocks of iterations; which thread takes which has no influence on what an iteration does.</remarks>
+/// <remarks>
+/// Threads take blocks of iterations; which thread takes which has no influence on what an iteration does.
+/// </remarks>
 internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, int threads, int failuresMax)
 {
     private const long BlockIterations = 1024;
@@ -34,7 +36,8 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
             workers[i].Start();
         }
 
-        foreach (var worker in workers) worker.Join();
+        foreach (var worker in workers)
+            worker.Join();
         Elapsed = clock.Elapsed;
     }
 
@@ -54,14 +57,17 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
         while (!_isStopping)
         {
             var first = (Interlocked.Increment(ref _nextBlock) - 1) * BlockIterations;
-            if (first >= executions) break;
+            if (first >= executions)
+                break;
             var end = Math.Min(first + BlockIterations, executions);
-            for (var iteration = first; iteration < end && !_isStopping; iteration++) Step(worker, random, slot, iteration);
+            for (var iteration = first; iteration < end && !_isStopping; iteration++)
+                Step(worker, random, slot, iteration);
             Interlocked.Add(ref _executed, end - first);
         }
 
         slot.Rest();
-        lock (_gate) target.Collect(worker);
+        lock (_gate)
+            target.Collect(worker);
     }
 
     private void Step(FuzzWorker worker, FuzzRandom random, Watchdog.Slot slot, long iteration)
@@ -77,13 +83,24 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
             failure = Execute(target, worker, random, _targetSeed, iteration);
             var again = Stopwatch.GetElapsedTime(began);
             if (failure is null && again > Slow)
-                failure = new FuzzFailure(iteration, $"took {again.TotalSeconds:F1} s, twice in a row", worker.DescribeInput());
+                failure = new FuzzFailure(
+                    iteration,
+                    $"took {again.TotalSeconds:F1} s, twice in a row",
+                    worker.DescribeInput()
+                );
         }
 
-        if (failure is not null) Add(failure);
+        if (failure is not null)
+            Add(failure);
     }
 
-    private static FuzzFailure? Execute(FuzzTarget target, FuzzWorker worker, FuzzRandom random, ulong targetSeed, long iteration)
+    private static FuzzFailure? Execute(
+        FuzzTarget target,
+        FuzzWorker worker,
+        FuzzRandom random,
+        ulong targetSeed,
+        long iteration
+    )
     {
         random.Begin(targetSeed, iteration);
         try
@@ -107,7 +124,8 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
     {
         lock (_gate)
         {
-            if (_failures.Count < failuresMax) _failures.Add(failure);
+            if (_failures.Count < failuresMax)
+                _failures.Add(failure);
             _isStopping = _failures.Count >= failuresMax;
         }
     }

@@ -22,13 +22,23 @@ internal sealed class FuzzSession(ulong seed, int threads)
         var run = new FuzzRun(target, seed, executions, threads, FailuresMax);
         run.Run();
         _executions += run.Executed;
-        foreach (var failure in run.Failures) Report(target, failure);
+        foreach (var failure in run.Failures)
+            Report(target, failure);
         var rate = run.Executed / Math.Max(run.Elapsed.TotalSeconds, 1e-6);
-        Check(new FuzzCheck(
-            $"{target.Name}: {target.Summary}", run.Failures.Count == 0,
-            string.Create(CultureInfo.InvariantCulture, $"{run.Executed} executions in {run.Elapsed.TotalSeconds:F1} s, {rate:F0}/s; {target.Describe()}")));
-        if (target is RequestTarget requests) Console.WriteLine(requests.Table());
-        foreach (var check in target.Judge(run.Executed)) Check(check with { Claim = $"{target.Name}: {check.Claim}" });
+        Check(
+            new FuzzCheck(
+                $"{target.Name}: {target.Summary}",
+                run.Failures.Count == 0,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{run.Executed} executions in {run.Elapsed.TotalSeconds:F1} s, {rate:F0}/s; {target.Describe()}"
+                )
+            )
+        );
+        if (target is RequestTarget requests)
+            Console.WriteLine(requests.Table());
+        foreach (var check in target.Judge(run.Executed))
+            Check(check with { Claim = $"{target.Name}: {check.Claim}" });
     }
 
     /// <summary>Fuzzes a decoder with a planted bug: it must be found.</summary>
@@ -37,9 +47,13 @@ internal sealed class FuzzSession(ulong seed, int threads)
         plant.Prepare(FuzzRandom.Derive(seed, $"{plant.Name} corpus"));
         var run = new FuzzRun(plant, seed, PlantExecutionsMax, threads, failuresMax: 1);
         run.Run();
-        var found = run.Failures.Count > 0
-            ? string.Create(CultureInfo.InvariantCulture, $"found at iteration {run.Failures[0].Iteration} after {run.Elapsed.TotalSeconds:F1} s: {FirstLine(run.Failures[0].Problem)}")
-            : $"not found in {run.Executed} executions";
+        var found =
+            run.Failures.Count > 0
+                ? string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"found at iteration {run.Failures[0].Iteration} after {run.Elapsed.TotalSeconds:F1} s: {FirstLine(run.Failures[0].Problem)}"
+                )
+                : $"not found in {run.Executed} executions";
         Check(new FuzzCheck($"{plant.Name}: a planted bug ({plant.Summary}) is found", run.Failures.Count > 0, found));
     }
 
@@ -57,7 +71,12 @@ internal sealed class FuzzSession(ulong seed, int threads)
     /// <summary>Prints the totals, and answers the exit code.</summary>
     public int Close()
     {
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {_executions} executions in {_clock.Elapsed.TotalSeconds:F1} s on {threads} threads"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"seed {seed}: {_executions} executions in {_clock.Elapsed.TotalSeconds:F1} s on {threads} threads"
+            )
+        );
         Console.WriteLine($"{_passed} passed, {_failed} failed, 0 skipped");
         return _failed == 0 ? 0 : 1;
     }
@@ -66,8 +85,10 @@ internal sealed class FuzzSession(ulong seed, int threads)
 
     private void Check(FuzzCheck check)
     {
-        if (check.Holds) _passed++;
-        else _failed++;
+        if (check.Holds)
+            _passed++;
+        else
+            _failed++;
         Console.WriteLine($"{(check.Holds ? "ok  " : "FAIL")} {check.Claim}: {check.Detail}");
     }
 
@@ -76,6 +97,7 @@ internal sealed class FuzzSession(ulong seed, int threads)
         Console.WriteLine($"FAIL {target.Name}, iteration {failure.Iteration}: {failure.Problem}");
         Console.WriteLine($"     input {failure.Input}");
         Console.WriteLine(
-            $"     again with: dotnet run -c Release --project tests/RaftLog.Fuzz -- --target {target.Name} --seed {seed} --iteration {failure.Iteration}");
+            $"     again with: dotnet run -c Release --project tests/RaftLog.Fuzz -- --target {target.Name} --seed {seed} --iteration {failure.Iteration}"
+        );
     }
 }

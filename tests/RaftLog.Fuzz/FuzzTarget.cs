@@ -1,6 +1,8 @@
 namespace RaftLog.Fuzz;
 
-/// <summary>Something to be fuzzed. The corpus is made once and then only read; what changes belongs to the workers.</summary>
+/// <summary>
+/// Something to be fuzzed. The corpus is made once and then only read; what changes belongs to the workers.
+/// </summary>
 internal abstract class FuzzTarget
 {
     /// <summary>The name on the command line and in reports.</summary>
@@ -29,7 +31,9 @@ internal abstract class FuzzTarget
 /// <summary>One thread's share of a target.</summary>
 internal abstract class FuzzWorker
 {
-    /// <summary>Makes one input, feeds it to what is under test and judges the outcome. Whatever it throws is a failure.</summary>
+    /// <summary>
+    /// Makes one input, feeds it to what is under test and judges the outcome. Whatever it throws is a failure.
+    /// </summary>
     public abstract void Execute(FuzzRandom random);
 
     /// <summary>The input of the last execution, for a report.</summary>

@@ -1,8 +1,8 @@
 namespace RaftLog.Fuzz;
 
 /// <summary>
-/// Ends the program, naming the input, when an execution does not come to an end. It counts its own wake-ups instead of reading
-/// a clock, so that a machine that stood still as a whole does not pass for a hang.
+/// Ends the program, naming the input, when an execution does not come to an end. It counts its own wake-ups instead of
+/// reading a clock, so that a machine that stood still as a whole does not pass for a hang.
 /// </summary>
 internal sealed class Watchdog : IDisposable
 {
@@ -38,7 +38,8 @@ internal sealed class Watchdog : IDisposable
         {
             foreach (var slot in _slots)
             {
-                if (!slot.IsStuck(WakeUpsMax, out var iteration)) continue;
+                if (!slot.IsStuck(WakeUpsMax, out var iteration))
+                    continue;
                 Console.WriteLine($"FAIL {_target}: iteration {iteration} does not end");
                 Console.WriteLine($"     again with: --target {_target} --seed {_seed} --iteration {iteration}");
                 Console.WriteLine("0 passed, 1 failed, 0 skipped");

@@ -3,51 +3,101 @@ using static RaftLog.LogChecker.HistoryEvent;
 
 namespace RaftLog.LogChecker.Tests;
 
-/// <summary>One small history by hand for each anomaly: exactly this is flagged, and the same history without the twist is not.</summary>
+/// <summary>
+/// One small history by hand for each anomaly: exactly this is flagged, and the same history without the twist is not.
+/// </summary>
 public class AnomalyTests
 {
     [Fact]
-    public void One_offset_with_two_values_is_inconsistent() => Only(
-        Anomaly.InconsistentOffset,
-        [Sent(1, 0, 10), Sent(2, 0, 11), Acknowledged(1, 0, 10, 0), Acknowledged(2, 0, 11, 0), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
+    public void One_offset_with_two_values_is_inconsistent() =>
+        Only(
+            Anomaly.InconsistentOffset,
+            [
+                Sent(1, 0, 10),
+                Sent(2, 0, 11),
+                Acknowledged(1, 0, 10, 0),
+                Acknowledged(2, 0, 11, 0),
+                FinallyRead(0, 0, 10),
+                FinalEnd(0, 1),
+            ]
+        );
 
     [Fact]
-    public void One_value_at_two_offsets_is_a_duplicate() => Only(
-        Anomaly.Duplicate, [Sent(1, 0, 10), Acknowledged(1, 0, 10, 0), FinallyRead(0, 0, 10), FinallyRead(0, 1, 10), FinalEnd(0, 2)]);
+    public void One_value_at_two_offsets_is_a_duplicate() =>
+        Only(
+            Anomaly.Duplicate,
+            [Sent(1, 0, 10), Acknowledged(1, 0, 10, 0), FinallyRead(0, 0, 10), FinallyRead(0, 1, 10), FinalEnd(0, 2)]
+        );
 
     [Fact]
-    public void A_value_in_another_partition_is_a_duplicate() => Only(
-        Anomaly.Duplicate,
-        [Sent(1, 0, 10), Acknowledged(1, 0, 10, 0), FinallyRead(0, 0, 10), FinalEnd(0, 1), FinallyRead(1, 0, 10), FinalEnd(1, 1)]);
+    public void A_value_in_another_partition_is_a_duplicate() =>
+        Only(
+            Anomaly.Duplicate,
+            [
+                Sent(1, 0, 10),
+                Acknowledged(1, 0, 10, 0),
+                FinallyRead(0, 0, 10),
+                FinalEnd(0, 1),
+                FinallyRead(1, 0, 10),
+                FinalEnd(1, 1),
+            ]
+        );
 
     [Fact]
-    public void An_acknowledged_record_that_the_last_reading_passed_over_is_lost() => Only(
-        Anomaly.LostWrite,
-        [Sent(1, 0, 10), Sent(1, 0, 11), Acknowledged(1, 0, 10, 0), Acknowledged(1, 0, 11, 1), FinallyRead(0, 1, 11), FinalEnd(0, 2)]);
+    public void An_acknowledged_record_that_the_last_reading_passed_over_is_lost() =>
+        Only(
+            Anomaly.LostWrite,
+            [
+                Sent(1, 0, 10),
+                Sent(1, 0, 11),
+                Acknowledged(1, 0, 10, 0),
+                Acknowledged(1, 0, 11, 1),
+                FinallyRead(0, 1, 11),
+                FinalEnd(0, 2),
+            ]
+        );
 
     [Fact]
-    public void A_record_that_was_acknowledged_without_an_offset_is_lost_when_it_is_nowhere() => Only(
-        Anomaly.LostWrite, [Sent(1, 0, 10), Acknowledged(1, 0, 10, -1), FinalEnd(0, 0)]);
+    public void A_record_that_was_acknowledged_without_an_offset_is_lost_when_it_is_nowhere() =>
+        Only(Anomaly.LostWrite, [Sent(1, 0, 10), Acknowledged(1, 0, 10, -1), FinalEnd(0, 0)]);
 
     [Fact]
-    public void A_record_that_was_acknowledged_without_an_offset_may_be_anywhere() => Clean(
-        [Sent(1, 0, 10), Sent(1, 0, 11), Acknowledged(1, 0, 11, 1), Acknowledged(1, 0, 10, -1), FinallyRead(0, 0, 10), FinallyRead(0, 1, 11), FinalEnd(0, 2)]);
+    public void A_record_that_was_acknowledged_without_an_offset_may_be_anywhere() =>
+        Clean([
+            Sent(1, 0, 10),
+            Sent(1, 0, 11),
+            Acknowledged(1, 0, 11, 1),
+            Acknowledged(1, 0, 10, -1),
+            FinallyRead(0, 0, 10),
+            FinallyRead(0, 1, 11),
+            FinalEnd(0, 2),
+        ]);
 
     [Fact]
-    public void An_acknowledged_record_behind_the_end_is_unseen() => Only(
-        Anomaly.Unseen,
-        [Sent(1, 0, 10), Sent(1, 0, 11), Acknowledged(1, 0, 10, 0), Acknowledged(1, 0, 11, 1), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
+    public void An_acknowledged_record_behind_the_end_is_unseen() =>
+        Only(
+            Anomaly.Unseen,
+            [
+                Sent(1, 0, 10),
+                Sent(1, 0, 11),
+                Acknowledged(1, 0, 10, 0),
+                Acknowledged(1, 0, 11, 1),
+                FinallyRead(0, 0, 10),
+                FinalEnd(0, 1),
+            ]
+        );
 
     [Fact]
-    public void A_record_that_was_read_and_is_gone_has_vanished_even_if_nobody_acknowledged_it() => Only(
-        Anomaly.Vanished, [Sent(1, 0, 10), Read(1, 0, 0, 10), Unknown(1, 0, 10), FinalEnd(0, 0)]);
+    public void A_record_that_was_read_and_is_gone_has_vanished_even_if_nobody_acknowledged_it() =>
+        Only(Anomaly.Vanished, [Sent(1, 0, 10), Read(1, 0, 0, 10), Unknown(1, 0, 10), FinalEnd(0, 0)]);
 
     [Fact]
-    public void A_failed_write_must_not_be_read() => Only(
-        Anomaly.FailedWriteVisible, [Sent(1, 0, 10), Failed(1, 0, 10), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
+    public void A_failed_write_must_not_be_read() =>
+        Only(Anomaly.FailedWriteVisible, [Sent(1, 0, 10), Failed(1, 0, 10), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
 
     [Fact]
-    public void A_value_that_nobody_sent_comes_out_of_nowhere() => Only(Anomaly.OutOfNowhere, [FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
+    public void A_value_that_nobody_sent_comes_out_of_nowhere() =>
+        Only(Anomaly.OutOfNowhere, [FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
 
     [Fact]
     public void A_value_that_was_read_before_it_was_sent_comes_out_of_nowhere()
@@ -58,70 +108,143 @@ public class AnomalyTests
     }
 
     [Fact]
-    public void A_later_record_of_one_producer_at_a_lower_offset_is_reordered() => Only(
-        Anomaly.ReorderedSend, [Sent(1, 0, 10), Sent(1, 0, 11), FinallyRead(0, 0, 11), FinallyRead(0, 1, 10), FinalEnd(0, 2)]);
+    public void A_later_record_of_one_producer_at_a_lower_offset_is_reordered() =>
+        Only(
+            Anomaly.ReorderedSend,
+            [Sent(1, 0, 10), Sent(1, 0, 11), FinallyRead(0, 0, 11), FinallyRead(0, 1, 10), FinalEnd(0, 2)]
+        );
 
     [Fact]
-    public void A_consumer_that_is_given_an_offset_again_without_asking_was_reordered() => Only(
-        Anomaly.ReorderedRead, [Sent(1, 0, 10), Read(1, 0, 0, 10), Read(1, 0, 0, 10), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
+    public void A_consumer_that_is_given_an_offset_again_without_asking_was_reordered() =>
+        Only(
+            Anomaly.ReorderedRead,
+            [Sent(1, 0, 10), Read(1, 0, 0, 10), Read(1, 0, 0, 10), FinallyRead(0, 0, 10), FinalEnd(0, 1)]
+        );
 
     [Fact]
-    public void A_consumer_that_is_carried_over_a_record_skipped() => Only(
-        Anomaly.SkippedRead,
-        [Sent(1, 0, 10), Sent(1, 0, 11), Positioned(1, 0, 0), Read(1, 0, 1, 11), FinallyRead(0, 0, 10), FinallyRead(0, 1, 11), FinalEnd(0, 2)]);
+    public void A_consumer_that_is_carried_over_a_record_skipped() =>
+        Only(
+            Anomaly.SkippedRead,
+            [
+                Sent(1, 0, 10),
+                Sent(1, 0, 11),
+                Positioned(1, 0, 0),
+                Read(1, 0, 1, 11),
+                FinallyRead(0, 0, 10),
+                FinallyRead(0, 1, 11),
+                FinalEnd(0, 2),
+            ]
+        );
 
     [Fact]
-    public void An_end_below_one_seen_before_the_question_is_a_regression() => Only(
-        Anomaly.HighWatermarkRegression,
-        [Sent(1, 0, 10), EndAsked(1, 0), EndTold(1, 0, 1), EndAsked(2, 0), EndTold(2, 0, 0), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
+    public void An_end_below_one_seen_before_the_question_is_a_regression() =>
+        Only(
+            Anomaly.HighWatermarkRegression,
+            [
+                Sent(1, 0, 10),
+                EndAsked(1, 0),
+                EndTold(1, 0, 1),
+                EndAsked(2, 0),
+                EndTold(2, 0, 0),
+                FinallyRead(0, 0, 10),
+                FinalEnd(0, 1),
+            ]
+        );
 
     [Fact]
-    public void An_end_at_or_below_an_acknowledged_offset_is_stale() => Only(
-        Anomaly.StaleEnd,
-        [Sent(1, 0, 10), Acknowledged(1, 0, 10, 0), EndAsked(1, 0), EndTold(1, 0, 0), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
+    public void An_end_at_or_below_an_acknowledged_offset_is_stale() =>
+        Only(
+            Anomaly.StaleEnd,
+            [
+                Sent(1, 0, 10),
+                Acknowledged(1, 0, 10, 0),
+                EndAsked(1, 0),
+                EndTold(1, 0, 0),
+                FinallyRead(0, 0, 10),
+                FinalEnd(0, 1),
+            ]
+        );
 
     [Fact]
-    public void An_offset_with_two_epochs_breaks_their_order() => Only(
-        Anomaly.EpochOrder, [Sent(1, 0, 10), Read(1, 0, 0, 10, epoch: 3), FinallyRead(0, 0, 10, epoch: 4), FinalEnd(0, 1)]);
+    public void An_offset_with_two_epochs_breaks_their_order() =>
+        Only(
+            Anomaly.EpochOrder,
+            [Sent(1, 0, 10), Read(1, 0, 0, 10, epoch: 3), FinallyRead(0, 0, 10, epoch: 4), FinalEnd(0, 1)]
+        );
 
     [Fact]
-    public void An_epoch_below_an_earlier_one_breaks_their_order() => Only(
-        Anomaly.EpochOrder,
-        [Sent(1, 0, 10), Sent(1, 0, 11), FinallyRead(0, 0, 10, epoch: 4), FinallyRead(0, 1, 11, epoch: 3), FinalEnd(0, 2)]);
+    public void An_epoch_below_an_earlier_one_breaks_their_order() =>
+        Only(
+            Anomaly.EpochOrder,
+            [
+                Sent(1, 0, 10),
+                Sent(1, 0, 11),
+                FinallyRead(0, 0, 10, epoch: 4),
+                FinallyRead(0, 1, 11, epoch: 3),
+                FinalEnd(0, 2),
+            ]
+        );
 
     [Fact]
-    public void A_term_below_an_earlier_one_in_a_replica_breaks_their_order() => Only(
-        Anomaly.EpochOrder, [ReplicaEntry(1, 0, 1, 4, 0), ReplicaEntry(1, 0, 2, 3, 0)]);
+    public void A_term_below_an_earlier_one_in_a_replica_breaks_their_order() =>
+        Only(Anomaly.EpochOrder, [ReplicaEntry(1, 0, 1, 4, 0), ReplicaEntry(1, 0, 2, 3, 0)]);
 
     [Fact]
-    public void Replicas_with_different_entries_are_unequal() => Only(
-        Anomaly.ReplicaInequality,
-        [ReplicaEntry(1, 0, 1, 1, 77), ReplicaEntry(1, 0, 2, 1, 78), ReplicaEntry(2, 0, 1, 1, 77), ReplicaEntry(2, 0, 2, 1, 79)]);
+    public void Replicas_with_different_entries_are_unequal() =>
+        Only(
+            Anomaly.ReplicaInequality,
+            [
+                ReplicaEntry(1, 0, 1, 1, 77),
+                ReplicaEntry(1, 0, 2, 1, 78),
+                ReplicaEntry(2, 0, 1, 1, 77),
+                ReplicaEntry(2, 0, 2, 1, 79),
+            ]
+        );
 
     [Fact]
-    public void A_replica_that_ends_earlier_is_unequal() => Only(
-        Anomaly.ReplicaInequality, [ReplicaEntry(1, 0, 1, 1, 77), ReplicaEntry(1, 0, 2, 1, 78), ReplicaEntry(2, 0, 1, 1, 77)]);
+    public void A_replica_that_ends_earlier_is_unequal() =>
+        Only(
+            Anomaly.ReplicaInequality,
+            [ReplicaEntry(1, 0, 1, 1, 77), ReplicaEntry(1, 0, 2, 1, 78), ReplicaEntry(2, 0, 1, 1, 77)]
+        );
 
     [Fact]
-    public void A_replica_with_a_hole_is_unequal() => Only(
-        Anomaly.ReplicaInequality,
-        [
-            ReplicaEntry(1, 0, 1, 1, 77), ReplicaEntry(1, 0, 2, 1, 78), ReplicaEntry(1, 0, 3, 1, 79),
-            ReplicaEntry(2, 0, 1, 1, 77), ReplicaEntry(2, 0, 3, 1, 79),
+    public void A_replica_with_a_hole_is_unequal() =>
+        Only(
+            Anomaly.ReplicaInequality,
+            [
+                ReplicaEntry(1, 0, 1, 1, 77),
+                ReplicaEntry(1, 0, 2, 1, 78),
+                ReplicaEntry(1, 0, 3, 1, 79),
+                ReplicaEntry(2, 0, 1, 1, 77),
+                ReplicaEntry(2, 0, 3, 1, 79),
+            ]
+        );
+
+    [Fact]
+    public void Responses_that_were_in_flight_may_be_old() =>
+        Clean([
+            Sent(1, 0, 10),
+            EndAsked(1, 0),
+            Acknowledged(1, 0, 10, 0),
+            EndTold(1, 0, 0),
+            EndAsked(1, 0),
+            EndTold(1, 0, 1),
+            FinallyRead(0, 0, 10),
+            FinalEnd(0, 1),
         ]);
 
     [Fact]
-    public void Responses_that_were_in_flight_may_be_old() => Clean(
-        [
-            Sent(1, 0, 10), EndAsked(1, 0), Acknowledged(1, 0, 10, 0), EndTold(1, 0, 0), EndAsked(1, 0), EndTold(1, 0, 1),
-            FinallyRead(0, 0, 10), FinalEnd(0, 1),
-        ]);
-
-    [Fact]
-    public void Records_deleted_on_request_may_be_missing() => Clean(
-        [
-            Sent(1, 0, 10), Sent(1, 0, 11), Acknowledged(1, 0, 10, 0), Acknowledged(1, 0, 11, 1), Read(1, 0, 0, 10),
-            FinalStart(0, 1), FinallyRead(0, 1, 11), FinalEnd(0, 2),
+    public void Records_deleted_on_request_may_be_missing() =>
+        Clean([
+            Sent(1, 0, 10),
+            Sent(1, 0, 11),
+            Acknowledged(1, 0, 10, 0),
+            Acknowledged(1, 0, 11, 1),
+            Read(1, 0, 0, 10),
+            FinalStart(0, 1),
+            FinallyRead(0, 1, 11),
+            FinalEnd(0, 2),
         ]);
 
     [Fact]
@@ -137,7 +260,8 @@ public class AnomalyTests
     public void A_history_survives_a_file_and_a_corrupt_file_is_rejected()
     {
         var history = new History();
-        for (var i = 0; i < 40_000; i++) history.Record(Acknowledged(i % 3, i % 5, i, i * 2L));
+        for (var i = 0; i < 40_000; i++)
+            history.Record(Acknowledged(i % 3, i % 5, i, i * 2L));
         using var file = new MemoryStream();
         history.Save(file);
         file.Position = 0;
@@ -151,7 +275,9 @@ public class AnomalyTests
         Assert.Throws<InvalidDataException>(() => History.Load(new MemoryStream(new byte[32])));
     }
 
-    /// <summary>The suites judge hundreds of thousands of operations; this is a bound for a busy machine, not a figure.</summary>
+    /// <summary>
+    /// The suites judge hundreds of thousands of operations; this is a bound for a busy machine, not a figure.
+    /// </summary>
     [Fact]
     public void A_million_operations_are_judged_within_seconds()
     {
@@ -164,7 +290,8 @@ public class AnomalyTests
             history.Record(FinallyRead(partition, i / 12, i, epoch: 1));
         }
 
-        for (var p = 0; p < 12; p++) history.Record(FinalEnd(p, 350_000));
+        for (var p = 0; p < 12; p++)
+            history.Record(FinalEnd(p, 350_000));
         var clock = Stopwatch.StartNew();
 
         var report = LogChecker.Check(history.Events());
@@ -178,7 +305,9 @@ public class AnomalyTests
     {
         var report = LogChecker.Check(history);
 
-        Assert.All(Enum.GetValues<Anomaly>(), a => Assert.True(report.CountOf(a) > 0 == (a == anomaly), $"{a}: {string.Join('\n', report.Findings)}"));
+        Assert.All(Enum.GetValues<Anomaly>(), a =>
+            Assert.True(report.CountOf(a) > 0 == (a == anomaly), $"{a}: {string.Join('\n', report.Findings)}")
+        );
         Assert.False(report.IsClean);
     }
 

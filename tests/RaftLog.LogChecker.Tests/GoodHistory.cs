@@ -1,8 +1,9 @@
 namespace RaftLog.LogChecker.Tests;
 
 /// <summary>
-/// Turns a script of numbers into what clients of a correct log see: producers with several records under way, acknowledgements that are late
-/// or never come, records of unknown fate, gaps in the offsets, leader changes, consumers that lag and seek, ends asked for meanwhile.
+/// Turns a script of numbers into what clients of a correct log see: producers with several records under way,
+/// acknowledgements that are late or never come, records of unknown fate, gaps in the offsets, leader changes,
+/// consumers that lag and seek, ends asked for meanwhile.
 /// </summary>
 internal sealed class GoodHistory
 {
@@ -23,14 +24,16 @@ internal sealed class GoodHistory
     {
         for (var i = 0; i < Producers; i++)
         {
-            for (var p = 0; p < Partitions; p++) _pending[i, p] = new Queue<long>();
+            for (var p = 0; p < Partitions; p++)
+                _pending[i, p] = new Queue<long>();
         }
     }
 
     public static List<HistoryEvent> Of(IEnumerable<uint> script)
     {
         var history = new GoodHistory();
-        foreach (var step in script) history.Step(step);
+        foreach (var step in script)
+            history.Step(step);
         history.Finish();
         return history._events;
     }
@@ -55,7 +58,8 @@ internal sealed class GoodHistory
                 break;
             case 12:
                 _logs[partition].Epoch++;
-                if (who % 2 == 0) _logs[partition].Records.Add(null);
+                if (who % 2 == 0)
+                    _logs[partition].Records.Add(null);
                 break;
             case 13:
                 Seek(who % Consumers, partition, who / Consumers);
@@ -79,7 +83,8 @@ internal sealed class GoodHistory
 
     private void Append(int producer, int partition)
     {
-        if (!_pending[producer, partition].TryDequeue(out var value)) return;
+        if (!_pending[producer, partition].TryDequeue(out var value))
+            return;
         var log = _logs[partition];
         _owed.Add((producer, partition, value, log.Records.Count));
         log.Records.Add((value, log.Epoch));
@@ -87,20 +92,25 @@ internal sealed class GoodHistory
 
     private void Answer(int which)
     {
-        if (_owed.Count == 0) return;
+        if (_owed.Count == 0)
+            return;
         var (producer, partition, value, offset) = _owed[which % _owed.Count];
         _owed.RemoveAt(which % _owed.Count);
-        _events.Add(which % 8 == 0
-            ? HistoryEvent.Unknown(producer, partition, value)
-            : HistoryEvent.Acknowledged(producer, partition, value, offset));
+        _events.Add(
+            which % 8 == 0
+                ? HistoryEvent.Unknown(producer, partition, value)
+                : HistoryEvent.Acknowledged(producer, partition, value, offset)
+        );
     }
 
     private void Read(int consumer, int partition)
     {
         var records = _logs[partition].Records;
         ref var position = ref _positions[consumer, partition];
-        while (position < records.Count && records[(int)position] is null) position++;
-        if (position >= records.Count) return;
+        while (position < records.Count && records[(int)position] is null)
+            position++;
+        if (position >= records.Count)
+            return;
         var (value, epoch) = records[(int)position]!.Value;
         _events.Add(HistoryEvent.Read(consumer, partition, position++, value, epoch));
     }
@@ -115,8 +125,11 @@ internal sealed class GoodHistory
     private void TellEnd(int actor, int partition, int choice)
     {
         // Whatever the end was between question and answer is a right answer.
-        if (!_asked.Remove((actor, partition), out var atLeast)) return;
-        _events.Add(HistoryEvent.EndTold(actor, partition, atLeast + (choice % (_logs[partition].Records.Count - atLeast + 1))));
+        if (!_asked.Remove((actor, partition), out var atLeast))
+            return;
+        _events.Add(
+            HistoryEvent.EndTold(actor, partition, atLeast + (choice % (_logs[partition].Records.Count - atLeast + 1)))
+        );
     }
 
     private void Finish()
@@ -126,7 +139,8 @@ internal sealed class GoodHistory
         {
             for (var partition = 0; partition < Partitions; partition++)
             {
-                foreach (var value in _pending[producer, partition]) _events.Add(HistoryEvent.Failed(producer, partition, value));
+                foreach (var value in _pending[producer, partition])
+                    _events.Add(HistoryEvent.Failed(producer, partition, value));
             }
         }
 
@@ -136,11 +150,13 @@ internal sealed class GoodHistory
             _events.Add(HistoryEvent.FinalStart(partition, 0));
             for (var offset = 0; offset < records.Count; offset++)
             {
-                if (records[offset] is var (value, epoch)) _events.Add(HistoryEvent.FinallyRead(partition, offset, value, epoch));
+                if (records[offset] is var (value, epoch))
+                    _events.Add(HistoryEvent.FinallyRead(partition, offset, value, epoch));
             }
 
             _events.Add(HistoryEvent.FinalEnd(partition, records.Count));
-            for (var replica = 0; replica < Replicas; replica++) Dump(replica, partition);
+            for (var replica = 0; replica < Replicas; replica++)
+                Dump(replica, partition);
         }
     }
 
@@ -152,7 +168,8 @@ internal sealed class GoodHistory
         {
             // A replica may have trimmed more than another.
             term = records[index]?.Epoch ?? term;
-            if (index >= replica) _events.Add(HistoryEvent.ReplicaEntry(replica, partition, index + 1, term, (index * 7919L) + term));
+            if (index >= replica)
+                _events.Add(HistoryEvent.ReplicaEntry(replica, partition, index + 1, term, (index * 7919L) + term));
         }
     }
 

@@ -7,13 +7,15 @@ public class GoodHistoryTests
     private static readonly Gen<uint[]> Scripts = Gen.UInt.Array[0, 500];
 
     [Fact]
-    public void A_thousand_good_histories_are_clean() => Scripts.ForAll(
-        script =>
-        {
-            var report = LogChecker.Check(GoodHistory.Of(script));
-            Assert.True(report.IsClean, string.Join('\n', report.Findings));
-        },
-        runs: 100);
+    public void A_thousand_good_histories_are_clean() =>
+        Scripts.ForAll(
+            script =>
+            {
+                var report = LogChecker.Check(GoodHistory.Of(script));
+                Assert.True(report.IsClean, string.Join('\n', report.Findings));
+            },
+            runs: 100
+        );
 
     /// <summary>A history with nothing in it would be clean as well.</summary>
     [Fact]
@@ -34,7 +36,9 @@ public class GoodHistoryTests
         Assert.True(sent > 1000 && acknowledged > 500 && unknown > 50 && read > 1000 && ends > 100 && replicas > 1000);
     }
 
-    /// <summary>Each kind of anomaly, planted in random good histories wherever there is room for it, is flagged every time.</summary>
+    /// <summary>
+    /// Each kind of anomaly, planted in random good histories wherever there is room for it, is flagged every time.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Plants))]
     public void A_planted_anomaly_is_always_flagged(Anomaly anomaly)
@@ -43,7 +47,8 @@ public class GoodHistoryTests
         for (var seed = 1; seed <= histories; seed++)
         {
             var history = GoodHistory.Of(Script(seed));
-            if (!Plant.TryPlant(anomaly, history, seed)) continue;
+            if (!Plant.TryPlant(anomaly, history, seed))
+                continue;
             planted++;
             Assert.True(LogChecker.Check(history).CountOf(anomaly) > 0, $"seed {seed}");
         }

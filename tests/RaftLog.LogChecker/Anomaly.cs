@@ -15,7 +15,9 @@ public enum Anomaly
     /// <summary>Acknowledged, and the log ends before its offset.</summary>
     Unseen,
 
-    /// <summary>A consumed record is missing from the final read: it was visible before it was committed, or was rolled back.</summary>
+    /// <summary>
+    /// A consumed record is missing from the final read: it was visible before it was committed, or was rolled back.
+    /// </summary>
     Vanished,
 
     /// <summary>A value whose producer was told that it was not written.</summary>
@@ -36,10 +38,14 @@ public enum Anomaly
     /// <summary>A returned end offset is lower than one that a client had observed before the request.</summary>
     HighWatermarkRegression,
 
-    /// <summary>The end was told lower than a record that had been acknowledged before the question was asked.</summary>
+    /// <summary>
+    /// The end was told lower than a record that had been acknowledged before the question was asked.
+    /// </summary>
     StaleEnd,
 
-    /// <summary>An epoch that falls as the offset (or the index of a replica's entries) rises, or one offset with two epochs.</summary>
+    /// <summary>
+    /// An epoch that falls as the offset (or the index of a replica's entries) rises, or one offset with two epochs.
+    /// </summary>
     EpochOrder,
 
     /// <summary>Two replicas hold different entries at one index, or one lacks what the other has.</summary>

@@ -15,7 +15,9 @@ public sealed class CheckReport
 
     public long Acknowledged { get; internal set; }
 
-    /// <summary>Of these, the ones whose producer was not told where: legal for retries, and worth a look when there are many.</summary>
+    /// <summary>
+    /// Of these, the ones whose producer was not told where: legal for retries, and worth a look when there are many.
+    /// </summary>
     public long AcknowledgedWithoutOffset { get; internal set; }
 
     /// <summary>Sends whose fate their producer does not know.</summary>
@@ -27,7 +29,9 @@ public sealed class CheckReport
 
     public long ReplicaEntries { get; internal set; }
 
-    /// <summary>Partitions with sends or readings that no last reading covered: what was lost in them cannot be said.</summary>
+    /// <summary>
+    /// Partitions with sends or readings that no last reading covered: what was lost in them cannot be said.
+    /// </summary>
     public int PartitionsUnjudged { get; internal set; }
 
     /// <summary>True when nothing was found and every partition was read to its end.</summary>
@@ -41,6 +45,7 @@ public sealed class CheckReport
     internal void Add(Anomaly anomaly, int partition, string what)
     {
         var count = _counts[anomaly] = CountOf(anomaly) + 1;
-        if (count <= FindingsOfAKindMax) _findings.Add(new Finding(anomaly, partition, what));
+        if (count <= FindingsOfAKindMax)
+            _findings.Add(new Finding(anomaly, partition, what));
     }
 }

@@ -3,8 +3,9 @@ using System.Buffers.Binary;
 namespace RaftLog.LogChecker;
 
 /// <summary>
-/// Everything that was done and told, in the order in which it was recorded: what must come before something else is recorded before that
-/// begins, an answer after it arrived. 32 bytes an event; it can be kept in a file and judged again later. Thread-safe.
+/// Everything that was done and told, in the order in which it was recorded: what must come before something else is
+/// recorded before that begins, an answer after it arrived. 32 bytes an event; it can be kept in a file and judged
+/// again later. Thread-safe.
 /// </summary>
 public sealed class History
 {
@@ -22,7 +23,8 @@ public sealed class History
     {
         get
         {
-            lock (_gate) return _chunks.Count == 0 ? 0 : ((long)(_chunks.Count - 1) * ChunkEvents) + _inLast;
+            lock (_gate)
+                return _chunks.Count == 0 ? 0 : ((long)(_chunks.Count - 1) * ChunkEvents) + _inLast;
         }
     }
 
@@ -45,11 +47,13 @@ public sealed class History
     {
         HistoryEvent[][] chunks;
         int inLast;
-        lock (_gate) (chunks, inLast) = ([.. _chunks], _inLast);
+        lock (_gate)
+            (chunks, inLast) = ([.. _chunks], _inLast);
         for (var i = 0; i < chunks.Length; i++)
         {
             var count = i == chunks.Length - 1 ? inLast : ChunkEvents;
-            for (var j = 0; j < count; j++) yield return chunks[i][j];
+            for (var j = 0; j < count; j++)
+                yield return chunks[i][j];
         }
     }
 
@@ -76,7 +80,10 @@ public sealed class History
     {
         Span<byte> bytes = stackalloc byte[EventBytes];
         var magic = bytes[..Magic.Length];
-        if (from.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false) != magic.Length || !magic.SequenceEqual(Magic))
+        if (
+            from.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false) != magic.Length
+            || !magic.SequenceEqual(Magic)
+        )
         {
             throw new InvalidDataException("This is not a history.");
         }
@@ -85,15 +92,20 @@ public sealed class History
         while (true)
         {
             var read = from.ReadAtLeast(bytes, EventBytes, throwOnEndOfStream: false);
-            if (read == 0) return history;
-            if (read < EventBytes || !Enum.IsDefined((HistoryEventKind)bytes[0])) throw new InvalidDataException("The history is damaged.");
-            history.Record(new HistoryEvent(
-                (HistoryEventKind)bytes[0],
-                BinaryPrimitives.ReadInt32LittleEndian(bytes[4..]),
-                BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]),
-                BinaryPrimitives.ReadInt32LittleEndian(bytes[12..]),
-                BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]),
-                BinaryPrimitives.ReadInt64LittleEndian(bytes[24..])));
+            if (read == 0)
+                return history;
+            if (read < EventBytes || !Enum.IsDefined((HistoryEventKind)bytes[0]))
+                throw new InvalidDataException("The history is damaged.");
+            history.Record(
+                new HistoryEvent(
+                    (HistoryEventKind)bytes[0],
+                    BinaryPrimitives.ReadInt32LittleEndian(bytes[4..]),
+                    BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]),
+                    BinaryPrimitives.ReadInt32LittleEndian(bytes[12..]),
+                    BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]),
+                    BinaryPrimitives.ReadInt64LittleEndian(bytes[24..])
+                )
+            );
         }
     }
 }

@@ -7,7 +7,14 @@ namespace RaftLog.LogChecker;
 /// <param name="Epoch">A leader epoch; -1 when not known.</param>
 /// <param name="Offset">An offset, inclusive or exclusive as the kind says.</param>
 /// <param name="Value">A record's value as a number, at least 0 and unique over the whole history.</param>
-public readonly record struct HistoryEvent(HistoryEventKind Kind, int Actor, int Partition, int Epoch, long Offset, long Value)
+public readonly record struct HistoryEvent(
+    HistoryEventKind Kind,
+    int Actor,
+    int Partition,
+    int Epoch,
+    long Offset,
+    long Value
+)
 {
     public static HistoryEvent Sent(int producer, int partition, long value) =>
         new(HistoryEventKind.Sent, producer, partition, -1, -1, value);
@@ -27,7 +34,8 @@ public readonly record struct HistoryEvent(HistoryEventKind Kind, int Actor, int
     public static HistoryEvent Read(int consumer, int partition, long offset, long value, int epoch = -1) =>
         new(HistoryEventKind.Read, consumer, partition, epoch, offset, value);
 
-    public static HistoryEvent EndAsked(int actor, int partition) => new(HistoryEventKind.EndAsked, actor, partition, -1, -1, -1);
+    public static HistoryEvent EndAsked(int actor, int partition) =>
+        new(HistoryEventKind.EndAsked, actor, partition, -1, -1, -1);
 
     public static HistoryEvent EndTold(int actor, int partition, long end) =>
         new(HistoryEventKind.EndTold, actor, partition, -1, end, -1);
@@ -35,9 +43,11 @@ public readonly record struct HistoryEvent(HistoryEventKind Kind, int Actor, int
     public static HistoryEvent FinallyRead(int partition, long offset, long value, int epoch = -1) =>
         new(HistoryEventKind.FinallyRead, 0, partition, epoch, offset, value);
 
-    public static HistoryEvent FinalStart(int partition, long offset) => new(HistoryEventKind.FinalStart, 0, partition, -1, offset, -1);
+    public static HistoryEvent FinalStart(int partition, long offset) =>
+        new(HistoryEventKind.FinalStart, 0, partition, -1, offset, -1);
 
-    public static HistoryEvent FinalEnd(int partition, long end) => new(HistoryEventKind.FinalEnd, 0, partition, -1, end, -1);
+    public static HistoryEvent FinalEnd(int partition, long end) =>
+        new(HistoryEventKind.FinalEnd, 0, partition, -1, end, -1);
 
     public static HistoryEvent ReplicaEntry(int replica, int partition, long index, int term, long fingerprint) =>
         new(HistoryEventKind.ReplicaEntry, replica, partition, term, index, fingerprint);

@@ -1,12 +1,16 @@
 namespace RaftLog.LogChecker;
 
-/// <summary>The kind of client operation or result. Each value documents the <see cref="HistoryEvent"/> fields that it uses.</summary>
+/// <summary>
+/// The kind of client operation or result. Each value documents the <see cref="HistoryEvent"/> fields that it uses.
+/// </summary>
 public enum HistoryEventKind : byte
 {
     /// <summary>Producer (actor) is about to send a value to a partition.</summary>
     Sent = 1,
 
-    /// <summary>Producer was told that its value is at an offset; -1 when it was told that it is there, and not where.</summary>
+    /// <summary>
+    /// Producer was told that its value is at an offset; -1 when it was told that it is there, and not where.
+    /// </summary>
     Acknowledged,
 
     /// <summary>Producer was told that its value was not written and never will be.</summary>
@@ -18,7 +22,9 @@ public enum HistoryEventKind : byte
     /// <summary>Consumer (actor) goes to an offset; -1 when it does not know where it will land.</summary>
     Positioned,
 
-    /// <summary>Consumer got a value at an offset, with the leader epoch stamped on it, or -1 when the client does not tell.</summary>
+    /// <summary>
+    /// Consumer got a value at an offset, with the leader epoch stamped on it, or -1 when the client does not tell.
+    /// </summary>
     Read,
 
     /// <summary>A client (actor) is about to request a partition's end offset.</summary>
@@ -36,6 +42,9 @@ public enum HistoryEventKind : byte
     /// <summary>The last reading ended at this offset (exclusive), and found nothing behind it.</summary>
     FinalEnd,
 
-    /// <summary>Replica (actor) holds an entry: offset is its log index, epoch its term, value a fingerprint of all that must be equal.</summary>
+    /// <summary>
+    /// Replica (actor) holds an entry: offset is its log index, epoch its term, value a fingerprint of all that must be
+    /// equal.
+    /// </summary>
     ReplicaEntry,
 }

@@ -4,10 +4,12 @@ using System.Runtime.InteropServices;
 namespace RaftLog.LogChecker;
 
 /// <summary>
-/// Judges a history of produces, readings, ends and replicas: one pass, a few dozen bytes for each record. It knows nothing of how the log
-/// works, only what its clients may rely on. Gaps in the offsets are legal.
+/// Judges a history of produces, readings, ends and replicas: one pass, a few dozen bytes for each record. It knows
+/// nothing of how the log works, only what its clients may rely on. Gaps in the offsets are legal.
 /// </summary>
-/// <remarks>The definitions follow those of Jepsen's Kafka workload, with those of our own that <see cref="Anomaly"/> lists.</remarks>
+/// <remarks>
+/// The definitions follow those of Jepsen's Kafka workload, with those of our own that <see cref="Anomaly"/> lists.
+/// </remarks>
 public sealed class LogChecker
 {
     private readonly CheckReport _report = new();
@@ -23,7 +25,8 @@ public sealed class LogChecker
     public static CheckReport Check(IEnumerable<HistoryEvent> history)
     {
         var checker = new LogChecker();
-        foreach (var e in history) checker.Add(in e);
+        foreach (var e in history)
+            checker.Add(in e);
         return checker.Close();
     }
 
@@ -32,19 +35,44 @@ public sealed class LogChecker
     {
         switch (e.Kind)
         {
-            case HistoryEventKind.Sent: Send(in e); break;
-            case HistoryEventKind.Acknowledged: Acknowledge(in e); break;
-            case HistoryEventKind.Failed: Settle(in e, Fate.Failed); break;
-            case HistoryEventKind.Unknown: Settle(in e, Fate.Unknown); break;
-            case HistoryEventKind.Positioned: Position(in e); break;
-            case HistoryEventKind.Read: Read(in e); break;
-            case HistoryEventKind.FinallyRead: ReadValue(in e, isFinal: true); break;
-            case HistoryEventKind.FinalStart: LedgerOf(e.Partition).FinalStart = e.Offset; break;
-            case HistoryEventKind.FinalEnd: LedgerOf(e.Partition).FinalEnd = e.Offset; break;
-            case HistoryEventKind.EndAsked: AskEnd(in e); break;
-            case HistoryEventKind.EndTold: TellEnd(in e); break;
-            case HistoryEventKind.ReplicaEntry: AddReplicaEntry(in e); break;
-            default: throw new ArgumentOutOfRangeException(nameof(e), e.Kind, "No such kind of event.");
+            case HistoryEventKind.Sent:
+                Send(in e);
+                break;
+            case HistoryEventKind.Acknowledged:
+                Acknowledge(in e);
+                break;
+            case HistoryEventKind.Failed:
+                Settle(in e, Fate.Failed);
+                break;
+            case HistoryEventKind.Unknown:
+                Settle(in e, Fate.Unknown);
+                break;
+            case HistoryEventKind.Positioned:
+                Position(in e);
+                break;
+            case HistoryEventKind.Read:
+                Read(in e);
+                break;
+            case HistoryEventKind.FinallyRead:
+                ReadValue(in e, isFinal: true);
+                break;
+            case HistoryEventKind.FinalStart:
+                LedgerOf(e.Partition).FinalStart = e.Offset;
+                break;
+            case HistoryEventKind.FinalEnd:
+                LedgerOf(e.Partition).FinalEnd = e.Offset;
+                break;
+            case HistoryEventKind.EndAsked:
+                AskEnd(in e);
+                break;
+            case HistoryEventKind.EndTold:
+                TellEnd(in e);
+                break;
+            case HistoryEventKind.ReplicaEntry:
+                AddReplicaEntry(in e);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(e), e.Kind, "No such kind of event.");
         }
     }
 
@@ -53,25 +81,46 @@ public sealed class LogChecker
     {
         foreach (var (partition, ledger) in _partitions)
         {
-            if (ledger.FinalEnd < 0) _report.PartitionsUnjudged++;
+            if (ledger.FinalEnd < 0)
+                _report.PartitionsUnjudged++;
             ledger.Close();
-            if (_replicas.Remove(partition, out var replicas)) replicas.Close();
+            if (_replicas.Remove(partition, out var replicas))
+                replicas.Close();
         }
 
-        foreach (var replicas in _replicas.Values) replicas.Close();
-        foreach (var ((producer, partition), values) in _sends) JudgeOrder(producer, partition, values);
+        foreach (var replicas in _replicas.Values)
+            replicas.Close();
+        foreach (var ((producer, partition), values) in _sends)
+            JudgeOrder(producer, partition, values);
         foreach (var (consumer, partition, from, to) in _skips)
         {
             var skipped = LedgerOf(partition).FirstKnown(from, to);
-            if (skipped >= 0) _report.Add(Anomaly.SkippedRead, partition, $"consumer {consumer} went from {from - 1} to {to} over {skipped}");
+            if (skipped >= 0)
+                _report.Add(
+                    Anomaly.SkippedRead,
+                    partition,
+                    $"consumer {consumer} went from {from - 1} to {to} over {skipped}"
+                );
         }
 
         foreach (var (value, write) in _writes)
         {
             if (write.Fate == Fate.Failed && write.Offset >= 0)
-                _report.Add(Anomaly.FailedWriteVisible, write.Partition, $"{value} failed and is at offset {write.Offset}");
-            if (write.Fate == Fate.AcknowledgedSomewhere && write.Offset < 0 && LedgerOf(write.Partition) is { FinalEnd: >= 0, FinalStart: 0 })
-                _report.Add(Anomaly.LostWrite, write.Partition, $"{value} was acknowledged without an offset and is nowhere");
+                _report.Add(
+                    Anomaly.FailedWriteVisible,
+                    write.Partition,
+                    $"{value} failed and is at offset {write.Offset}"
+                );
+            if (
+                write.Fate == Fate.AcknowledgedSomewhere
+                && write.Offset < 0
+                && LedgerOf(write.Partition) is { FinalEnd: >= 0, FinalStart: 0 }
+            )
+                _report.Add(
+                    Anomaly.LostWrite,
+                    write.Partition,
+                    $"{value} was acknowledged without an offset and is nowhere"
+                );
         }
 
         return _report;
@@ -83,9 +132,12 @@ public sealed class LogChecker
         _report.Sent++;
         LedgerOf(e.Partition);
         ref var write = ref CollectionsMarshal.GetValueRefOrAddDefault(_writes, e.Value, out var isKnown);
-        if (isKnown) _report.Add(Anomaly.OutOfNowhere, e.Partition, $"{e.Value} was there before producer {e.Actor} sent it");
-        else write = new Write(e.Partition);
-        if (!_sends.TryGetValue((e.Actor, e.Partition), out var values)) _sends[(e.Actor, e.Partition)] = values = [];
+        if (isKnown)
+            _report.Add(Anomaly.OutOfNowhere, e.Partition, $"{e.Value} was there before producer {e.Actor} sent it");
+        else
+            write = new Write(e.Partition);
+        if (!_sends.TryGetValue((e.Actor, e.Partition), out var values))
+            _sends[(e.Actor, e.Partition)] = values = [];
         values.Add(e.Value);
     }
 
@@ -103,7 +155,10 @@ public sealed class LogChecker
         LedgerOf(e.Partition).Acknowledge(e.Offset, e.Value);
     }
 
-    /// <summary>Records a retry that the broker acknowledged as a duplicate with an unknown offset. The record must appear in the log.</summary>
+    /// <summary>
+    /// Records a retry that the broker acknowledged as a duplicate with an unknown offset. The record must appear in
+    /// the log.
+    /// </summary>
     private void AcknowledgeSomewhere(in HistoryEvent e)
     {
         _report.AcknowledgedWithoutOffset++;
@@ -120,15 +175,19 @@ public sealed class LogChecker
     private void Settle(in HistoryEvent e, Fate fate)
     {
         _report.Operations++;
-        if (fate == Fate.Unknown) _report.Unknown++;
+        if (fate == Fate.Unknown)
+            _report.Unknown++;
         ref var write = ref CollectionsMarshal.GetValueRefOrNullRef(_writes, e.Value);
-        if (!Unsafe.IsNullRef(ref write)) write.Fate = fate;
+        if (!Unsafe.IsNullRef(ref write))
+            write.Fate = fate;
     }
 
     private void Position(in HistoryEvent e)
     {
-        if (e.Offset < 0) _positions.Remove((e.Actor, e.Partition));
-        else _positions[(e.Actor, e.Partition)] = e.Offset;
+        if (e.Offset < 0)
+            _positions.Remove((e.Actor, e.Partition));
+        else
+            _positions[(e.Actor, e.Partition)] = e.Offset;
     }
 
     private void Read(in HistoryEvent e)
@@ -137,7 +196,11 @@ public sealed class LogChecker
         if (_positions.TryGetValue((e.Actor, e.Partition), out var expected))
         {
             if (e.Offset < expected)
-                _report.Add(Anomaly.ReorderedRead, e.Partition, $"consumer {e.Actor} was at {expected} and was given {e.Offset}");
+                _report.Add(
+                    Anomaly.ReorderedRead,
+                    e.Partition,
+                    $"consumer {e.Actor} was at {expected} and was given {e.Offset}"
+                );
             else if (e.Offset > expected)
                 _skips.Add((e.Actor, e.Partition, expected, e.Offset));
         }
@@ -166,9 +229,17 @@ public sealed class LogChecker
         if (_asked.Remove((e.Actor, e.Partition), out var before))
         {
             if (e.Offset < before.Seen)
-                _report.Add(Anomaly.HighWatermarkRegression, e.Partition, $"the end was told as {e.Offset}, and had been seen at {before.Seen}");
+                _report.Add(
+                    Anomaly.HighWatermarkRegression,
+                    e.Partition,
+                    $"the end was told as {e.Offset}, and had been seen at {before.Seen}"
+                );
             if (e.Offset < before.Acknowledged)
-                _report.Add(Anomaly.StaleEnd, e.Partition, $"the end was told as {e.Offset}, and offset {before.Acknowledged - 1} had been acknowledged");
+                _report.Add(
+                    Anomaly.StaleEnd,
+                    e.Partition,
+                    $"the end was told as {e.Offset}, and offset {before.Acknowledged - 1} had been acknowledged"
+                );
         }
 
         LedgerOf(e.Partition).SeeEnd(e.Offset);
@@ -178,7 +249,8 @@ public sealed class LogChecker
     {
         _report.Operations++;
         _report.ReplicaEntries++;
-        if (!_replicas.TryGetValue(e.Partition, out var ledger)) _replicas[e.Partition] = ledger = new ReplicaLedger(e.Partition, _report);
+        if (!_replicas.TryGetValue(e.Partition, out var ledger))
+            _replicas[e.Partition] = ledger = new ReplicaLedger(e.Partition, _report);
         ledger.Add(e.Actor, e.Offset, e.Epoch, e.Value);
     }
 
@@ -193,7 +265,11 @@ public sealed class LogChecker
         }
 
         if (write.Partition != e.Partition)
-            _report.Add(Anomaly.Duplicate, e.Partition, $"{e.Value} is at offset {e.Offset} and belongs to partition {write.Partition}");
+            _report.Add(
+                Anomaly.Duplicate,
+                e.Partition,
+                $"{e.Value} is at offset {e.Offset} and belongs to partition {write.Partition}"
+            );
         else if (write.Offset < 0)
             write.Offset = e.Offset;
         else if (write.Offset != e.Offset)
@@ -206,13 +282,15 @@ public sealed class LogChecker
         foreach (var value in values)
         {
             var write = _writes[value];
-            if (write.Partition != partition || write.Offset < 0) continue;
+            if (write.Partition != partition || write.Offset < 0)
+                continue;
             if (write.Offset < lastOffset)
             {
                 _report.Add(
                     Anomaly.ReorderedSend,
                     partition,
-                    $"producer {producer} sent {lastValue} before {value}, which are at {lastOffset} and {write.Offset}");
+                    $"producer {producer} sent {lastValue} before {value}, which are at {lastOffset} and {write.Offset}"
+                );
             }
 
             (lastValue, lastOffset) = (value, write.Offset);
@@ -221,7 +299,8 @@ public sealed class LogChecker
 
     private PartitionLedger LedgerOf(int partition)
     {
-        if (!_partitions.TryGetValue(partition, out var ledger)) _partitions[partition] = ledger = new PartitionLedger(partition, _report);
+        if (!_partitions.TryGetValue(partition, out var ledger))
+            _partitions[partition] = ledger = new PartitionLedger(partition, _report);
         return ledger;
     }
 
@@ -237,8 +316,6 @@ public sealed class LogChecker
     private record struct Write(int Partition, long Offset, Fate Fate)
     {
         public Write(int partition)
-            : this(partition, -1, Fate.Open)
-        {
-        }
+            : this(partition, -1, Fate.Open) { }
     }
 }

@@ -9,7 +9,9 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
 
     private readonly SortedDictionary<long, Slot[]> _pages = [];
 
-    /// <summary>The highest end offset (exclusive) that any client received or could infer from a consumed record.</summary>
+    /// <summary>
+    /// The highest end offset (exclusive) that any client received or could infer from a consumed record.
+    /// </summary>
     public long SeenEnd { get; private set; }
 
     /// <summary>One past the highest offset acknowledged.</summary>
@@ -34,10 +36,15 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
         Put(ref slot, offset, value);
         slot.Marks |= isFinal ? Marks.Read | Marks.FinallyRead : Marks.Read;
         SeeEnd(offset + 1);
-        if (epoch < 0) return;
+        if (epoch < 0)
+            return;
         if (slot.EpochPlusOne != 0 && slot.EpochPlusOne != epoch + 1)
         {
-            report.Add(Anomaly.EpochOrder, partition, $"offset {offset} was read with epochs {slot.EpochPlusOne - 1} and {epoch}");
+            report.Add(
+                Anomaly.EpochOrder,
+                partition,
+                $"offset {offset} was read with epochs {slot.EpochPlusOne - 1} and {epoch}"
+            );
         }
 
         slot.EpochPlusOne = epoch + 1;
@@ -45,7 +52,9 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
 
     public void SeeEnd(long end) => SeenEnd = Math.Max(SeenEnd, end);
 
-    /// <summary>The first offset of the range (from inclusive, to exclusive) that is known to hold a record; -1 when none is.</summary>
+    /// <summary>
+    /// The first offset of the range (from inclusive, to exclusive) that is known to hold a record; -1 when none is.
+    /// </summary>
     public long FirstKnown(long from, long to)
     {
         for (var offset = from; offset < to; offset++)
@@ -56,7 +65,8 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
                 continue;
             }
 
-            if (page[offset % PageSlots].Marks != 0) return offset;
+            if (page[offset % PageSlots].Marks != 0)
+                return offset;
         }
 
         return -1;
@@ -71,16 +81,19 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
             for (var i = 0; i < PageSlots; i++)
             {
                 ref var slot = ref page[i];
-                if (slot.Marks == 0) continue;
+                if (slot.Marks == 0)
+                    continue;
                 var offset = (number * PageSlots) + i;
                 JudgeFinally(in slot, offset);
-                if (slot.EpochPlusOne == 0) continue;
+                if (slot.EpochPlusOne == 0)
+                    continue;
                 if (slot.EpochPlusOne < highest.EpochPlusOne)
                 {
                     report.Add(
                         Anomaly.EpochOrder,
                         partition,
-                        $"offset {offset} has epoch {slot.EpochPlusOne - 1}, offset {highest.Offset} before it has {highest.EpochPlusOne - 1}");
+                        $"offset {offset} has epoch {slot.EpochPlusOne - 1}, offset {highest.Offset} before it has {highest.EpochPlusOne - 1}"
+                    );
                 }
                 else
                 {
@@ -92,31 +105,52 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
 
     private void JudgeFinally(in Slot slot, long offset)
     {
-        if (FinalEnd < 0 || offset < FinalStart || (slot.Marks & Marks.FinallyRead) != 0) return;
+        if (FinalEnd < 0 || offset < FinalStart || (slot.Marks & Marks.FinallyRead) != 0)
+            return;
         if ((slot.Marks & Marks.Acknowledged) != 0)
         {
-            if (offset >= FinalEnd) report.Add(Anomaly.Unseen, partition, $"offset {offset} was acknowledged for {slot.ValuePlusOne - 1}; the log ends at {FinalEnd}");
-            else report.Add(Anomaly.LostWrite, partition, $"offset {offset} was acknowledged for {slot.ValuePlusOne - 1} and holds nothing");
+            if (offset >= FinalEnd)
+                report.Add(
+                    Anomaly.Unseen,
+                    partition,
+                    $"offset {offset} was acknowledged for {slot.ValuePlusOne - 1}; the log ends at {FinalEnd}"
+                );
+            else
+                report.Add(
+                    Anomaly.LostWrite,
+                    partition,
+                    $"offset {offset} was acknowledged for {slot.ValuePlusOne - 1} and holds nothing"
+                );
         }
 
         if ((slot.Marks & Marks.Read) != 0)
         {
-            report.Add(Anomaly.Vanished, partition, $"offset {offset} was read as {slot.ValuePlusOne - 1} and is not there at the end ({FinalEnd})");
+            report.Add(
+                Anomaly.Vanished,
+                partition,
+                $"offset {offset} was read as {slot.ValuePlusOne - 1} and is not there at the end ({FinalEnd})"
+            );
         }
     }
 
     private void Put(ref Slot slot, long offset, long value)
     {
-        if (slot.ValuePlusOne == 0) slot.ValuePlusOne = value + 1;
+        if (slot.ValuePlusOne == 0)
+            slot.ValuePlusOne = value + 1;
         else if (slot.ValuePlusOne != value + 1)
         {
-            report.Add(Anomaly.InconsistentOffset, partition, $"offset {offset} has the values {slot.ValuePlusOne - 1} and {value}");
+            report.Add(
+                Anomaly.InconsistentOffset,
+                partition,
+                $"offset {offset} has the values {slot.ValuePlusOne - 1} and {value}"
+            );
         }
     }
 
     private ref Slot SlotAt(long offset)
     {
-        if (!_pages.TryGetValue(offset / PageSlots, out var page)) _pages[offset / PageSlots] = page = new Slot[PageSlots];
+        if (!_pages.TryGetValue(offset / PageSlots, out var page))
+            _pages[offset / PageSlots] = page = new Slot[PageSlots];
         return ref page[offset % PageSlots];
     }
 

@@ -9,24 +9,39 @@ internal sealed class ReplicaLedger(int partition, CheckReport report)
 
     public void Add(int replica, long index, int term, long fingerprint)
     {
-        if (!_replicas.TryGetValue(replica, out var entries)) _replicas[replica] = entries = [];
+        if (!_replicas.TryGetValue(replica, out var entries))
+            _replicas[replica] = entries = [];
         if (entries.Count > 0)
         {
             var last = entries[^1];
-            if (index <= last.Index) report.Add(Anomaly.ReplicaInequality, partition, $"replica {replica} holds index {index} behind index {last.Index}");
-            if (term < last.Term) report.Add(Anomaly.EpochOrder, partition, $"replica {replica} holds term {term} at index {index}, behind term {last.Term}");
+            if (index <= last.Index)
+                report.Add(
+                    Anomaly.ReplicaInequality,
+                    partition,
+                    $"replica {replica} holds index {index} behind index {last.Index}"
+                );
+            if (term < last.Term)
+                report.Add(
+                    Anomaly.EpochOrder,
+                    partition,
+                    $"replica {replica} holds term {term} at index {index}, behind term {last.Term}"
+                );
         }
 
         entries.Add(new Entry(index, term, fingerprint));
     }
 
-    /// <summary>Compares each replica with the first; they may start at different places, since each trims by itself.</summary>
+    /// <summary>
+    /// Compares each replica with the first; they may start at different places, since each trims by itself.
+    /// </summary>
     public void Close()
     {
         using var replicas = _replicas.GetEnumerator();
-        if (!replicas.MoveNext()) return;
+        if (!replicas.MoveNext())
+            return;
         var (first, expected) = replicas.Current;
-        while (replicas.MoveNext()) Compare(first, expected, replicas.Current.Key, replicas.Current.Value);
+        while (replicas.MoveNext())
+            Compare(first, expected, replicas.Current.Key, replicas.Current.Value);
     }
 
     private void Compare(int first, List<Entry> expected, int other, List<Entry> found)
@@ -35,19 +50,30 @@ internal sealed class ReplicaLedger(int partition, CheckReport report)
         var j = StartAt(found, expected[0].Index);
         for (; i < expected.Count && j < found.Count; i++, j++)
         {
-            if (expected[i] == found[j]) continue;
-            report.Add(Anomaly.ReplicaInequality, partition, $"replica {first} holds {expected[i]}, replica {other} {found[j]}");
+            if (expected[i] == found[j])
+                continue;
+            report.Add(
+                Anomaly.ReplicaInequality,
+                partition,
+                $"replica {first} holds {expected[i]}, replica {other} {found[j]}"
+            );
             return;
         }
 
-        if (expected.Count - i == found.Count - j) return;
-        report.Add(Anomaly.ReplicaInequality, partition, $"replica {first} ends with {expected[^1]}, replica {other} with {found[^1]}");
+        if (expected.Count - i == found.Count - j)
+            return;
+        report.Add(
+            Anomaly.ReplicaInequality,
+            partition,
+            $"replica {first} ends with {expected[^1]}, replica {other} with {found[^1]}"
+        );
     }
 
     private static int StartAt(List<Entry> entries, long index)
     {
         var i = 0;
-        while (i < entries.Count && entries[i].Index < index) i++;
+        while (i < entries.Count && entries[i].Index < index)
+            i++;
         return i;
     }
 

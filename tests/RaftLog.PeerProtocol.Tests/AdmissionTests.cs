@@ -22,15 +22,19 @@ public class AdmissionTests
     public async Task A_wrong_peer_is_refused_and_both_sides_say_why(string misfit, string said)
     {
         await using var a = await TestPeer.StartAsync(1);
-        await using var b = await TestPeer.StartAsync(2, misfit == "cluster" ? "another" : "test", options => misfit switch
-        {
-            "secret" => options with { SharedSecret = Encoding.ASCII.GetBytes("some other secret") },
-            "version" => options with { Versions = new PeerVersionRange(2, 3) },
-            _ => options,
-        });
+        await using var b = await TestPeer.StartAsync(2, misfit == "cluster" ? "another" : "test", options =>
+            misfit switch
+            {
+                "secret" => options with { SharedSecret = Encoding.ASCII.GetBytes("some other secret") },
+                "version" => options with { Versions = new PeerVersionRange(2, 3) },
+                _ => options,
+            }
+        );
         a.Introduce(b);
 
-        var failure = await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, Token));
+        var failure = await Assert.ThrowsAsync<PeerCallException>(() =>
+            a.Transport.CallAsync(b.Node, 1, default, Token)
+        );
         await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, Token));
         await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, Token));
 
@@ -51,7 +55,8 @@ public class AdmissionTests
         b.OnCall = (from, kind, _, _) =>
         {
             askers.Add(from.ClusterId);
-            if (kind == 2) b.Transport.BindToCluster("formed");
+            if (kind == 2)
+                b.Transport.BindToCluster("formed");
             return ValueTask.FromResult<ReadOnlyMemory<byte>>(new byte[] { kind });
         };
 
@@ -60,10 +65,14 @@ public class AdmissionTests
         a.Transport.SendHeartbeat(b.Node, default);
         Assert.Equal(1, a.Status.MessagesDropped);
 
-        // The one that forms the cluster joins it first; the answer of the one that joins while it is asked still arrives.
+        // The one that forms the cluster joins it first; the answer of the one that joins while it is asked still
+        // arrives.
         a.Transport.BindToCluster("formed");
         Assert.Equal(2, (await a.Transport.CallAsync(b.Node, 2, default, Token)).Span[0]);
-        await a.Pulse.UntilAsync(() => a.Status is { IsConnected: true, IsBulkConnected: true, IsCallsOnly: false }, "both lanes of members");
+        await a.Pulse.UntilAsync(
+            () => a.Status is { IsConnected: true, IsBulkConnected: true, IsCallsOnly: false },
+            "both lanes of members"
+        );
         await b.UntilConnectedAsync();
         a.Transport.SendHeartbeat(b.Node, new SleepDigest(1, 1));
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat");
@@ -97,11 +106,18 @@ public class AdmissionTests
     [Fact]
     public async Task A_silent_connection_is_closed()
     {
-        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { HandshakeTimeout = TimeSpan.FromMilliseconds(100) });
+        await using var b = await TestPeer.StartAsync(2, configure: static options =>
+            options with
+            {
+                HandshakeTimeout = TimeSpan.FromMilliseconds(100),
+            }
+        );
         using var client = new TcpClient();
         await client.ConnectAsync(b.Address.Host, b.Address.Port, Token);
 
-        var closed = await Record.ExceptionAsync(async () => Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1], Token)));
+        var closed = await Record.ExceptionAsync(async () =>
+            Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1], Token))
+        );
 
         Assert.True(closed is null or IOException);
         await b.LoggedAsync(LogLevel.Warning, "timed out");
@@ -111,7 +127,12 @@ public class AdmissionTests
     [Fact]
     public async Task Beyond_the_limit_of_silent_connections_new_ones_are_asked_to_retry()
     {
-        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { PendingHandshakesMax = 1 });
+        await using var b = await TestPeer.StartAsync(2, configure: static options =>
+            options with
+            {
+                PendingHandshakesMax = 1,
+            }
+        );
         using var one = new TcpClient();
         using var other = new TcpClient();
 
@@ -135,11 +156,22 @@ public class AdmissionTests
     [Fact]
     public async Task Those_that_say_nothing_do_not_keep_others_out_for_ever()
     {
-        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { PendingHandshakesMax = 1, HandshakeTimeout = TimeSpan.FromMilliseconds(500) });
+        await using var b = await TestPeer.StartAsync(2, configure: static options =>
+            options with
+            {
+                PendingHandshakesMax = 1,
+                HandshakeTimeout = TimeSpan.FromMilliseconds(500),
+            }
+        );
         using var silent = new TcpClient();
         await silent.ConnectAsync(b.Address.Host, b.Address.Port, Token);
 
-        await using var a = await TestPeer.StartAsync(1, configure: static options => options with { ReconnectDelayMax = TimeSpan.FromMilliseconds(60) });
+        await using var a = await TestPeer.StartAsync(1, configure: static options =>
+            options with
+            {
+                ReconnectDelayMax = TimeSpan.FromMilliseconds(60),
+            }
+        );
         a.Introduce(b);
         await a.UntilConnectedAsync();
     }
@@ -160,12 +192,17 @@ public class AdmissionTests
             "unknown" => Frames.Wrap((FrameType)99, []),
             _ => Frames.Write(FrameEncoder.WriteGoAway),
         };
-        if (how == "damaged") frame[^1] ^= 1;
+        if (how == "damaged")
+            frame[^1] ^= 1;
         await client.GetStream().WriteAsync(frame, Token);
 
         await Record.ExceptionAsync(() => client.GetStream().CopyToAsync(Stream.Null, Token));
 
-        Assert.Contains("Protocol violation by peer[1]", Assert.Single(b.Logs.Of(LogLevel.Error)), StringComparison.Ordinal);
+        Assert.Contains(
+            "Protocol violation by peer[1]",
+            Assert.Single(b.Logs.Of(LogLevel.Error)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -174,7 +211,12 @@ public class AdmissionTests
         await using var b = await TestPeer.StartAsync(2);
         using var client = await ShakeHandsAsync(b, "test");
         await client.GetStream().WriteAsync(Frames.Wrap((FrameType)99, [1, 2, 3], FrameFlags.Optional), Token);
-        await client.GetStream().WriteAsync(Frames.Write(static buffer => FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(5, 6))), Token);
+        await client
+            .GetStream()
+            .WriteAsync(
+                Frames.Write(static buffer => FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(5, 6))),
+                Token
+            );
 
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "the heartbeat behind it");
         Assert.Equal(new SleepDigest(5, 6), b.Heartbeats[0].Digest);
@@ -185,15 +227,23 @@ public class AdmissionTests
     {
         await using var b = await TestPeer.StartAsync(2);
         using var client = await ShakeHandsAsync(b, cluster: null);
-        await client.GetStream().WriteAsync(Frames.OfMessage(Group, new RaftMessage
-        {
-            Kind = RaftMessageKind.VoteRequest,
-            From = new NodeId(1),
-            To = b.Node,
-            FromReplica = Guid.Empty,
-            ToReplica = Guid.Empty,
-            Term = new Term(1),
-        }), Token);
+        await client
+            .GetStream()
+            .WriteAsync(
+                Frames.OfMessage(
+                    Group,
+                    new RaftMessage
+                    {
+                        Kind = RaftMessageKind.VoteRequest,
+                        From = new NodeId(1),
+                        To = b.Node,
+                        FromReplica = Guid.Empty,
+                        ToReplica = Guid.Empty,
+                        Term = new Term(1),
+                    }
+                ),
+                Token
+            );
 
         await Record.ExceptionAsync(() => client.GetStream().CopyToAsync(Stream.Null, Token));
 
@@ -208,8 +258,16 @@ public class AdmissionTests
         var identity = new HandshakeIdentity(new NodeId(1), Guid.NewGuid(), Guid.NewGuid(), cluster);
         var handshake = new PeerHandshake(identity, PeerVersionRange.Supported, peer.Options.SharedSecret);
         var stream = client.GetStream();
-        var input = System.IO.Pipelines.PipeReader.Create(stream, new System.IO.Pipelines.StreamPipeReaderOptions(leaveOpen: true));
-        await handshake.DialAsync(new HandshakeStream(input, new StreamOutput(stream, new Liveness())), peer.Node, PeerLane.Urgent, Token);
+        var input = System.IO.Pipelines.PipeReader.Create(
+            stream,
+            new System.IO.Pipelines.StreamPipeReaderOptions(leaveOpen: true)
+        );
+        await handshake.DialAsync(
+            new HandshakeStream(input, new StreamOutput(stream, new Liveness())),
+            peer.Node,
+            PeerLane.Urgent,
+            Token
+        );
         return client;
     }
 }

@@ -33,14 +33,20 @@ public class CallTests
         b.OnCall = async (_, _, request, _) =>
         {
             var number = request.Span[0];
-            if (Interlocked.Increment(ref asked) == 100) all.SetResult();
+            if (Interlocked.Increment(ref asked) == 100)
+                all.SetResult();
             await all.Task;
             return new[] { number };
         };
 
-        var responses = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => a.Transport.CallAsync(b.Node, 1, new[] { (byte)i }, Token)));
+        var responses = await Task.WhenAll(
+            Enumerable.Range(0, 100).Select(i => a.Transport.CallAsync(b.Node, 1, new[] { (byte)i }, Token))
+        );
 
-        Assert.Equal(Enumerable.Range(0, 100).Select(static i => (byte)i), responses.Select(static response => response.Span[0]));
+        Assert.Equal(
+            Enumerable.Range(0, 100).Select(static i => (byte)i),
+            responses.Select(static response => response.Span[0])
+        );
     }
 
     [Fact]
@@ -51,7 +57,9 @@ public class CallTests
         await TestPeer.ConnectAsync(a, b);
         b.OnCall = static (_, _, _, _) => throw new InvalidOperationException("not now");
 
-        var failure = await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, Token));
+        var failure = await Assert.ThrowsAsync<PeerCallException>(() =>
+            a.Transport.CallAsync(b.Node, 1, default, Token)
+        );
 
         Assert.Equal("not now", failure.Message);
     }
@@ -60,7 +68,12 @@ public class CallTests
     public async Task More_requests_than_the_peer_takes_are_refused()
     {
         await using var a = await TestPeer.StartAsync(1);
-        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { CallsInProgressMax = 2 });
+        await using var b = await TestPeer.StartAsync(2, configure: static options =>
+            options with
+            {
+                CallsInProgressMax = 2,
+            }
+        );
         await TestPeer.ConnectAsync(a, b);
         var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         b.OnCall = async (_, _, _, _) =>
@@ -87,8 +100,12 @@ public class CallTests
         proxy.Refuse();
         a.Introduce(b, proxy.Address);
 
-        var unknown = await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(new NodeId(9), 1, default, Token));
-        var unreachable = await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, Token));
+        var unknown = await Assert.ThrowsAsync<PeerCallException>(() =>
+            a.Transport.CallAsync(new NodeId(9), 1, default, Token)
+        );
+        var unreachable = await Assert.ThrowsAsync<PeerCallException>(() =>
+            a.Transport.CallAsync(b.Node, 1, default, Token)
+        );
 
         Assert.Contains("not a known peer", unknown.Message, StringComparison.Ordinal);
         Assert.Contains("cannot be reached", unreachable.Message, StringComparison.Ordinal);
@@ -113,7 +130,9 @@ public class CallTests
         a.Introduce(b, proxy.Address);
         await a.UntilConnectedAsync();
 
-        var failure = await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, Token));
+        var failure = await Assert.ThrowsAsync<PeerCallException>(() =>
+            a.Transport.CallAsync(b.Node, 1, default, Token)
+        );
         await cancelled.Task.WaitAsync(Token);
 
         Assert.Contains("was lost before the response arrived", failure.Message, StringComparison.Ordinal);
@@ -123,13 +142,20 @@ public class CallTests
     public async Task Giving_up_leaves_the_connection_as_it_is()
     {
         var time = new FakeTimeProvider();
-        await using var a = await TestPeer.StartAsync(1, configure: options => options with { CallTimeout = TimeSpan.FromMilliseconds(100), Time = time });
+        await using var a = await TestPeer.StartAsync(1, configure: options =>
+            options with
+            {
+                CallTimeout = TimeSpan.FromMilliseconds(100),
+                Time = time,
+            }
+        );
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         b.OnCall = async (_, kind, _, _) =>
         {
-            if (kind != 3) await mayAnswer.Task;
+            if (kind != 3)
+                await mayAnswer.Task;
             return new byte[] { kind };
         };
         using var impatient = new CancellationTokenSource();

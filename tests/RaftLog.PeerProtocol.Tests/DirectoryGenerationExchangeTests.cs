@@ -80,18 +80,20 @@ public class DirectoryGenerationExchangeTests
         await a.Transport.WaitForFirstAttemptsAsync().WaitAsync(TestContext.Current.CancellationToken);
     }
 
-    private static Task<TestPeer> StartAsync(int node, FakeDirectoryGenerations ages) => TestPeer.StartAsync(node, configure: options => options with { Generations = ages });
+    private static Task<TestPeer> StartAsync(int node, FakeDirectoryGenerations ages) =>
+        TestPeer.StartAsync(node, configure: options => options with { Generations = ages });
 
-    private static RaftMessage Vote(TestPeer from, TestPeer to) => new()
-    {
-        Kind = RaftMessageKind.VoteRequest,
-        From = from.Node,
-        To = to.Node,
-        FromReplica = from.Options.NodeUuid,
-        ToReplica = to.Options.NodeUuid,
-        Term = new Term(4),
-        CampaignTerm = new Term(5),
-    };
+    private static RaftMessage Vote(TestPeer from, TestPeer to) =>
+        new()
+        {
+            Kind = RaftMessageKind.VoteRequest,
+            From = from.Node,
+            To = to.Node,
+            FromReplica = from.Options.NodeUuid,
+            ToReplica = to.Options.NodeUuid,
+            Term = new Term(4),
+            CampaignTerm = new Term(5),
+        };
 
     private sealed class FakeDirectoryGenerations(long own) : IDirectoryGenerations
     {

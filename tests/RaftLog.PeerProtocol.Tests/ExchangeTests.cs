@@ -7,10 +7,15 @@ public class ExchangeTests
 {
     private static readonly RaftGroupId Group = new(new Guid("11111111-2222-3333-4444-555555555555"), 7);
 
-    private static RaftConfiguration Configuration => new()
-    {
-        Voters = [new Member(new NodeId(1), new Guid(1, 0, 0, new byte[8])), new Member(new NodeId(2), new Guid(2, 0, 0, new byte[8]))],
-    };
+    private static RaftConfiguration Configuration =>
+        new()
+        {
+            Voters =
+            [
+                new Member(new NodeId(1), new Guid(1, 0, 0, new byte[8])),
+                new Member(new NodeId(2), new Guid(2, 0, 0, new byte[8])),
+            ],
+        };
 
     [Fact]
     public async Task Every_kind_of_message_arrives_with_every_field()
@@ -20,7 +25,9 @@ public class ExchangeTests
         await TestPeer.ConnectAsync(a, b);
         var log = new FakeLog(a.Options.Payloads, 100);
 
-        var kinds = Enum.GetValues<RaftMessageKind>().Where(static kind => kind is not (RaftMessageKind.None or RaftMessageKind.AppendEntries)).ToArray();
+        var kinds = Enum.GetValues<RaftMessageKind>()
+            .Where(static kind => kind is not (RaftMessageKind.None or RaftMessageKind.AppendEntries))
+            .ToArray();
         foreach (var kind in kinds)
         {
             var chunk = kind == RaftMessageKind.InstallSnapshot ? a.Options.Payloads.Copy(new byte[20_000]) : null;
@@ -36,7 +43,10 @@ public class ExchangeTests
             var got = b.Received.Single(received => received.Message.Kind == kind);
             Assert.Equal(Group, got.Group);
             Assert.Equal(Full(a, b, kind), got.Message with { Snapshot = Full(a, b, kind).Snapshot });
-            Assert.Equal(Full(a, b, kind).Snapshot!.Configuration.ToBytes(), got.Message.Snapshot!.Configuration.ToBytes());
+            Assert.Equal(
+                Full(a, b, kind).Snapshot!.Configuration.ToBytes(),
+                got.Message.Snapshot!.Configuration.ToBytes()
+            );
             Assert.Equal(kind == RaftMessageKind.InstallSnapshot ? new string('0', 40_000) : null, got.Chunk);
         }
 
@@ -82,33 +92,34 @@ public class ExchangeTests
         Assert.Equal(new PeerIdentity(a.Node, a.Options.NodeUuid, a.Options.Incarnation, "test"), asker);
     }
 
-    private static RaftMessage Full(TestPeer from, TestPeer to, RaftMessageKind kind) => new()
-    {
-        Kind = kind,
-        From = from.Node,
-        To = to.Node,
-        FromReplica = from.Options.NodeUuid,
-        ToReplica = to.Options.NodeUuid,
-        Term = new Term(5),
-        CampaignTerm = new Term(6),
-        PrevIndex = new LogIndex(100),
-        PrevTerm = new Term(4),
-        LastIndex = new LogIndex(200),
-        LastTerm = new Term(5),
-        CommitIndex = new LogIndex(90),
-        MatchIndex = new LogIndex(110),
-        AckableIndex = new LogIndex(105),
-        HintIndex = new LogIndex(50),
-        HintTerm = new Term(3),
-        Sequence = 77,
-        ReadId = 88,
-        Rejected = true,
-        Urgent = true,
-        Suspect = true,
-        SuspectNonce = -5,
-        Snapshot = new SnapshotDescriptor(new LogIndex(60), new Term(2), new Offset(55), Configuration, 40_000),
-        SnapshotOffset = 20_000,
-        SnapshotLength = 20_000,
-        SnapshotDone = true,
-    };
+    private static RaftMessage Full(TestPeer from, TestPeer to, RaftMessageKind kind) =>
+        new()
+        {
+            Kind = kind,
+            From = from.Node,
+            To = to.Node,
+            FromReplica = from.Options.NodeUuid,
+            ToReplica = to.Options.NodeUuid,
+            Term = new Term(5),
+            CampaignTerm = new Term(6),
+            PrevIndex = new LogIndex(100),
+            PrevTerm = new Term(4),
+            LastIndex = new LogIndex(200),
+            LastTerm = new Term(5),
+            CommitIndex = new LogIndex(90),
+            MatchIndex = new LogIndex(110),
+            AckableIndex = new LogIndex(105),
+            HintIndex = new LogIndex(50),
+            HintTerm = new Term(3),
+            Sequence = 77,
+            ReadId = 88,
+            Rejected = true,
+            Urgent = true,
+            Suspect = true,
+            SuspectNonce = -5,
+            Snapshot = new SnapshotDescriptor(new LogIndex(60), new Term(2), new Offset(55), Configuration, 40_000),
+            SnapshotOffset = 20_000,
+            SnapshotLength = 20_000,
+            SnapshotDone = true,
+        };
 }

@@ -8,21 +8,28 @@ public class LinkTests
 {
     private static readonly RaftGroupId Group = new(new Guid("11111111-2222-3333-4444-555555555555"), 7);
 
-    private static readonly Func<PeerTransportOptions, PeerTransportOptions> Quick = static options => options with
-    {
-        PingInterval = TimeSpan.FromMilliseconds(50),
-        ReconnectDelayMin = TimeSpan.FromMilliseconds(5),
-        ReconnectDelayMax = TimeSpan.FromMilliseconds(20),
-    };
+    private static readonly Func<PeerTransportOptions, PeerTransportOptions> Quick = static options =>
+        options with
+        {
+            PingInterval = TimeSpan.FromMilliseconds(50),
+            ReconnectDelayMin = TimeSpan.FromMilliseconds(5),
+            ReconnectDelayMax = TimeSpan.FromMilliseconds(20),
+        };
 
     [Fact]
     public async Task Appends_arrive_in_order_and_split_ones_without_a_gap()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: static options => options with { AppendBytesMax = 40_000 });
+        await using var a = await TestPeer.StartAsync(1, configure: static options =>
+            options with
+            {
+                AppendBytesMax = 40_000,
+            }
+        );
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var log = new FakeLog(a.Options.Payloads, 10_000);
-        for (var i = 0; i < 300; i++) a.Transport.Send(Group, FakeLog.Append(a, b, i * 9, (i + 1) * 9, sequence: i), log);
+        for (var i = 0; i < 300; i++)
+            a.Transport.Send(Group, FakeLog.Append(a, b, i * 9, (i + 1) * 9, sequence: i), log);
         await b.Pulse.UntilAsync(() => b.Received.LastOrDefault()?.Message.LastIndex.Value == 2700, "the last append");
 
         var expected = 0L;
@@ -30,9 +37,14 @@ public class LinkTests
         {
             Assert.Equal(expected, received.Message.PrevIndex.Value);
             Assert.Equal(received.Message.LastIndex, received.Entries[^1].LastIndex);
-            foreach (var entry in received.Entries) Assert.Equal(++expected, entry.Index.Value);
+            foreach (var entry in received.Entries)
+                Assert.Equal(++expected, entry.Index.Value);
             for (var i = 0; i < received.Entries.Length; i++)
-                Assert.StartsWith($"{FakeLog.ByteOf(received.Entries[i].Index.Value):X2}", received.Payloads[i], StringComparison.Ordinal);
+                Assert.StartsWith(
+                    $"{FakeLog.ByteOf(received.Entries[i].Index.Value):X2}",
+                    received.Payloads[i],
+                    StringComparison.Ordinal
+                );
         }
 
         Assert.Equal(0, a.Unreachable);
@@ -41,7 +53,12 @@ public class LinkTests
     [Fact]
     public async Task A_peer_that_does_not_read_uses_only_its_budget_and_groups_are_not_notified_per_message()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: static options => options with { AppendQueueBytesMax = 1 << 20 });
+        await using var a = await TestPeer.StartAsync(1, configure: static options =>
+            options with
+            {
+                AppendQueueBytesMax = 1 << 20,
+            }
+        );
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         using var mayGoOn = new ManualResetEventSlim();
@@ -49,7 +66,8 @@ public class LinkTests
         var log = new FakeLog(a.Options.Payloads, 64 * 1024);
         var sent = 0;
 
-        // What the kernel and the pipe hold fills first; on a busy machine the sender may be faster than its writer even before.
+        // What the kernel and the pipe hold fills first; on a busy machine the sender may be faster than its writer
+        // even before.
         while (a.Status.MessagesDropped < 1000)
         {
             a.Transport.Send(Group, FakeLog.Append(a, b, sent, sent + 1), log);
@@ -80,7 +98,10 @@ public class LinkTests
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat");
 
         proxy.Refuse();
-        await a.Pulse.UntilAsync(() => !a.Status.IsConnected && !a.Status.IsBulkConnected && a.Unreachable >= 2, "the end of both lanes");
+        await a.Pulse.UntilAsync(
+            () => !a.Status.IsConnected && !a.Status.IsBulkConnected && a.Unreachable >= 2,
+            "the end of both lanes"
+        );
         a.Transport.SendHeartbeat(b.Node, default);
         Assert.True(a.Status.MessagesDropped >= 1);
         proxy.Heal();
@@ -97,7 +118,12 @@ public class LinkTests
     [Fact]
     public async Task A_connection_into_a_black_hole_is_noticed_by_its_silence()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: static options => Quick(options) with { SilenceMax = TimeSpan.FromMilliseconds(500) });
+        await using var a = await TestPeer.StartAsync(1, configure: static options =>
+            Quick(options) with
+            {
+                SilenceMax = TimeSpan.FromMilliseconds(500),
+            }
+        );
         await using var b = await TestPeer.StartAsync(2, configure: Quick);
         await using var proxy = new FaultProxy(b.Address);
         a.Introduce(b, proxy.Address);
@@ -107,7 +133,11 @@ public class LinkTests
         await a.Pulse.UntilAsync(() => !a.Status.IsConnected && !a.Status.IsBulkConnected, "the silence");
 
         await a.LoggedAsync(LogLevel.Warning, "lost");
-        Assert.Contains("no data received for 500 ms", a.Logs.Lines.First(static line => line.Event == 3002).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "no data received for 500 ms",
+            a.Logs.Lines.First(static line => line.Event == 3002).Text,
+            StringComparison.Ordinal
+        );
         proxy.Heal();
         await a.UntilConnectedAsync();
     }
@@ -130,7 +160,10 @@ public class LinkTests
         again.Transport.SendHeartbeat(a.Node, default);
         await a.Pulse.UntilAsync(() => a.Heartbeats.Length == 2, "the second incarnation's heartbeat");
 
-        Assert.Equal([first, again.Options.Incarnation], a.Heartbeats.Select(static heartbeat => heartbeat.Incarnation));
+        Assert.Equal(
+            [first, again.Options.Incarnation],
+            a.Heartbeats.Select(static heartbeat => heartbeat.Incarnation)
+        );
         Assert.NotEqual(first, again.Options.Incarnation);
     }
 
@@ -144,11 +177,15 @@ public class LinkTests
         await a.UntilConnectedAsync();
         await using var again = await TestPeer.StartAsync(2, configure: Quick);
 
-        // The machine of the first one lost its power: nothing more comes from there, not even the end of its connections.
+        // The machine of the first one lost its power: nothing more comes from there, not even the end of its
+        // connections.
         proxy.Swallow();
         proxy.Target = again.Address;
         again.Introduce(a);
-        await a.Pulse.UntilAsync(() => a.Status.LastFailure?.Contains("restarted", StringComparison.Ordinal) == true, "the former connections' end");
+        await a.Pulse.UntilAsync(
+            () => a.Status.LastFailure?.Contains("restarted", StringComparison.Ordinal) == true,
+            "the former connections' end"
+        );
         proxy.Heal();
         await a.UntilConnectedAsync();
         a.Transport.SendHeartbeat(again.Node, new SleepDigest(3, 4));
@@ -169,20 +206,27 @@ public class LinkTests
         // The bulk lane stands still in its third message, whatever else waits behind it.
         b.OnDeliver = message =>
         {
-            if (message.Kind == RaftMessageKind.AppendEntries && message.PrevIndex.Value == 2) mayGoOn.Wait();
+            if (message.Kind == RaftMessageKind.AppendEntries && message.PrevIndex.Value == 2)
+                mayGoOn.Wait();
         };
         a.Transport.Send(Group, FakeLog.Append(a, b, 0, entries), log);
         await b.UntilReceivedAsync(2);
         a.Transport.SendHeartbeat(b.Node, default);
         a.Transport.Send(Group, FakeLog.Append(a, b, 0, 0) with { Kind = RaftMessageKind.VoteRequest }, log);
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat beside the bulk lane");
-        await b.Pulse.UntilAsync(() => b.Received.Any(static received => received.Message.Kind == RaftMessageKind.VoteRequest), "a vote beside the bulk lane");
+        await b.Pulse.UntilAsync(
+            () => b.Received.Any(static received => received.Message.Kind == RaftMessageKind.VoteRequest),
+            "a vote beside the bulk lane"
+        );
         Assert.Equal(3, b.Received.Length);
 
         mayGoOn.Set();
         await b.UntilReceivedAsync(entries + 1);
-        Assert.Equal(Enumerable.Range(0, entries).Select(static i => (long)i),
-            b.Received.Where(static received => received.Message.Kind == RaftMessageKind.AppendEntries).Select(static received => received.Message.PrevIndex.Value));
+        Assert.Equal(
+            Enumerable.Range(0, entries).Select(static i => (long)i),
+            b.Received.Where(static received => received.Message.Kind == RaftMessageKind.AppendEntries)
+                .Select(static received => received.Message.PrevIndex.Value)
+        );
     }
 
     [Fact]
@@ -234,10 +278,23 @@ public class LinkTests
         a.Introduce(b);
         await a.UntilConnectedAsync();
 
-        a.Transport.SetPeers(new Dictionary<NodeId, PeerAddress> { [b.Node] = b.Address, [c.Node] = c.Address, [a.Node] = a.Address });
-        await a.Pulse.UntilAsync(() => a.Transport.ListPeers().Count(static peer => peer.IsConnected) == 2, "both peers");
+        a.Transport.SetPeers(
+            new Dictionary<NodeId, PeerAddress>
+            {
+                [b.Node] = b.Address,
+                [c.Node] = c.Address,
+                [a.Node] = a.Address,
+            }
+        );
+        await a.Pulse.UntilAsync(
+            () => a.Transport.ListPeers().Count(static peer => peer.IsConnected) == 2,
+            "both peers"
+        );
         a.Transport.SetPeers(new Dictionary<NodeId, PeerAddress> { [c.Node] = b.Address });
-        await a.Pulse.UntilAsync(() => a.Logs.Lines.Any(static line => line.Event is 3003 or 3004), "node 2 at node 3's address");
+        await a.Pulse.UntilAsync(
+            () => a.Logs.Lines.Any(static line => line.Event is 3003 or 3004),
+            "node 2 at node 3's address"
+        );
         Assert.False(a.Status.IsConnected);
         a.Transport.SetPeers(new Dictionary<NodeId, PeerAddress> { [c.Node] = c.Address });
         await a.UntilConnectedAsync();
@@ -252,8 +309,11 @@ public class LinkTests
         await using var b = await TestPeer.StartAsync(2, configure: Quick);
         await TestPeer.ConnectAsync(a, b);
 
-        // Bytes are counted once they are read or written, and a pong can overtake both counts. The next pong is a reason to look again.
+        // Bytes are counted once they are read or written, and a pong can overtake both counts. The next pong is a
+        // reason to look again.
         await a.Pulse.UntilAsync(
-            () => a.Status is { RoundTrip.Ticks: > 0, BytesReceived: > 0, BytesSent: > 0, Version: 1 }, "a pong, and the bytes that it took");
+            () => a.Status is { RoundTrip.Ticks: > 0, BytesReceived: > 0, BytesSent: > 0, Version: 1 },
+            "a pong, and the bytes that it took"
+        );
     }
 }

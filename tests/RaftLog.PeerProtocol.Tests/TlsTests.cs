@@ -39,7 +39,9 @@ public sealed class TlsTests : IDisposable
         await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker));
         a.Introduce(b);
 
-        await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<PeerCallException>(() =>
+            a.Transport.CallAsync(b.Node, 1, default, TestContext.Current.CancellationToken)
+        );
 
         Assert.False(a.Status.IsConnected);
     }
@@ -49,23 +51,38 @@ public sealed class TlsTests : IDisposable
     [InlineData(false)]
     public async Task The_status_tells_a_refused_certificate_from_other_failures(bool isTlsRequired)
     {
-        await using var a = await TestPeer.StartAsync(1, configure: options => Throwing(options, new PeerCertificateException("it has expired")));
+        await using var a = await TestPeer.StartAsync(1, configure: options =>
+            Throwing(options, new PeerCertificateException("it has expired"))
+        );
         await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker));
-        await using var c = await TestPeer.StartAsync(3, configure: options => Throwing(options, new IOException("no certificate is to blame")));
+        await using var c = await TestPeer.StartAsync(3, configure: options =>
+            Throwing(options, new IOException("no certificate is to blame"))
+        );
         a.Introduce(b);
         c.Introduce(b);
 
         await FailsAsync(a, "its certificate is refused: it has expired", isCertificateRefused: true);
         await FailsAsync(c, "no certificate is to blame", isCertificateRefused: false);
 
-        PeerTransportOptions Throwing(PeerTransportOptions options, Exception failure) => With(options, _broker) with
-        {
-            IsTlsRequired = isTlsRequired,
-            ClientTls = address => new SslClientAuthenticationOptions { TargetHost = address.Host, RemoteCertificateValidationCallback = (_, _, _, _) => throw failure },
-        };
+        PeerTransportOptions Throwing(PeerTransportOptions options, Exception failure) =>
+            With(options, _broker) with
+            {
+                IsTlsRequired = isTlsRequired,
+                ClientTls = address => new SslClientAuthenticationOptions
+                {
+                    TargetHost = address.Host,
+                    RemoteCertificateValidationCallback = (_, _, _, _) => throw failure,
+                },
+            };
 
-        static Task FailsAsync(TestPeer peer, string words, bool isCertificateRefused) => peer.Pulse.UntilAsync(
-            () => peer.Status is { LastFailure: { } failure } status && failure.StartsWith(words, StringComparison.Ordinal) && status.IsCertificateRejected == isCertificateRefused, words);
+        static Task FailsAsync(TestPeer peer, string words, bool isCertificateRefused) =>
+            peer.Pulse.UntilAsync(
+                () =>
+                    peer.Status is { LastFailure: { } failure } status
+                    && failure.StartsWith(words, StringComparison.Ordinal)
+                    && status.IsCertificateRejected == isCertificateRefused,
+                words
+            );
     }
 
     [Theory]
@@ -73,24 +90,49 @@ public sealed class TlsTests : IDisposable
     [InlineData(false)]
     public async Task While_tls_is_switched_on_brokers_with_and_without_it_talk_in_both_directions(bool otherHasBegun)
     {
-        await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _broker) with { IsTlsRequired = false });
-        await using var b = await TestPeer.StartAsync(2, configure: options => otherHasBegun ? With(options, _broker) with { IsTlsRequired = false } : options);
+        await using var a = await TestPeer.StartAsync(1, configure: options =>
+            With(options, _broker) with
+            {
+                IsTlsRequired = false,
+            }
+        );
+        await using var b = await TestPeer.StartAsync(2, configure: options =>
+            otherHasBegun ? With(options, _broker) with { IsTlsRequired = false } : options
+        );
         await TestPeer.ConnectAsync(a, b);
 
-        var (there, back) = (await a.Transport.CallAsync(b.Node, 1, new byte[100], TestContext.Current.CancellationToken),
-            await b.Transport.CallAsync(a.Node, 1, new byte[200], TestContext.Current.CancellationToken));
+        var (there, back) = (
+            await a.Transport.CallAsync(b.Node, 1, new byte[100], TestContext.Current.CancellationToken),
+            await b.Transport.CallAsync(a.Node, 1, new byte[200], TestContext.Current.CancellationToken)
+        );
 
         Assert.Equal((100, 200), (there.Length, back.Length));
-        if (otherHasBegun) Assert.DoesNotContain(a.Logs.Of(LogLevel.Warning), static line => line.Contains("without TLS", StringComparison.Ordinal));
-        else await a.LoggedAsync(LogLevel.Warning, "is connected without TLS");
+        if (otherHasBegun)
+            Assert.DoesNotContain(a.Logs.Of(LogLevel.Warning), static line =>
+                line.Contains("without TLS", StringComparison.Ordinal)
+            );
+        else
+            await a.LoggedAsync(LogLevel.Warning, "is connected without TLS");
     }
 
-    /// <summary>With TLS 1.3 the one that dials has finished by then, and only sees that the other one closes.</summary>
+    /// <summary>
+    /// With TLS 1.3 the one that dials has finished by then, and only sees that the other one closes.
+    /// </summary>
     [Fact]
     public async Task While_tls_is_being_enabled_a_rejected_certificate_is_reported_but_blocks_no_peer()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _stranger) with { IsTlsRequired = false });
-        await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker) with { IsTlsRequired = false });
+        await using var a = await TestPeer.StartAsync(1, configure: options =>
+            With(options, _stranger) with
+            {
+                IsTlsRequired = false,
+            }
+        );
+        await using var b = await TestPeer.StartAsync(2, configure: options =>
+            With(options, _broker) with
+            {
+                IsTlsRequired = false,
+            }
+        );
 
         await TestPeer.ConnectAsync(a, b);
 
@@ -101,12 +143,19 @@ public sealed class TlsTests : IDisposable
     public async Task Once_tls_is_required_nobody_gets_in_without_it()
     {
         await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _broker));
-        await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker) with { IsTlsRequired = false });
+        await using var b = await TestPeer.StartAsync(2, configure: options =>
+            With(options, _broker) with
+            {
+                IsTlsRequired = false,
+            }
+        );
         await using var late = await TestPeer.StartAsync(3);
         await TestPeer.ConnectAsync(a, b);
         late.Introduce(a);
 
-        await Assert.ThrowsAsync<PeerCallException>(() => late.Transport.CallAsync(a.Node, 1, default, TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<PeerCallException>(() =>
+            late.Transport.CallAsync(a.Node, 1, default, TestContext.Current.CancellationToken)
+        );
     }
 
     [Fact]
@@ -116,7 +165,9 @@ public sealed class TlsTests : IDisposable
         await using var b = await TestPeer.StartAsync(2);
         a.Introduce(b);
 
-        await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<PeerCallException>(() =>
+            a.Transport.CallAsync(b.Node, 1, default, TestContext.Current.CancellationToken)
+        );
 
         await b.LoggedAsync(LogLevel.Warning, "the remote end uses TLS");
     }
@@ -134,27 +185,30 @@ public sealed class TlsTests : IDisposable
         var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(issuer is null, false, 0, true));
         var from = DateTimeOffset.UtcNow.AddDays(-1);
-        if (issuer is null) return request.CreateSelfSigned(from, from.AddDays(30));
+        if (issuer is null)
+            return request.CreateSelfSigned(from, from.AddDays(30));
         using var certificate = request.Create(issuer, from, from.AddDays(10), [1, 2, 3, 4]);
         using var withKey = certificate.CopyWithPrivateKey(key);
         return X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), null);
     }
 
-    private PeerTransportOptions With(PeerTransportOptions options, X509Certificate2 certificate) => options with
-    {
-        ServerTls = () => new SslServerAuthenticationOptions
+    private PeerTransportOptions With(PeerTransportOptions options, X509Certificate2 certificate) =>
+        options with
         {
-            ServerCertificate = certificate,
-            ClientCertificateRequired = true,
-            RemoteCertificateValidationCallback = (_, presented, _, _) => IsOurs(presented),
-        },
-        ClientTls = address => new SslClientAuthenticationOptions
-        {
-            TargetHost = address.Host,
-            ClientCertificates = [certificate],
-            RemoteCertificateValidationCallback = (_, presented, _, _) => IsOurs(presented),
-        },
-    };
+            ServerTls = () =>
+                new SslServerAuthenticationOptions
+                {
+                    ServerCertificate = certificate,
+                    ClientCertificateRequired = true,
+                    RemoteCertificateValidationCallback = (_, presented, _, _) => IsOurs(presented),
+                },
+            ClientTls = address => new SslClientAuthenticationOptions
+            {
+                TargetHost = address.Host,
+                ClientCertificates = [certificate],
+                RemoteCertificateValidationCallback = (_, presented, _, _) => IsOurs(presented),
+            },
+        };
 
     private bool IsOurs(X509Certificate? presented)
     {

@@ -10,5 +10,8 @@ public class ExponentialBackoffTests
     [InlineData(2, long.MaxValue, 300)]
     [InlineData(400, 1, 300)]
     public void The_delay_doubles_up_to_the_limit_without_overflow(int first, long failures, int expected) =>
-        Assert.Equal(TimeSpan.FromSeconds(expected), ExponentialBackoff.Delay(TimeSpan.FromSeconds(first), TimeSpan.FromSeconds(300), failures));
+        Assert.Equal(
+            TimeSpan.FromSeconds(expected),
+            ExponentialBackoff.Delay(TimeSpan.FromSeconds(first), TimeSpan.FromSeconds(300), failures)
+        );
 }

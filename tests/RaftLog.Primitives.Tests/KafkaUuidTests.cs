@@ -20,7 +20,9 @@ public class KafkaUuidTests
     /// <summary>One random uuid in 64 does; of a thousand, all but surely some.</summary>
     [Fact]
     public void Uuids_never_start_with_a_dash() =>
-        Assert.DoesNotContain(Enumerable.Range(0, 1000), static _ => KafkaUuid.NewTypeable().ToKafkaString().StartsWith('-'));
+        Assert.DoesNotContain(Enumerable.Range(0, 1000), static _ =>
+            KafkaUuid.NewTypeable().ToKafkaString().StartsWith('-')
+        );
 
     [Theory]
     [InlineData("")]

@@ -8,11 +8,12 @@ public class PayloadPoolTests
     public void Rented_payload_has_the_length_asked_for_at_every_size()
     {
         var pool = new PayloadPool();
-        Gen.Int[0, 4 << 20].ForAll(
-            length =>
+        Gen.Int[0, 4 << 20]
+            .ForAll(length =>
             {
                 var payload = pool.Rent(length);
-                var isRight = payload.Length == length && payload.Span.Length == length && payload.CapacityBytes >= length;
+                var isRight =
+                    payload.Length == length && payload.Span.Length == length && payload.CapacityBytes >= length;
                 payload.Release();
                 return isRight;
             });
@@ -25,7 +26,8 @@ public class PayloadPoolTests
         pool.Rent(16 * 1024 + 61).Release();
         var taken = pool.AllocatedBytes;
 
-        for (var i = 0; i < 1000; i++) pool.Rent(i * 17).Release();
+        for (var i = 0; i < 1000; i++)
+            pool.Rent(i * 17).Release();
 
         Assert.Equal(taken, pool.AllocatedBytes);
         Assert.Equal(taken, pool.RetainedBytes);
@@ -50,7 +52,8 @@ public class PayloadPoolTests
     {
         var pool = new PayloadPool();
         var whole = pool.Rent(1000);
-        for (var i = 0; i < whole.Length; i++) whole.Span[i] = (byte)i;
+        for (var i = 0; i < whole.Length; i++)
+            whole.Span[i] = (byte)i;
 
         var part = whole.Extract(10, 900);
         whole.Release();
@@ -132,36 +135,43 @@ public class PayloadPoolTests
     [Fact]
     public void Buffers_never_overlap_and_all_memory_comes_back()
     {
-        var step = Gen.Select(Gen.Int[0, 3], Gen.OneOf(Gen.Int[0, 300], Gen.Int[0, 20_000], Gen.Int[0, PayloadPool.PooledBytesMax]), Gen.Int[0, 1 << 20]);
-        step.Array[1, 120].ForAll(
-            steps =>
-            {
-                var pool = new PayloadPool(retainedBytesMax: 3 << 20);
-                var rented = new List<(Payload Payload, byte Mark)>();
-                var inUse = 0L;
-                foreach (var (kind, length, pick) in steps)
+        var step = Gen.Select(
+            Gen.Int[0, 3],
+            Gen.OneOf(Gen.Int[0, 300], Gen.Int[0, 20_000], Gen.Int[0, PayloadPool.PooledBytesMax]),
+            Gen.Int[0, 1 << 20]
+        );
+        step.Array[1, 120]
+            .ForAll(
+                steps =>
                 {
-                    if (kind > 0 || rented.Count == 0)
+                    var pool = new PayloadPool(retainedBytesMax: 3 << 20);
+                    var rented = new List<(Payload Payload, byte Mark)>();
+                    var inUse = 0L;
+                    foreach (var (kind, length, pick) in steps)
                     {
-                        var mark = (byte)(pick + rented.Count);
-                        var payload = pool.Rent(length);
-                        payload.Span.Fill(mark);
-                        rented.Add((payload, mark));
-                        inUse += payload.CapacityBytes;
-                    }
-                    else
-                    {
-                        inUse -= Return(rented, pick % rented.Count);
+                        if (kind > 0 || rented.Count == 0)
+                        {
+                            var mark = (byte)(pick + rented.Count);
+                            var payload = pool.Rent(length);
+                            payload.Span.Fill(mark);
+                            rented.Add((payload, mark));
+                            inUse += payload.CapacityBytes;
+                        }
+                        else
+                        {
+                            inUse -= Return(rented, pick % rented.Count);
+                        }
+
+                        Assert.Equal(pool.AllocatedBytes, inUse + pool.RetainedBytes);
                     }
 
-                    Assert.Equal(pool.AllocatedBytes, inUse + pool.RetainedBytes);
-                }
-
-                while (rented.Count > 0) Return(rented, rented.Count / 2);
-                Assert.InRange(pool.RetainedBytes, 0, 3 << 20);
-                Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
-            },
-            runs: 30);
+                    while (rented.Count > 0)
+                        Return(rented, rented.Count / 2);
+                    Assert.InRange(pool.RetainedBytes, 0, 3 << 20);
+                    Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
+                },
+                runs: 30
+            );
     }
 
     [Fact]
@@ -177,13 +187,15 @@ public class PayloadPoolTests
                 var payload = pool.Rent(random.Next(30_000));
                 payload.Span.Fill((byte)worker);
                 kept.Enqueue(payload);
-                if (kept.Count < 20) continue;
+                if (kept.Count < 20)
+                    continue;
                 var oldest = kept.Dequeue();
                 Assert.False(oldest.Span.ContainsAnyExcept((byte)worker));
                 oldest.Release();
             }
 
-            foreach (var payload in kept) payload.Release();
+            foreach (var payload in kept)
+                payload.Release();
         });
 
         Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);

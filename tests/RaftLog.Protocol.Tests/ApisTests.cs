@@ -4,9 +4,9 @@ namespace RaftLog.Protocol.Tests;
 
 public sealed class ApisTests
 {
-    // What clients see in ApiVersions once every API is served. Minimum versions are as load-bearing as maximum ones: old
-    // librdkafka enables
-    // features only if the exact ranges it knows overlap. A change here is a change of what we promise.
+    // What clients see in ApiVersions once every API is served. Minimum versions are as load-bearing as maximum ones:
+    // old librdkafka enables features only if the exact ranges it knows overlap. A change here is a change of what we
+    // promise.
     private const string Offer = """
         0 Produce 0-13 flexible 9
         1 Fetch 4-16 flexible 12
@@ -74,7 +74,8 @@ public sealed class ApisTests
         foreach (var codec in MessageTable.All)
         {
             table.Append($"{(int)codec.Api} {codec.Name} {Apis.AdvertisedVersions(codec.Api)}");
-            if (codec.FirstFlexibleVersion != short.MaxValue) table.Append($" flexible {codec.FirstFlexibleVersion}");
+            if (codec.FirstFlexibleVersion != short.MaxValue)
+                table.Append($" flexible {codec.FirstFlexibleVersion}");
             table.Append('\n');
         }
 

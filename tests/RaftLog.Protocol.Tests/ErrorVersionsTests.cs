@@ -27,37 +27,60 @@ public class ErrorVersionsTests
         var output = new ArrayBufferWriter<byte>();
         FrameEncoder.WriteResponse(output, api, version, correlationId: 1, Failed(api, error));
 
-        var status = ResponseDecoder.TryDecode(output.WrittenMemory[sizeof(int)..], api, version, out _, out var response);
+        var status = ResponseDecoder.TryDecode(
+            output.WrittenMemory[sizeof(int)..],
+            api,
+            version,
+            out _,
+            out var response
+        );
 
         Assert.Equal(DecodeStatus.Done, status);
         Assert.Equal(told, ErrorIn(response));
     }
 
-    private static IWireMessage Failed(ApiKey api, ErrorCode error) => api switch
-    {
-        ApiKey.Produce => new ProduceResponse { Responses = [new() { PartitionResponses = [new() { ErrorCode = error }] }] },
-        ApiKey.Fetch => new FetchResponse { Responses = [new() { Partitions = [new() { ErrorCode = error }] }] },
-        ApiKey.ListOffsets => new ListOffsetsResponse { Topics = [new() { Partitions = [new() { ErrorCode = error }] }] },
-        ApiKey.Metadata => new MetadataResponse { Topics = [new() { Name = "t", Partitions = [new() { ErrorCode = error }] }] },
-        ApiKey.DeleteTopics => new DeleteTopicsResponse { Responses = [new() { Name = "t", ErrorCode = error }] },
-        ApiKey.InitProducerId => new InitProducerIdResponse { ErrorCode = error },
-        ApiKey.ElectLeaders => new ElectLeadersResponse { ReplicaElectionResults = [new() { PartitionResult = [new() { ErrorCode = error }] }] },
-        ApiKey.OffsetCommit => new OffsetCommitResponse { Topics = [new() { Partitions = [new() { ErrorCode = error }] }] },
-        ApiKey.DescribeGroups => new DescribeGroupsResponse { Groups = [new() { ErrorCode = error }] },
-        _ => throw new ArgumentOutOfRangeException(nameof(api)),
-    };
+    private static IWireMessage Failed(ApiKey api, ErrorCode error) =>
+        api switch
+        {
+            ApiKey.Produce => new ProduceResponse
+            {
+                Responses = [new() { PartitionResponses = [new() { ErrorCode = error }] }],
+            },
+            ApiKey.Fetch => new FetchResponse { Responses = [new() { Partitions = [new() { ErrorCode = error }] }] },
+            ApiKey.ListOffsets => new ListOffsetsResponse
+            {
+                Topics = [new() { Partitions = [new() { ErrorCode = error }] }],
+            },
+            ApiKey.Metadata => new MetadataResponse
+            {
+                Topics = [new() { Name = "t", Partitions = [new() { ErrorCode = error }] }],
+            },
+            ApiKey.DeleteTopics => new DeleteTopicsResponse { Responses = [new() { Name = "t", ErrorCode = error }] },
+            ApiKey.InitProducerId => new InitProducerIdResponse { ErrorCode = error },
+            ApiKey.ElectLeaders => new ElectLeadersResponse
+            {
+                ReplicaElectionResults = [new() { PartitionResult = [new() { ErrorCode = error }] }],
+            },
+            ApiKey.OffsetCommit => new OffsetCommitResponse
+            {
+                Topics = [new() { Partitions = [new() { ErrorCode = error }] }],
+            },
+            ApiKey.DescribeGroups => new DescribeGroupsResponse { Groups = [new() { ErrorCode = error }] },
+            _ => throw new ArgumentOutOfRangeException(nameof(api)),
+        };
 
-    private static ErrorCode ErrorIn(IWireMessage? response) => response switch
-    {
-        ProduceResponse produce => produce.Responses[0].PartitionResponses[0].ErrorCode,
-        FetchResponse fetch => fetch.Responses[0].Partitions[0].ErrorCode,
-        ListOffsetsResponse offsets => offsets.Topics[0].Partitions[0].ErrorCode,
-        MetadataResponse metadata => metadata.Topics[0].Partitions[0].ErrorCode,
-        DeleteTopicsResponse deletion => deletion.Responses[0].ErrorCode,
-        InitProducerIdResponse producer => producer.ErrorCode,
-        ElectLeadersResponse election => election.ReplicaElectionResults[0].PartitionResult[0].ErrorCode,
-        OffsetCommitResponse commit => commit.Topics[0].Partitions[0].ErrorCode,
-        DescribeGroupsResponse groups => groups.Groups[0].ErrorCode,
-        _ => throw new ArgumentOutOfRangeException(nameof(response)),
-    };
+    private static ErrorCode ErrorIn(IWireMessage? response) =>
+        response switch
+        {
+            ProduceResponse produce => produce.Responses[0].PartitionResponses[0].ErrorCode,
+            FetchResponse fetch => fetch.Responses[0].Partitions[0].ErrorCode,
+            ListOffsetsResponse offsets => offsets.Topics[0].Partitions[0].ErrorCode,
+            MetadataResponse metadata => metadata.Topics[0].Partitions[0].ErrorCode,
+            DeleteTopicsResponse deletion => deletion.Responses[0].ErrorCode,
+            InitProducerIdResponse producer => producer.ErrorCode,
+            ElectLeadersResponse election => election.ReplicaElectionResults[0].PartitionResult[0].ErrorCode,
+            OffsetCommitResponse commit => commit.Topics[0].Partitions[0].ErrorCode,
+            DescribeGroupsResponse groups => groups.Groups[0].ErrorCode,
+            _ => throw new ArgumentOutOfRangeException(nameof(response)),
+        };
 }

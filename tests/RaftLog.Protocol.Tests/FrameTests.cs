@@ -21,12 +21,16 @@ public sealed class FrameTests
                 Assert.Equal(DecodeStatus.Done, RequestDecoder.TryDecode(frame, out var header, out var read));
                 Assert.Equal(
                     (codec.Api, version, 77, "client"),
-                    (header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, header.ClientId));
+                    (header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, header.ClientId)
+                );
                 Assert.Null(DeepComparison.FirstDifference(request, read, codec.Name));
 
                 var response = Filled(codec.ResponseType, version);
                 var answer = Hex.Bytes(Frames.Response(codec.Api, version, 77, response)).AsMemory(4);
-                Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(answer, codec.Api, version, out var answerHeader, out var readBack));
+                Assert.Equal(
+                    DecodeStatus.Done,
+                    ResponseDecoder.TryDecode(answer, codec.Api, version, out var answerHeader, out var readBack)
+                );
                 Assert.Equal(77, answerHeader.CorrelationId);
                 Assert.Null(DeepComparison.FirstDifference(response, readBack, codec.Name));
             }
@@ -50,14 +54,21 @@ public sealed class FrameTests
     [Fact]
     public void A_null_client_id_stays_null()
     {
-        Assert.Equal(DecodeStatus.Done, RequestDecoder.TryDecode(Hex.Bytes("0012 0000 00000001 ffff"), out var header, out _));
+        Assert.Equal(
+            DecodeStatus.Done,
+            RequestDecoder.TryDecode(Hex.Bytes("0012 0000 00000001 ffff"), out var header, out _)
+        );
         Assert.Null(header.ClientId);
     }
 
     [Fact]
     public void ApiVersions_in_an_unknown_version_keeps_its_correlation_id()
     {
-        var status = RequestDecoder.TryReadHeader(Hex.Bytes("0012 0063 0000002a 0001 63 00 deadbeef"), out var header, out _);
+        var status = RequestDecoder.TryReadHeader(
+            Hex.Bytes("0012 0063 0000002a 0001 63 00 deadbeef"),
+            out var header,
+            out _
+        );
 
         Assert.Equal(DecodeStatus.UnsupportedVersion, status);
         Assert.Equal((42, "c"), (header.CorrelationId, header.ClientId));
@@ -67,7 +78,8 @@ public sealed class FrameTests
     [InlineData("03e7 0000 00000001 ffff", DecodeStatus.UnknownApi)]
     [InlineData("ffff 0000 00000001 ffff", DecodeStatus.UnknownApi)]
     [InlineData("0004 0000 00000001 ffff", DecodeStatus.UnknownApi)] // LeaderAndIsr
-    [InlineData("0000 0002 00000001 ffff", DecodeStatus.UnsupportedVersion)] // advertised for librdkafka, refused when used
+    // advertised for librdkafka, refused when used
+    [InlineData("0000 0002 00000001 ffff", DecodeStatus.UnsupportedVersion)]
     [InlineData("0012 ffff 00000001 ffff", DecodeStatus.UnsupportedVersion)]
     [InlineData("0012 00", DecodeStatus.Malformed)]
     [InlineData("", DecodeStatus.Malformed)]
@@ -78,7 +90,10 @@ public sealed class FrameTests
 
     [Fact]
     public void Bytes_after_the_body_are_ignored() =>
-        Assert.Equal(DecodeStatus.Done, RequestDecoder.TryDecode(Hex.Bytes("0012 0000 00000001 ffff 00112233"), out _, out _));
+        Assert.Equal(
+            DecodeStatus.Done,
+            RequestDecoder.TryDecode(Hex.Bytes("0012 0000 00000001 ffff 00112233"), out _, out _)
+        );
 
     [Fact]
     public void Produced_records_are_a_slice_of_the_frame()
@@ -102,10 +117,19 @@ public sealed class FrameTests
     [Fact]
     public async Task Fetched_records_write_themselves_into_the_pipe()
     {
-        var pipe = new Pipe(new PipeOptions(minimumSegmentSize: 32, pauseWriterThreshold: 0, useSynchronizationContext: false));
+        var pipe = new Pipe(
+            new PipeOptions(minimumSegmentSize: 32, pauseWriterThreshold: 0, useSynchronizationContext: false)
+        );
         var response = new FetchResponse
         {
-            Responses = [new() { Topic = "t", Partitions = [new() { PartitionIndex = 1, Records = new WireRecords(new Countdown(1000)) }] }],
+            Responses =
+            [
+                new()
+                {
+                    Topic = "t",
+                    Partitions = [new() { PartitionIndex = 1, Records = new WireRecords(new Countdown(1000)) }],
+                },
+            ],
         };
 
         var written = FrameEncoder.WriteResponse(pipe.Writer, ApiKey.Fetch, 12, 5, response);
@@ -126,14 +150,31 @@ public sealed class FrameTests
         var output = new ArrayBufferWriter<byte>();
 
         Assert.Throws<MessageNotEncodableException>(() =>
-            FrameEncoder.WriteRequest(output, ApiKey.ListGroups, 3, 1, null, new ListGroupsRequest { StatesFilter = ["Stable"] }));
+            FrameEncoder.WriteRequest(
+                output,
+                ApiKey.ListGroups,
+                3,
+                1,
+                null,
+                new ListGroupsRequest { StatesFilter = ["Stable"] }
+            )
+        );
         Assert.Throws<MessageNotEncodableException>(() =>
-            FrameEncoder.WriteRequest(output, ApiKey.ListGroups, 99, 1, null, new ListGroupsRequest()));
+            FrameEncoder.WriteRequest(output, ApiKey.ListGroups, 99, 1, null, new ListGroupsRequest())
+        );
         Assert.Throws<MessageNotEncodableException>(() =>
-            FrameEncoder.WriteRequest(output, ApiKey.Metadata, 0, 1, null, new MetadataRequest { Topics = null }));
+            FrameEncoder.WriteRequest(output, ApiKey.Metadata, 0, 1, null, new MetadataRequest { Topics = null })
+        );
         Assert.Throws<MessageNotEncodableException>(() =>
             FrameEncoder.WriteRequest(
-                output, ApiKey.SaslHandshake, 0, 1, null, new SaslHandshakeRequest { Mechanism = new string('x', 32_768) }));
+                output,
+                ApiKey.SaslHandshake,
+                0,
+                1,
+                null,
+                new SaslHandshakeRequest { Mechanism = new string('x', 32_768) }
+            )
+        );
         Assert.Equal(0, output.WrittenCount);
     }
 

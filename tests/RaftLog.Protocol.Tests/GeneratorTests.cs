@@ -26,12 +26,16 @@ public sealed class GeneratorTests
         Assert.Equal(7, OwnRecord.RecordType);
         Assert.Null(DeepComparison.FirstDifference(record, read));
         Assert.Equal(
-            Hex.Of(Hex.Bytes(
-                "02 6e ffff 03 03 0102 01  03" +
-                "01 01 00" +
-                "02 0d 02 3fe0000000000000 03 01 00 00" +
-                "03 0b 01 bff0000000000000 01 00")),
-            Hex.Of(bytes));
+            Hex.Of(
+                Hex.Bytes(
+                    "02 6e ffff 03 03 0102 01  03"
+                        + "01 01 00"
+                        + "02 0d 02 3fe0000000000000 03 01 00 00"
+                        + "03 0b 01 bff0000000000000 01 00"
+                )
+            ),
+            Hex.Of(bytes)
+        );
     }
 
     [Fact]
@@ -49,74 +53,117 @@ public sealed class GeneratorTests
     [Fact]
     public void A_record_refuses_to_lose_a_value()
     {
-        Assert.Throws<MessageNotEncodableException>(() => WireFormat.Encode(new OwnRecord { Blobs = [], Level = 1 }, 0));
-        Assert.Throws<MessageNotEncodableException>(() => WireFormat.Encode(new OwnRecord { Blobs = [], IsActive = false }, 1));
+        Assert.Throws<MessageNotEncodableException>(() =>
+            WireFormat.Encode(new OwnRecord { Blobs = [], Level = 1 }, 0)
+        );
+        Assert.Throws<MessageNotEncodableException>(() =>
+            WireFormat.Encode(new OwnRecord { Blobs = [], IsActive = false }, 1)
+        );
         Assert.Throws<MessageNotEncodableException>(() => WireFormat.Encode(new OwnRecord { Blobs = null }, 0));
         Assert.NotEmpty(WireFormat.Encode(new OwnRecord { Blobs = null }, 1));
     }
 
     [Theory]
-    [InlineData("""[WireRecord("x")] partial class R { [Field("0+")] public partial int A { get; set; } }""", "'x' is not a closed range")]
-    [InlineData("""[WireRecord("0+")] partial class R { [Field("0+")] public partial int A { get; set; } }""", "'0+' is not a closed range")]
-    [InlineData("""[WireRecord("0", Flexible = "1")] partial class R;""", "is not an open-ended range of flexible versions")]
-    [InlineData("""[WireRecord("0-1")] partial class R { [Field("2+")] public partial int A { get; set; } }""", "No version of the message")]
+    [InlineData(
+        """[WireRecord("x")] partial class R { [Field("0+")] public partial int A { get; set; } }""",
+        "'x' is not a closed range"
+    )]
+    [InlineData(
+        """[WireRecord("0+")] partial class R { [Field("0+")] public partial int A { get; set; } }""",
+        "'0+' is not a closed range"
+    )]
+    [InlineData(
+        """[WireRecord("0", Flexible = "1")] partial class R;""",
+        "is not an open-ended range of flexible versions"
+    )]
+    [InlineData(
+        """[WireRecord("0-1")] partial class R { [Field("2+")] public partial int A { get; set; } }""",
+        "No version of the message"
+    )]
     [InlineData(
         """[WireRecord("0")] partial class R { [Field("0+")] public partial decimal A { get; set; } }""",
-        "decimal has no wire encoding")]
-    [InlineData("""[WireRecord("0")] partial class R { [Field("0+")] public int A { get; set; } }""", "must be a partial property")]
-    [InlineData("""[WireRecord("0")] partial class R { [Field("0+")] public partial string? A { get; set; } }""", "contradict")]
-    [InlineData("""[WireRecord("0")] partial class R { [Field("0+", Nullable = "0+")] public partial int A { get; set; } }""", "contradict")]
+        "decimal has no wire encoding"
+    )]
+    [InlineData(
+        """[WireRecord("0")] partial class R { [Field("0+")] public int A { get; set; } }""",
+        "must be a partial property"
+    )]
+    [InlineData(
+        """[WireRecord("0")] partial class R { [Field("0+")] public partial string? A { get; set; } }""",
+        "contradict"
+    )]
+    [InlineData(
+        """[WireRecord("0")] partial class R { [Field("0+", Nullable = "0+")] public partial int A { get; set; } }""",
+        "contradict"
+    )]
     [InlineData(
         """[WireRecord("0")] partial class R { [Field("0+", Tag = 1)] public partial int A { get; set; } }""",
-        "needs flexible versions")]
+        "needs flexible versions"
+    )]
     [InlineData(
         """
-        [WireRecord("0", Flexible = "0+")]
-        partial class R
-        {
-            [Field("0+", Tag = 1)] public partial int A { get; set; }
-            [Field("0+", Tag = 1)] public partial int B { get; set; }
-        }
-        """,
-        "share a tag")]
+            [WireRecord("0", Flexible = "0+")]
+            partial class R
+            {
+                [Field("0+", Tag = 1)] public partial int A { get; set; }
+                [Field("0+", Tag = 1)] public partial int B { get; set; }
+            }
+            """,
+        "share a tag"
+    )]
     [InlineData(
         """
-        [WireRecord("0-1")]
-        partial class R
-        {
-            [Field("0+")] public partial List<S> A { get; set; }
-            public partial class S { [Field("1+")] public partial int B { get; set; } }
-        }
-        """,
-        "takes no bytes in version 0")]
+            [WireRecord("0-1")]
+            partial class R
+            {
+                [Field("0+")] public partial List<S> A { get; set; }
+                public partial class S { [Field("1+")] public partial int B { get; set; } }
+            }
+            """,
+        "takes no bytes in version 0"
+    )]
     public void A_declaration_that_makes_no_sense_is_an_error(string declaration, string message)
     {
         var result = Run(Compile(declaration)).GetRunResult();
 
         Assert.Contains(result.Diagnostics, diagnostic =>
-            diagnostic.Id == "RLP001" && diagnostic.GetMessage().Contains(message, StringComparison.Ordinal));
+            diagnostic.Id == "RLP001" && diagnostic.GetMessage().Contains(message, StringComparison.Ordinal)
+        );
     }
 
     // Typing elsewhere must not regenerate a hundred messages.
     [Fact]
     public void An_unrelated_edit_regenerates_nothing()
     {
-        var compilation = Compile("""[WireRecord("0")] partial class R { [Field("0+")] public partial int A { get; set; } }""");
+        var compilation = Compile(
+            """[WireRecord("0")] partial class R { [Field("0+")] public partial int A { get; set; } }"""
+        );
         var driver = Run(compilation);
 
         var again = driver.RunGenerators(
-            compilation.AddSyntaxTrees(Parse("class Elsewhere;")), TestContext.Current.CancellationToken);
+            compilation.AddSyntaxTrees(Parse("class Elsewhere;")),
+            TestContext.Current.CancellationToken
+        );
 
-        var outputs = again.GetRunResult().Results.Single().TrackedOutputSteps
-            .SelectMany(step => step.Value).SelectMany(step => step.Outputs).ToArray();
+        var outputs = again
+            .GetRunResult()
+            .Results.Single()
+            .TrackedOutputSteps.SelectMany(step => step.Value)
+            .SelectMany(step => step.Outputs)
+            .ToArray();
         Assert.NotEmpty(outputs);
         Assert.All(outputs, output => Assert.Equal(IncrementalStepRunReason.Cached, output.Reason));
     }
 
     private static GeneratorDriver Run(Compilation compilation) =>
-        CSharpGeneratorDriver.Create(
-            [new WireGenerator().AsSourceGenerator()],
-            driverOptions: new GeneratorDriverOptions(IncrementalGeneratorOutputKind.None, trackIncrementalGeneratorSteps: true))
+        CSharpGeneratorDriver
+            .Create(
+                [new WireGenerator().AsSourceGenerator()],
+                driverOptions: new GeneratorDriverOptions(
+                    IncrementalGeneratorOutputKind.None,
+                    trackIncrementalGeneratorSteps: true
+                )
+            )
             .RunGenerators(compilation, TestContext.Current.CancellationToken);
 
     private static SyntaxTree Parse(string source) =>
@@ -124,10 +171,18 @@ public sealed class GeneratorTests
 
     private static CSharpCompilation Compile(string declaration)
     {
-        var source = "using System.Collections.Generic;\nusing RaftLog.Protocol;\n#nullable enable\nnamespace N;\n" + declaration;
-        var assemblies = AppDomain.CurrentDomain.GetAssemblies().Where(assembly => !assembly.IsDynamic && assembly.Location.Length > 0)
+        var source =
+            "using System.Collections.Generic;\nusing RaftLog.Protocol;\n#nullable enable\nnamespace N;\n"
+            + declaration;
+        var assemblies = AppDomain
+            .CurrentDomain.GetAssemblies()
+            .Where(assembly => !assembly.IsDynamic && assembly.Location.Length > 0)
             .Select(assembly => MetadataReference.CreateFromFile(assembly.Location));
-        return CSharpCompilation.Create("Declarations", [Parse(source)], assemblies,
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
+        return CSharpCompilation.Create(
+            "Declarations",
+            [Parse(source)],
+            assemblies,
+            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary)
+        );
     }
 }

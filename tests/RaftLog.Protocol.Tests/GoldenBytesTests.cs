@@ -3,20 +3,25 @@ using RaftLog.Protocol.Tests.Support;
 
 namespace RaftLog.Protocol.Tests;
 
-/// <summary>Bytes written down by hand from the protocol's description, one field per group, read and written back.</summary>
+/// <summary>
+/// Bytes written down by hand from the protocol's description, one field per group, read and written back.
+/// </summary>
 public sealed class GoldenBytesTests
 {
     [Fact]
     public void ApiVersions_request_3_with_its_frame()
     {
-        var frame = Hex.Bytes("00000026 0012 0003 00000001 0007 726166746c6f67 00 0d 726166746c6f672d74657374 06 302e312e30 00");
+        var frame = Hex.Bytes(
+            "00000026 0012 0003 00000001 0007 726166746c6f67 00 0d 726166746c6f672d74657374 06 302e312e30 00"
+        );
 
         var status = RequestDecoder.TryDecode(frame.AsMemory(4), out var header, out var body);
 
         Assert.Equal(DecodeStatus.Done, status);
         Assert.Equal(
             (ApiKey.ApiVersions, 3, 1, "raftlog"),
-            (header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, header.ClientId));
+            (header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, header.ClientId)
+        );
         var request = Assert.IsType<ApiVersionsRequest>(body);
         Assert.Equal(("raftlog-test", "0.1.0"), (request.ClientSoftwareName, request.ClientSoftwareVersion));
         Assert.Equal(Hex.Of(frame), Frames.Request(ApiKey.ApiVersions, 3, 1, "raftlog", request));
@@ -28,7 +33,15 @@ public sealed class GoldenBytesTests
         var response = new ApiVersionsResponse
         {
             ErrorCode = ErrorCode.UnsupportedVersion,
-            ApiKeys = [new() { ApiKey = 18, MinVersion = 0, MaxVersion = 4 }],
+            ApiKeys =
+            [
+                new()
+                {
+                    ApiKey = 18,
+                    MinVersion = 0,
+                    MaxVersion = 4,
+                },
+            ],
         };
 
         Assert.Equal("0000001000000001002300000001001200000004", Frames.Response(ApiKey.ApiVersions, 0, 1, response));
@@ -39,17 +52,37 @@ public sealed class GoldenBytesTests
     {
         var response = new ApiVersionsResponse
         {
-            ApiKeys = [new() { ApiKey = 0, MinVersion = 0, MaxVersion = 13 }],
+            ApiKeys =
+            [
+                new()
+                {
+                    ApiKey = 0,
+                    MinVersion = 0,
+                    MaxVersion = 13,
+                },
+            ],
             FinalizedFeaturesEpoch = 5,
-            FinalizedFeatures = [new() { Name = "f", MaxVersionLevel = 2, MinVersionLevel = 1 }],
+            FinalizedFeatures =
+            [
+                new()
+                {
+                    Name = "f",
+                    MaxVersionLevel = 2,
+                    MinVersionLevel = 1,
+                },
+            ],
         };
 
         // size, correlation | error, 1 key, throttle | 2 tags: epoch (8 bytes), features (8 bytes)
         Assert.Equal(
-            Hex.Of(Hex.Bytes(
-                "00000027 00000009  0000 02 0000 0000 000d 00 00000000" +
-                "02  01 08 0000000000000005  02 08 02 02 66 0002 0001 00")),
-            Frames.Response(ApiKey.ApiVersions, 3, 9, response));
+            Hex.Of(
+                Hex.Bytes(
+                    "00000027 00000009  0000 02 0000 0000 000d 00 00000000"
+                        + "02  01 08 0000000000000005  02 08 02 02 66 0002 0001 00"
+                )
+            ),
+            Frames.Response(ApiKey.ApiVersions, 3, 9, response)
+        );
     }
 
     [Fact]
@@ -59,7 +92,10 @@ public sealed class GoldenBytesTests
         {
             Acks = -1,
             TimeoutMs = 30_000,
-            TopicData = [new() { Name = "ab", PartitionData = [new() { Index = 3, Records = Hex.Bytes("cafe").AsMemory() }] }],
+            TopicData =
+            [
+                new() { Name = "ab", PartitionData = [new() { Index = 3, Records = Hex.Bytes("cafe").AsMemory() }] },
+            ],
         };
         Check(3, request, "ffff ffff 00007530 00000001 0002 6162 00000001 00000003 00000002 cafe");
         Check(9, request, "00 ffff 00007530 02 03 6162 02 00000003 03 cafe 00 00 00");
@@ -78,16 +114,34 @@ public sealed class GoldenBytesTests
             ErrorCode = ErrorCode.NotLeaderOrFollower,
             BaseOffset = -1,
         };
-        var response = new ProduceResponse { Responses = [new() { Name = "t", PartitionResponses = [partition] }], ThrottleTimeMs = 7 };
+        var response = new ProduceResponse
+        {
+            Responses = [new() { Name = "t", PartitionResponses = [partition] }],
+            ThrottleTimeMs = 7,
+        };
         Check(3, response, "00000001 0001 74 00000001 00000001 0006 ffffffffffffffff ffffffffffffffff 00000007");
-        Check(8, response,
-            "00000001 0001 74 00000001 00000001 0006 ffffffffffffffff ffffffffffffffff ffffffffffffffff 00000000 ffff 00000007");
+        Check(
+            8,
+            response,
+            "00000001 0001 74 00000001 00000001 0006 ffffffffffffffff ffffffffffffffff ffffffffffffffff 00000000 ffff 00000007"
+        );
 
         partition.CurrentLeader = new() { LeaderId = 2, LeaderEpoch = 9 };
-        response.NodeEndpoints = [new() { NodeId = 2, Host = "h", Port = 9092 }];
-        Check(10, response,
-            "02 02 74 02 00000001 0006 ffffffffffffffff ffffffffffffffff ffffffffffffffff 01 00  01 00 09 00000002 00000009 00  00" +
-            "00000007  01 00 0d 02 00000002 02 68 00002384 00 00");
+        response.NodeEndpoints =
+        [
+            new()
+            {
+                NodeId = 2,
+                Host = "h",
+                Port = 9092,
+            },
+        ];
+        Check(
+            10,
+            response,
+            "02 02 74 02 00000001 0006 ffffffffffffffff ffffffffffffffff ffffffffffffffff 01 00  01 00 09 00000002 00000009 00  00"
+                + "00000007  01 00 0d 02 00000002 02 68 00002384 00 00"
+        );
     }
 
     [Fact]
@@ -100,18 +154,43 @@ public sealed class GoldenBytesTests
             MinBytes = 1,
             MaxBytes = 0x100000,
             IsolationLevel = 1,
-            Topics = [new() { Topic = "t", Partitions = [new() { Partition = 2, FetchOffset = 40, PartitionMaxBytes = 0x1000 }] }],
+            Topics =
+            [
+                new()
+                {
+                    Topic = "t",
+                    Partitions =
+                    [
+                        new()
+                        {
+                            Partition = 2,
+                            FetchOffset = 40,
+                            PartitionMaxBytes = 0x1000,
+                        },
+                    ],
+                },
+            ],
         };
-        Check(4, request, "ffffffff 000001f4 00000001 00100000 01 00000001 0001 74 00000001 00000002 0000000000000028 00001000");
-        Check(11, request,
-            "ffffffff 000001f4 00000001 00100000 01 00000000 ffffffff 00000001 0001 74 00000001" +
-            "00000002 ffffffff 0000000000000028 ffffffffffffffff 00001000 00000000 0000");
+        Check(
+            4,
+            request,
+            "ffffffff 000001f4 00000001 00100000 01 00000001 0001 74 00000001 00000002 0000000000000028 00001000"
+        );
+        Check(
+            11,
+            request,
+            "ffffffff 000001f4 00000001 00100000 01 00000000 ffffffff 00000001 0001 74 00000001"
+                + "00000002 ffffffff 0000000000000028 ffffffffffffffff 00001000 00000000 0000"
+        );
 
         request.Topics[0].Topic = "";
         request.Topics[0].TopicId = topicId;
-        Check(13, request,
-            "ffffffff 000001f4 00000001 00100000 01 00000000 ffffffff 02 00112233445566778899aabbccddeeff 02" +
-            "00000002 ffffffff 0000000000000028 ffffffff ffffffffffffffff 00001000 00 00 01 01 00");
+        Check(
+            13,
+            request,
+            "ffffffff 000001f4 00000001 00100000 01 00000000 ffffffff 02 00112233445566778899aabbccddeeff 02"
+                + "00000002 ffffffff 0000000000000028 ffffffff ffffffffffffffff 00001000 00 00 01 01 00"
+        );
     }
 
     [Fact]
@@ -126,13 +205,20 @@ public sealed class GoldenBytesTests
             Records = Hex.Bytes("cafe").AsMemory(),
         };
         var response = new FetchResponse { Responses = [new() { Topic = "t", Partitions = [partition] }] };
-        Check(4, response, "00000000 00000001 0001 74 00000001 00000002 0000 0000000000000029 0000000000000029 ffffffff 00000002 cafe",
-            compareFields: false); // LogStartOffset came with v5
+        Check(
+            4,
+            response,
+            "00000000 00000001 0001 74 00000001 00000002 0000 0000000000000029 0000000000000029 ffffffff 00000002 cafe",
+            compareFields: false
+        ); // LogStartOffset came with v5
 
         partition.DivergingEpoch = new() { Epoch = 3, EndOffset = 17 };
-        Check(12, response,
-            "00000000 0000 00000000 02 02 74 02 00000002 0000 0000000000000029 0000000000000029 0000000000000000 00 ffffffff 03 cafe" +
-            "01 00 0d 00000003 0000000000000011 00  00  00");
+        Check(
+            12,
+            response,
+            "00000000 0000 00000000 02 02 74 02 00000002 0000 0000000000000029 0000000000000029 0000000000000000 00 ffffffff 03 cafe"
+                + "01 00 0d 00000003 0000000000000011 00  00  00"
+        );
     }
 
     [Fact]
@@ -150,7 +236,15 @@ public sealed class GoldenBytesTests
     {
         var response = new MetadataResponse
         {
-            Brokers = [new() { NodeId = 1, Host = "h", Port = 9092 }],
+            Brokers =
+            [
+                new()
+                {
+                    NodeId = 1,
+                    Host = "h",
+                    Port = 9092,
+                },
+            ],
             ClusterId = "c",
             ControllerId = 1,
             Topics =
@@ -158,16 +252,32 @@ public sealed class GoldenBytesTests
                 new()
                 {
                     Name = "t",
-                    Partitions = [new() { PartitionIndex = 0, LeaderId = 1, LeaderEpoch = 4, ReplicaNodes = [1], IsrNodes = [1] }],
+                    Partitions =
+                    [
+                        new()
+                        {
+                            PartitionIndex = 0,
+                            LeaderId = 1,
+                            LeaderEpoch = 4,
+                            ReplicaNodes = [1],
+                            IsrNodes = [1],
+                        },
+                    ],
                 },
             ],
         };
-        Check(0, response,
+        Check(
+            0,
+            response,
             "00000001 00000001 0001 68 00002384  00000001 0000 0001 74 00000001 0000 00000000 00000001 00000001 00000001 00000001 00000001",
-            compareFields: false); // the cluster id and epochs came later
-        Check(9, response,
-            "00000000 02 00000001 02 68 00002384 00 00 02 63 00000001  02 0000 02 74 00" +
-            "02 0000 00000000 00000001 00000004 02 00000001 02 00000001 01 00  80000000 00  80000000 00");
+            compareFields: false
+        ); // the cluster id and epochs came later
+        Check(
+            9,
+            response,
+            "00000000 02 00000001 02 68 00002384 00 00 02 63 00000001  02 0000 02 74 00"
+                + "02 0000 00000000 00000001 00000004 02 00000001 02 00000001 01 00  80000000 00  80000000 00"
+        );
     }
 
     [Fact]
@@ -183,7 +293,22 @@ public sealed class GoldenBytesTests
 
         var response = new ListOffsetsResponse
         {
-            Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = -1, Offset = 5 }] }],
+            Topics =
+            [
+                new()
+                {
+                    Name = "t",
+                    Partitions =
+                    [
+                        new()
+                        {
+                            PartitionIndex = 0,
+                            Timestamp = -1,
+                            Offset = 5,
+                        },
+                    ],
+                },
+            ],
         };
         Check(1, response, "00000001 0001 74 00000001 00000000 0000 ffffffffffffffff 0000000000000005");
         Check(6, response, "00000000 02 02 74 02 00000000 0000 ffffffffffffffff 0000000000000005 ffffffff 00 00 00");
@@ -194,7 +319,16 @@ public sealed class GoldenBytesTests
     {
         var request = new CreateTopicsRequest
         {
-            Topics = [new() { Name = "t", NumPartitions = 3, ReplicationFactor = 1, Configs = [new() { Name = "k", Value = "v" }] }],
+            Topics =
+            [
+                new()
+                {
+                    Name = "t",
+                    NumPartitions = 3,
+                    ReplicationFactor = 1,
+                    Configs = [new() { Name = "k", Value = "v" }],
+                },
+            ],
             TimeoutMs = 1000,
         };
         Check(2, request, "00000001 0001 74 00000003 0001 00000000 00000001 0001 6b 0001 76 000003e8 00");
@@ -208,22 +342,40 @@ public sealed class GoldenBytesTests
             TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed,
         };
         var created = new CreateTopicsResponse { Topics = [topic] };
-        Check(2, created, "00000000 00000001 0001 74 0000 ffff", compareFields: false); // partitions and configs came with v5
-        Check(7, created, "00000000 02 02 74 00000000000000000000000000000000 0000 00 00000003 0001 00 01 00 02 001d 00");
+        // partitions and configs came with v5
+        Check(2, created, "00000000 00000001 0001 74 0000 ffff", compareFields: false);
+        Check(
+            7,
+            created,
+            "00000000 02 02 74 00000000000000000000000000000000 0000 00 00000003 0001 00 01 00 02 001d 00"
+        );
     }
 
     [Fact]
     public void Group_messages_in_their_oldest_versions()
     {
         Check(0, new FindCoordinatorRequest { Key = "g" }, "0001 67");
-        Check(0, new JoinGroupRequest
-        {
-            GroupId = "g",
-            SessionTimeoutMs = 6000,
-            ProtocolType = "consumer",
-            Protocols = [new() { Name = "range", Metadata = Hex.Bytes("0000") }],
-        }, "0001 67 00001770 0000 0008 636f6e73756d6572 00000001 0005 72616e6765 00000002 0000");
-        Check(0, new HeartbeatRequest { GroupId = "g", GenerationId = 1, MemberId = "m" }, "0001 67 00000001 0001 6d");
+        Check(
+            0,
+            new JoinGroupRequest
+            {
+                GroupId = "g",
+                SessionTimeoutMs = 6000,
+                ProtocolType = "consumer",
+                Protocols = [new() { Name = "range", Metadata = Hex.Bytes("0000") }],
+            },
+            "0001 67 00001770 0000 0008 636f6e73756d6572 00000001 0005 72616e6765 00000002 0000"
+        );
+        Check(
+            0,
+            new HeartbeatRequest
+            {
+                GroupId = "g",
+                GenerationId = 1,
+                MemberId = "m",
+            },
+            "0001 67 00000001 0001 6d"
+        );
         Check(0, new SaslHandshakeRequest { Mechanism = "PLAIN" }, "0005 504c41494e");
     }
 
@@ -232,13 +384,38 @@ public sealed class GoldenBytesTests
     {
         Assert.Equal(
             "000100016700017400000000",
-            Hex.Of(WireFormat.EncodePrefixed(OffsetCommitKey.RecordType, new OffsetCommitKey { Group = "g", Topic = "t" }, 0)));
-        var offset = new OffsetCommitValue { Offset = 42, LeaderEpoch = 7, CommitTimestamp = 1_700_000_000_000 };
-        Assert.Equal("0003000000000000002a0000000700000000018bcfe56800", Hex.Of(WireFormat.EncodePrefixed(3, offset, 3)));
-        Assert.Equal("0002000167", Hex.Of(WireFormat.EncodePrefixed(GroupMetadataKey.RecordType, new GroupMetadataKey { Group = "g" }, 0)));
+            Hex.Of(
+                WireFormat.EncodePrefixed(
+                    OffsetCommitKey.RecordType,
+                    new OffsetCommitKey { Group = "g", Topic = "t" },
+                    0
+                )
+            )
+        );
+        var offset = new OffsetCommitValue
+        {
+            Offset = 42,
+            LeaderEpoch = 7,
+            CommitTimestamp = 1_700_000_000_000,
+        };
+        Assert.Equal(
+            "0003000000000000002a0000000700000000018bcfe56800",
+            Hex.Of(WireFormat.EncodePrefixed(3, offset, 3))
+        );
+        Assert.Equal(
+            "0002000167",
+            Hex.Of(WireFormat.EncodePrefixed(GroupMetadataKey.RecordType, new GroupMetadataKey { Group = "g" }, 0))
+        );
         Assert.Equal(
             "000000027478",
-            Hex.Of(WireFormat.EncodePrefixed(TransactionLogKey.RecordType, new TransactionLogKey { TransactionalId = "tx" }, 0)));
+            Hex.Of(
+                WireFormat.EncodePrefixed(
+                    TransactionLogKey.RecordType,
+                    new TransactionLogKey { TransactionalId = "tx" },
+                    0
+                )
+            )
+        );
         Assert.True(WireFormat.TryReadPrefix(Hex.Bytes("0002000167"), out var type, out var rest));
         Assert.Equal((GroupMetadataKey.RecordType, "g"), (type, WireFormat.Decode<GroupMetadataKey>(rest, 0).Group));
     }
@@ -285,16 +462,22 @@ public sealed class GoldenBytesTests
         Assert.Equal("ffffffffffffffffff01", Frames.Written((ref writer) => writer.WriteVarlong(long.MinValue)));
         Assert.Equal(long.MinValue, new KafkaReader(Hex.Bytes("ffffffffffffffffff01")).ReadVarlong());
         Assert.Equal(10, WireSize.OfVarlong(long.MinValue));
-        Assert.Throws<MalformedMessageException>(() => new KafkaReader(Hex.Bytes("ffffffffffffffffff02")).ReadVarlong());
-        Assert.Throws<MalformedMessageException>(() => new KafkaReader(Hex.Bytes("ffffffffffffffffffff01")).ReadVarlong());
+        Assert.Throws<MalformedMessageException>(() =>
+            new KafkaReader(Hex.Bytes("ffffffffffffffffff02")).ReadVarlong()
+        );
+        Assert.Throws<MalformedMessageException>(() =>
+            new KafkaReader(Hex.Bytes("ffffffffffffffffffff01")).ReadVarlong()
+        );
     }
 
-    private static void Check<T>(short version, T message, string expected, bool compareFields = true) where T : class, IWireMessage<T>
+    private static void Check<T>(short version, T message, string expected, bool compareFields = true)
+        where T : class, IWireMessage<T>
     {
         var bytes = Hex.Bytes(expected);
         Assert.Equal(Hex.Of(bytes), Hex.Of(WireFormat.Encode(message, version)));
         var read = WireFormat.Decode<T>(bytes, version);
-        if (compareFields) Assert.Null(DeepComparison.FirstDifference(message, read, typeof(T).Name));
+        if (compareFields)
+            Assert.Null(DeepComparison.FirstDifference(message, read, typeof(T).Name));
         Assert.Equal(bytes, WireFormat.Encode(read, version));
     }
 }

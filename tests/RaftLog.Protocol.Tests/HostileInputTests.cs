@@ -24,10 +24,16 @@ public sealed class HostileInputTests
             for (var round = 0; round < RandomRuns.Scale(5); round++)
             {
                 var bytes = WireFormat.Encode(new RandomMessages(round).Create(wire, version), version);
-                if (bytes.Length == 0) continue;
+                if (bytes.Length == 0)
+                    continue;
                 for (var flips = random.Next(1, 4); flips > 0; flips--)
                 {
-                    bytes[random.Next(bytes.Length)] = random.Next(3) switch { 0 => 0xff, 1 => 0x7f, _ => (byte)random.Next(256) };
+                    bytes[random.Next(bytes.Length)] = random.Next(3) switch
+                    {
+                        0 => 0xff,
+                        1 => 0x7f,
+                        _ => (byte)random.Next(256),
+                    };
                 }
 
                 AssertBounded(wire, bytes, version);
@@ -49,7 +55,8 @@ public sealed class HostileInputTests
                 AssertBounded(wire, bytes, version);
 
                 // Small numbers make plausible lengths and counts, and so get deeper.
-                for (var i = 0; i < length; i++) bytes[i] = (byte)(bytes[i] & 3);
+                for (var i = 0; i < length; i++)
+                    bytes[i] = (byte)(bytes[i] & 3);
                 AssertBounded(wire, bytes, version);
                 Array.Fill(bytes, (byte)1);
                 AssertBounded(wire, bytes, version);
@@ -96,10 +103,14 @@ public sealed class HostileInputTests
     [Fact]
     public void A_count_is_bounded_by_the_least_its_elements_take()
     {
-        Assert.Equal(75, WireFormat.Decode<MetadataRequest>(Hex.Bytes($"0000004b {new string('0', 300)}"), 1).Topics!.Count);
+        Assert.Equal(
+            75,
+            WireFormat.Decode<MetadataRequest>(Hex.Bytes($"0000004b {new string('0', 300)}"), 1).Topics!.Count
+        );
 
         var rejection = Assert.Throws<MalformedMessageException>(() =>
-            WireFormat.Decode<MetadataRequest>(Hex.Bytes($"0000004c {new string('0', 300)}"), 1));
+            WireFormat.Decode<MetadataRequest>(Hex.Bytes($"0000004c {new string('0', 300)}"), 1)
+        );
         Assert.Contains("element count 76", rejection.Message, StringComparison.Ordinal);
     }
 
@@ -141,7 +152,8 @@ public sealed class HostileInputTests
     public void Five_thousand_topics_of_ordinary_names_fit_the_budget()
     {
         var request = new MetadataRequest { Topics = [] };
-        for (var i = 0; i < 5_000; i++) request.Topics.Add(new MetadataRequest.Topic { Name = $"orders-{i}" });
+        for (var i = 0; i < 5_000; i++)
+            request.Topics.Add(new MetadataRequest.Topic { Name = $"orders-{i}" });
 
         Assert.True(WireFormat.TryDecode<MetadataRequest>(WireFormat.Encode(request, 9), 9, out var read));
         Assert.Equal(5_000, read.Topics!.Count);
@@ -168,7 +180,9 @@ public sealed class HostileInputTests
         // Fetch v12: everything before the tagged section at zero or empty; tag 0 is the cluster id.
         var body = Hex.Bytes("ffffffff 00000000 00000000 00000000 00 00000000 00000000 01 01 01");
 
-        Assert.True(WireFormat.TryDecode<FetchRequest>((byte[])[.. body, .. Hex.Bytes("01 00 02 0261")], 12, out var read));
+        Assert.True(
+            WireFormat.TryDecode<FetchRequest>((byte[])[.. body, .. Hex.Bytes("01 00 02 0261")], 12, out var read)
+        );
         Assert.Equal("a", read.ClusterId);
         Assert.False(WireFormat.TryDecode<FetchRequest>((byte[])[.. body, .. Hex.Bytes(section)], 12, out _), why);
     }
@@ -199,15 +213,36 @@ public sealed class HostileInputTests
         // ConsumerGroupHeartbeat response v0 up to the assignment.
         var before = Hex.Bytes("00000000 0000 00 00 00000001 00000002");
 
-        Assert.True(WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>((byte[])[.. before, .. Hex.Bytes("ff 00")], 0, out var none));
+        Assert.True(
+            WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>(
+                (byte[])[.. before, .. Hex.Bytes("ff 00")],
+                0,
+                out var none
+            )
+        );
         Assert.Null(none.Assignment);
-        Assert.True(WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>((byte[])[.. before, .. Hex.Bytes("01 01 00 00")], 0, out var some));
+        Assert.True(
+            WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>(
+                (byte[])[.. before, .. Hex.Bytes("01 01 00 00")],
+                0,
+                out var some
+            )
+        );
         Assert.Empty(some.Assignment!.TopicPartitions);
-        Assert.False(WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>((byte[])[.. before, .. Hex.Bytes("00 00")], 0, out _));
-        Assert.False(WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>((byte[])[.. before, .. Hex.Bytes("02 01 00 00")], 0, out _));
+        Assert.False(
+            WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>((byte[])[.. before, .. Hex.Bytes("00 00")], 0, out _)
+        );
+        Assert.False(
+            WireFormat.TryDecode<ConsumerGroupHeartbeatResponse>(
+                (byte[])[.. before, .. Hex.Bytes("02 01 00 00")],
+                0,
+                out _
+            )
+        );
     }
 
-    private static long Bound(int inputBytes) => ((long)inputBytes * KafkaReader.BudgetFactor) + KafkaReader.BudgetConstant + ExceptionBytes;
+    private static long Bound(int inputBytes) =>
+        ((long)inputBytes * KafkaReader.BudgetFactor) + KafkaReader.BudgetConstant + ExceptionBytes;
 
     private static void AssertBounded(WireCase wire, byte[] bytes, short version)
     {
@@ -222,7 +257,10 @@ public sealed class HostileInputTests
                 // The one way to refuse; anything else fails the test.
             }
         });
-        Assert.True(allocated <= Bound(bytes.Length), $"{wire} v{version}: {allocated} bytes allocated for {bytes.Length}");
+        Assert.True(
+            allocated <= Bound(bytes.Length),
+            $"{wire} v{version}: {allocated} bytes allocated for {bytes.Length}"
+        );
     }
 
     private static long AllocatedBy(Action action)

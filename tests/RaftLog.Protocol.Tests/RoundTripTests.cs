@@ -18,7 +18,8 @@ public sealed class RoundTripTests
             for (var seed = 0; seed < RandomRuns.Scale(InstancesPerVersion); seed++)
             {
                 var message = seed == 0 ? wire.New() : new RandomMessages(seed).Create(wire, version);
-                if (seed == 0 && !IsEncodable(message, version)) continue;
+                if (seed == 0 && !IsEncodable(message, version))
+                    continue;
 
                 var bytes = WireFormat.Encode(message, version);
                 var read = wire.Read(bytes, version, out var remaining);
@@ -53,9 +54,11 @@ public sealed class RoundTripTests
         foreach (var version in wire.EachVersion.Where(wire.IsFlexible))
         {
             var message = wire.New();
-            if (!IsEncodable(message, version)) continue;
+            if (!IsEncodable(message, version))
+                continue;
             var bytes = WireFormat.Encode(message, version);
-            Assert.Equal(0, bytes[^1]); // at their defaults no tagged fields travel, so the last byte is the empty section
+            // at their defaults no tagged fields travel, so the last byte is the empty section
+            Assert.Equal(0, bytes[^1]);
 
             // Tag 100 with three bytes, tag 16,383 with none.
             byte[] withUnknown = [.. bytes[..^1], 2, 100, 3, 1, 2, 3, 0xff, 0x7f, 0];

@@ -5,11 +5,10 @@ using RaftLog.Simulation.Wire;
 namespace RaftLog.Protocol.Tests;
 
 /// <summary>
-/// Compares every declared message, field by field, with Kafka's own schemas: names, order, types, versions, nullability,
-/// tags, defaults and
-/// flexible versions, within the versions we declare. The schemas are not part of this repository; the environment variable
-/// RAFTLOG_KAFKA_SCHEMAS names the directory that holds them (Kafka's <c>clients/src/main/resources/common/message</c>
-/// and the coordinators').
+/// Compares every declared message, field by field, with Kafka's own schemas: names, order, types, versions,
+/// nullability, tags, defaults and flexible versions, within the versions we declare. The schemas are not part of this
+/// repository; the environment variable RAFTLOG_KAFKA_SCHEMAS names the directory that holds them (Kafka's
+/// <c>clients/src/main/resources/common/message</c> and the coordinators').
 /// </summary>
 public sealed class SchemaTests
 {
@@ -24,13 +23,22 @@ public sealed class SchemaTests
     public void Declared_fields_equal_those_of_the_schema(WireCase wire)
     {
         var directory = Environment.GetEnvironmentVariable(Variable);
-        Assert.SkipWhen(string.IsNullOrEmpty(directory), $"{Variable} does not name a directory of Kafka message schemas.");
+        Assert.SkipWhen(
+            string.IsNullOrEmpty(directory),
+            $"{Variable} does not name a directory of Kafka message schemas."
+        );
         var path = Directory.EnumerateFiles(directory!, $"{wire.Type.Name}.json", SearchOption.AllDirectories).Single();
-        using var document = JsonDocument.Parse(File.ReadAllText(path), new() { CommentHandling = JsonCommentHandling.Skip });
+        using var document = JsonDocument.Parse(
+            File.ReadAllText(path),
+            new() { CommentHandling = JsonCommentHandling.Skip }
+        );
         var schema = document.RootElement;
 
         var valid = Span(schema.GetProperty("validVersions").GetString()!);
-        Assert.True(wire.Versions.Lowest >= valid.Low && wire.Versions.Highest <= valid.High, $"{wire.Versions} exceeds the schema's {valid}");
+        Assert.True(
+            wire.Versions.Lowest >= valid.Low && wire.Versions.Highest <= valid.High,
+            $"{wire.Versions} exceeds the schema's {valid}"
+        );
         var flexible = schema.GetProperty("flexibleVersions").GetString()!;
         var firstFlexible = flexible == "none" ? short.MaxValue : Span(flexible).Low;
         Assert.Equal(firstFlexible > wire.Versions.Highest ? short.MaxValue : firstFlexible, wire.FirstFlexibleVersion);
@@ -42,12 +50,17 @@ public sealed class SchemaTests
         var rows = new Dictionary<string, JsonElement>();
         if (schema.TryGetProperty("commonStructs", out var common))
         {
-            foreach (var row in common.EnumerateArray()) rows.Add(row.GetProperty("name").GetString()!, row.GetProperty("fields"));
+            foreach (var row in common.EnumerateArray())
+                rows.Add(row.GetProperty("name").GetString()!, row.GetProperty("fields"));
         }
 
         var isResponse = wire.Type.Name.EndsWith("Response", StringComparison.Ordinal);
         var comparison = new Comparison((wire.Versions.Lowest, wire.Versions.Highest), rows, isResponse);
-        comparison.Compare(wire.Type, schema.TryGetProperty("fields", out var fields) ? fields : default, wire.Type.Name);
+        comparison.Compare(
+            wire.Type,
+            schema.TryGetProperty("fields", out var fields) ? fields : default,
+            wire.Type.Name
+        );
     }
 
     [Fact]
@@ -76,17 +89,26 @@ public sealed class SchemaTests
         return both.Low > both.High ? (1, 0) : both;
     }
 
-    private sealed class Comparison((int Low, int High) offered, Dictionary<string, JsonElement> commonRows, bool isResponse)
+    private sealed class Comparison(
+        (int Low, int High) offered,
+        Dictionary<string, JsonElement> commonRows,
+        bool isResponse
+    )
     {
         public void Compare(Type type, JsonElement schemaFields, string path)
         {
             var declared = DeclaredField.Of(type);
-            var expected = schemaFields.ValueKind == JsonValueKind.Undefined
-                ? []
-                : schemaFields.EnumerateArray().Where(schema => Carried(schema).Low <= Carried(schema).High).ToArray();
+            var expected =
+                schemaFields.ValueKind == JsonValueKind.Undefined
+                    ? []
+                    : schemaFields
+                        .EnumerateArray()
+                        .Where(schema => Carried(schema).Low <= Carried(schema).High)
+                        .ToArray();
             Assert.Equal(expected.Select(Name), declared.Select(field => field.Name));
             var fresh = Activator.CreateInstance(type)!;
-            foreach (var (schema, field) in expected.Zip(declared)) CompareField(schema, field, fresh, $"{path}.{field.Name}");
+            foreach (var (schema, field) in expected.Zip(declared))
+                CompareField(schema, field, fresh, $"{path}.{field.Name}");
         }
 
         private void CompareField(JsonElement schema, DeclaredField field, object fresh, string path)
@@ -95,12 +117,15 @@ public sealed class SchemaTests
             Same(carried, Intersect(Span(field.Attribute.Versions), offered), path, "versions");
             var nullable = Intersect(Span(Text(schema, "nullableVersions") ?? "none"), carried);
             Same(nullable, Intersect(Span(field.Attribute.Nullable ?? "none"), carried), path, "nullable versions");
-            if (field.Type != typeof(WireRecords)) Same(nullable.Low <= nullable.High, field.AdmitsNull, path, "the C# type's nullability");
+            if (field.Type != typeof(WireRecords))
+                Same(nullable.Low <= nullable.High, field.AdmitsNull, path, "the C# type's nullability");
             Same(schema.TryGetProperty("tag", out var tag) ? tag.GetInt32() : -1, field.Attribute.Tag, path, "tag");
-            if (field.IsTagged) Same(carried, Intersect(Span(Text(schema, "taggedVersions")!), offered), path, "tagged versions");
+            if (field.IsTagged)
+                Same(carried, Intersect(Span(Text(schema, "taggedVersions")!), offered), path, "tagged versions");
             Same(Text(schema, "flexibleVersions") == "none", field.Attribute.NeverFlexible, path, "flexible versions");
             var isIgnorable = schema.TryGetProperty("ignorable", out var ignorable) && ignorable.GetBoolean();
-            if (!isResponse) Same(isIgnorable, field.Attribute.Ignorable, path, "ignorable");
+            if (!isResponse)
+                Same(isIgnorable, field.Attribute.Ignorable, path, "ignorable");
 
             var wireType = Text(schema, "type")!;
             var isList = wireType.StartsWith("[]", StringComparison.Ordinal);
@@ -108,7 +133,9 @@ public sealed class SchemaTests
             Same(isList, field.IsList, path, "array");
             if (field.IsRow)
             {
-                var fields = schema.TryGetProperty("fields", out var own) ? commonRows[element] = own : commonRows[element];
+                var fields = schema.TryGetProperty("fields", out var own)
+                    ? commonRows[element] = own
+                    : commonRows[element];
                 Compare(field.Element, fields, path);
             }
             else
@@ -119,15 +146,22 @@ public sealed class SchemaTests
             CompareDefault(schema, field, fresh, nullable == carried, path);
         }
 
-        // One departure, on purpose: an untagged field that may be null in all its versions and states no default starts
-        // as null here, as C# programmers
-        // expect, and as empty in Kafka. A tagged field's default decides whether it travels, so there the schema's word
-        // counts.
-        private static void CompareDefault(JsonElement schema, DeclaredField field, object fresh, bool alwaysNullable, string path)
+        // One departure, on purpose: an untagged field that may be null in all its versions and states no default
+        // starts as null here, as C# programmers expect, and as empty in Kafka. A tagged field's default decides
+        // whether it travels, so there the schema's word counts.
+        private static void CompareDefault(
+            JsonElement schema,
+            DeclaredField field,
+            object fresh,
+            bool alwaysNullable,
+            string path
+        )
         {
             var actual = field.Property.GetValue(fresh);
             var stated = schema.TryGetProperty("default", out var value) ? value.ToString() : null;
-            var statesNull = schema.TryGetProperty("default", out var given) && (given.ValueKind == JsonValueKind.Null || stated == "null");
+            var statesNull =
+                schema.TryGetProperty("default", out var given)
+                && (given.ValueKind == JsonValueKind.Null || stated == "null");
             if (statesNull || (stated is null && alwaysNullable && !field.IsTagged))
             {
                 Same(true, actual is null or WireRecords { IsNull: true }, path, "a default of null");
@@ -152,9 +186,12 @@ public sealed class SchemaTests
 
         private static string Normalize(string? stated, bool isNumber, bool isBoolean)
         {
-            if (isBoolean) return string.Equals(stated, "true", StringComparison.OrdinalIgnoreCase) ? "true" : "false";
-            if (!isNumber) return stated ?? "";
-            if (stated is null) return "0";
+            if (isBoolean)
+                return string.Equals(stated, "true", StringComparison.OrdinalIgnoreCase) ? "true" : "false";
+            if (!isNumber)
+                return stated ?? "";
+            if (stated is null)
+                return "0";
             return stated.StartsWith("0x", StringComparison.Ordinal)
                 ? Convert.ToInt64(stated, 16).ToString(CultureInfo.InvariantCulture)
                 : stated;
@@ -169,18 +206,25 @@ public sealed class SchemaTests
             return char.ToUpperInvariant(name[0]) + name[1..];
         }
 
-        private static string? Text(JsonElement schema, string name) => schema.TryGetProperty(name, out var value) ? value.GetString() : null;
+        private static string? Text(JsonElement schema, string name) =>
+            schema.TryGetProperty(name, out var value) ? value.GetString() : null;
 
         private static void Same<T>(T expected, T actual, string path, string what) =>
             Assert.True(
-                EqualityComparer<T>.Default.Equals(expected, actual), $"{path}: {what}: the schema says {expected}, the declaration {actual}");
+                EqualityComparer<T>.Default.Equals(expected, actual),
+                $"{path}: {what}: the schema says {expected}, the declaration {actual}"
+            );
 
         private static string WireName(Type type)
         {
-            if (type.IsEnum) return WireName(Enum.GetUnderlyingType(type));
-            if (type == typeof(Guid)) return "uuid";
-            if (type == typeof(ReadOnlyMemory<byte>)) return "bytes";
-            if (type == typeof(WireRecords)) return "records";
+            if (type.IsEnum)
+                return WireName(Enum.GetUnderlyingType(type));
+            if (type == typeof(Guid))
+                return "uuid";
+            if (type == typeof(ReadOnlyMemory<byte>))
+                return "bytes";
+            if (type == typeof(WireRecords))
+                return "records";
             return Type.GetTypeCode(type) switch
             {
                 TypeCode.Boolean => "bool",

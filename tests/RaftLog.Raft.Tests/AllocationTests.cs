@@ -2,7 +2,10 @@ using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>In steady state neither a leader nor a follower allocates anything: not per proposal, message, acknowledgement or tick.</summary>
+/// <summary>
+/// In steady state neither a leader nor a follower allocates anything: not per proposal, message, acknowledgement or
+/// tick.
+/// </summary>
 public class AllocationTests
 {
     [Theory]
@@ -11,14 +14,18 @@ public class AllocationTests
     public void A_warm_group_allocates_nothing(int batch)
     {
         var group = new CoreGroup();
-        for (var i = 0; i < 2000; i++) group.ProposeAndComplete(batch);
-        for (var i = 0; i < 100; i++) group.Tick();
+        for (var i = 0; i < 2000; i++)
+            group.ProposeAndComplete(batch);
+        for (var i = 0; i < 100; i++)
+            group.Tick();
 
         var completed = 2000;
         var allocated = Allocations.Of(() =>
         {
-            for (var i = 0; i < 2000; i++) group.ProposeAndComplete(batch);
-            for (var i = 0; i < 100; i++) group.Tick();
+            for (var i = 0; i < 2000; i++)
+                group.ProposeAndComplete(batch);
+            for (var i = 0; i < 100; i++)
+                group.Tick();
             completed += 2000;
         });
 

@@ -84,7 +84,8 @@ public class DormancyTests
     public void A_lapse_of_the_leaders_broker_wakes_its_groups_once_spread_over_the_jitter()
     {
         var dormancy = Following(1000);
-        for (var tick = 0; tick < 11; tick++) dormancy.Tick();
+        for (var tick = 0; tick < 11; tick++)
+            dormancy.Tick();
         Assert.Empty(dormancy.TakeWakes());
 
         dormancy.Tick();
@@ -93,7 +94,8 @@ public class DormancyTests
         Assert.Equal(1000, wakes.Select(wake => wake.Group).Distinct().Count());
         Assert.All(wakes, wake => Assert.Equal(SleepWakeCause.LeaderLost, wake.Cause));
         Assert.True(wakes.CountBy(wake => wake.JitterTicks).Max(pair => pair.Value) < 150, "a herd");
-        for (var tick = 0; tick < 50; tick++) dormancy.Tick();
+        for (var tick = 0; tick < 50; tick++)
+            dormancy.Tick();
         Assert.Empty(dormancy.TakeWakes());
     }
 
@@ -134,7 +136,8 @@ public class DormancyTests
         dormancy.Heard(Leader, First, Digest(5));
         Assert.Empty(dormancy.TakeWakes());
 
-        for (var beat = 0; beat < 3; beat++) dormancy.Heard(Leader, First, Digest(4));
+        for (var beat = 0; beat < 3; beat++)
+            dormancy.Heard(Leader, First, Digest(4));
 
         Assert.Equal(5, dormancy.TakeWakes().Count(wake => wake.Cause == SleepWakeCause.DigestDiffers));
         Assert.Equal(0, dormancy.SleepingCount);
@@ -146,7 +149,10 @@ public class DormancyTests
         var tie = Tie(1);
 
         Assert.NotEqual(default(SleepDigest).With(tie), default(SleepDigest).With(tie with { Term = new Term(2) }));
-        Assert.NotEqual(default(SleepDigest).With(tie), default(SleepDigest).With(tie with { LastIndex = new LogIndex(2) }));
+        Assert.NotEqual(
+            default(SleepDigest).With(tie),
+            default(SleepDigest).With(tie with { LastIndex = new LogIndex(2) })
+        );
         Assert.Equal(default, default(SleepDigest).With(tie).With(Tie(2)).Without(tie).Without(Tie(2)));
     }
 
@@ -155,8 +161,10 @@ public class DormancyTests
     {
         var dormancy = new Dormancy(new DormancyOptions(), new SeededRandom(1));
         dormancy.Heard(Other, First, default);
-        for (var group = 0; group < 20; group++) dormancy.LeaderSleeps(Tie(group), [Other, new NodeId(3)]);
-        for (var tick = 0; tick < 40; tick++) dormancy.Tick();
+        for (var group = 0; group < 20; group++)
+            dormancy.LeaderSleeps(Tie(group), [Other, new NodeId(3)]);
+        for (var tick = 0; tick < 40; tick++)
+            dormancy.Tick();
         Assert.Empty(dormancy.TakeWakes());
         Assert.Equal(Digest(20), dormancy.DigestTowards(Other));
 
@@ -181,15 +189,21 @@ public class DormancyTests
             switch (random.Next(10))
             {
                 case < 3:
-                    if (follower.FollowerSleeps(Leader, First, tie)) leader.LeaderSleeps(tie, [Other]);
+                    if (follower.FollowerSleeps(Leader, First, tie))
+                        leader.LeaderSleeps(tie, [Other]);
                     break;
-                case 3: leader.Forget(tie.Group); break;
-                case 4 when random.Chance(20): follower.Forget(tie.Group); break;
+                case 3:
+                    leader.Forget(tie.Group);
+                    break;
+                case 4 when random.Chance(20):
+                    follower.Forget(tie.Group);
+                    break;
                 case 5:
                     leader.Heard(Other, Second, default);
                     follower.Heard(Leader, First, leader.DigestTowards(Other));
                     break;
-                default: break;
+                default:
+                    break;
             }
 
             foreach (var wake in follower.TakeWakes())
@@ -204,8 +218,10 @@ public class DormancyTests
         }
 
         // In the steady state, either both agree on every group, or the follower is active and monitors its leaders.
-        for (var beat = 0; beat < 3; beat++) follower.Heard(Leader, First, leader.DigestTowards(Other));
-        foreach (var wake in follower.TakeWakes()) leader.Forget(wake.Group);
+        for (var beat = 0; beat < 3; beat++)
+            follower.Heard(Leader, First, leader.DigestTowards(Other));
+        foreach (var wake in follower.TakeWakes())
+            leader.Forget(wake.Group);
         Assert.True(follower.SleepingCount == 0 || follower.SleepingCount == leader.SleepingCount);
         Assert.True(woken > 100, $"only {woken} wakes");
     }
@@ -215,7 +231,8 @@ public class DormancyTests
     private static SleepDigest Digest(int groups)
     {
         var digest = default(SleepDigest);
-        for (var group = 0; group < groups; group++) digest = digest.With(Tie(group));
+        for (var group = 0; group < groups; group++)
+            digest = digest.With(Tie(group));
         return digest;
     }
 
@@ -223,7 +240,8 @@ public class DormancyTests
     {
         var dormancy = new Dormancy(new DormancyOptions(), new SeededRandom(1));
         dormancy.Heard(Leader, First, default);
-        for (var group = 0; group < groups; group++) Assert.True(dormancy.FollowerSleeps(Leader, First, Tie(group)));
+        for (var group = 0; group < groups; group++)
+            Assert.True(dormancy.FollowerSleeps(Leader, First, Tie(group)));
         return dormancy;
     }
 
@@ -238,7 +256,8 @@ public class DormancyTests
         Assert.Equal(5, dormancy.TakeWakes().Count(wake => wake.Cause == SleepWakeCause.LeaderLost));
         Assert.False(dormancy.IsAlive(Leader));
         dormancy.Validate();
-        for (var tick = 0; tick < 40; tick++) dormancy.Tick();
+        for (var tick = 0; tick < 40; tick++)
+            dormancy.Tick();
         Assert.Empty(dormancy.TakeWakes());
     }
 

@@ -8,7 +8,10 @@ public class ElectionQuorumTests
 {
     private const string Letters = "-CSORAFW";
 
-    /// <summary>One letter for each voter: Clean, Suspect, Outdated, Refilling, refilling and Ahead, refilling with a Floor, Witness ahead, or a dash for no vote.</summary>
+    /// <summary>
+    /// One letter for each voter: Clean, Suspect, Outdated, Refilling, refilling and Ahead, refilling with a Floor,
+    /// Witness ahead, or a dash for no vote.
+    /// </summary>
     /// <remarks>A witness is in lower case.</remarks>
     [Theory]
     [InlineData("CC-", QuorumResult.Complete)]
@@ -33,7 +36,8 @@ public class ElectionQuorumTests
     [InlineData("CFw", QuorumResult.None)]
     [InlineData("CSw", QuorumResult.BestRemaining)]
     [InlineData("R", QuorumResult.None)]
-    public void Voters_in_these_states_give_this_result(string states, QuorumResult expected) => Assert.Equal(expected, Evaluate(states));
+    public void Voters_in_these_states_give_this_result(string states, QuorumResult expected) =>
+        Assert.Equal(expected, Evaluate(states));
 
     [Theory]
     [InlineData("RCC", QuorumResult.Complete)]
@@ -42,7 +46,10 @@ public class ElectionQuorumTests
     [InlineData("RSC", QuorumResult.BestRemaining)]
     public void A_joint_configuration_needs_both_voter_sets(string states, QuorumResult expected)
     {
-        var joint = RaftConfiguration.Create([.. RaftTestCluster.Members(1, 3)], outgoing: [RaftTestCluster.MemberOf(1), RaftTestCluster.MemberOf(3)]);
+        var joint = RaftConfiguration.Create(
+            [.. RaftTestCluster.Members(1, 3)],
+            outgoing: [RaftTestCluster.MemberOf(1), RaftTestCluster.MemberOf(3)]
+        );
 
         Assert.Equal(expected, ElectionQuorum.Evaluate(joint, voter => StateOf(states, voter)));
     }
@@ -53,20 +60,36 @@ public class ElectionQuorumTests
         foreach (var states in Enumerable.Range(1, 5).SelectMany(AllStates))
         {
             var result = Evaluate(states);
-            if (result == QuorumResult.None) continue;
-            var vouching = result == QuorumResult.Complete ? "C" : states.AsSpan().ContainsAny("RAF") ? "CSF" : "CSOW";
-            Assert.True(2 * states.Count(static state => state != '-') > states.Length, $"{states} elects without a majority");
-            Assert.True(2 * states.Count(state => !vouching.Contains(state, StringComparison.Ordinal)) <= states.Length, $"{states} gives {result}");
+            if (result == QuorumResult.None)
+                continue;
+            var vouching =
+                result == QuorumResult.Complete ? "C"
+                : states.AsSpan().ContainsAny("RAF") ? "CSF"
+                : "CSOW";
+            Assert.True(
+                2 * states.Count(static state => state != '-') > states.Length,
+                $"{states} elects without a majority"
+            );
+            Assert.True(
+                2 * states.Count(state => !vouching.Contains(state, StringComparison.Ordinal)) <= states.Length,
+                $"{states} gives {result}"
+            );
         }
     }
 
     private static IEnumerable<string> AllStates(int voters) =>
-        voters == 0 ? [""] : AllStates(voters - 1).SelectMany(static states => Letters.Select(letter => states + letter));
+        voters == 0
+            ? [""]
+            : AllStates(voters - 1).SelectMany(static states => Letters.Select(letter => states + letter));
 
     private static QuorumResult Evaluate(string states)
     {
-        var voters = RaftTestCluster.Members(1, states.Length)
-            .Select((voter, i) => char.IsLower(states[i]) ? voter with { ReplicaUuid = WitnessId.Of(voter.ReplicaUuid) } : voter);
+        var voters = RaftTestCluster
+            .Members(1, states.Length)
+            .Select(
+                (voter, i) =>
+                    char.IsLower(states[i]) ? voter with { ReplicaUuid = WitnessId.Of(voter.ReplicaUuid) } : voter
+            );
         return ElectionQuorum.Evaluate(RaftConfiguration.Create([.. voters]), voter => StateOf(states, voter));
     }
 

@@ -16,7 +16,12 @@ public class GapTests
     [InlineData(new[] { 1, 1, 2, 2, 3, 3, 3, 3, 3 }, 0, 4, 5)]
     [InlineData(new[] { 1, 1, 2, 2, 2, 3 }, 4, 5, 6)]
     [InlineData(new[] { 1, 1, 2, 2, 3 }, 4, 4, 5)]
-    public void A_follower_that_ends_or_conflicts_in_the_gap_keeps_what_it_shares_and_takes_the_rest(int[] terms, int trimmed, int previous, int rest)
+    public void A_follower_that_ends_or_conflicts_in_the_gap_keeps_what_it_shares_and_takes_the_rest(
+        int[] terms,
+        int trimmed,
+        int previous,
+        int rest
+    )
     {
         _cluster[2].Preload(term: 4, terms);
         _cluster.Crash(2);
@@ -45,23 +50,26 @@ public class GapTests
         Assert.Empty(_cluster[2].Truncations);
     }
 
-    private static LogEntry Gap(int first, int last) => new()
-    {
-        Kind = EntryKind.Gap,
-        Index = new LogIndex(first),
-        IndexSpan = last - first + 1,
-        Term = new Term(2),
-        BaseOffset = new Offset(first - 1),
-        RecordSpan = last - first + 1,
-    };
-
-    private void Give(int previous, params LogEntry[] entries) => _cluster.Give(
-        RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 4) with
+    private static LogEntry Gap(int first, int last) =>
+        new()
         {
-            PrevIndex = new LogIndex(previous),
-            PrevTerm = new Term(previous > 2 ? 2 : 1),
-            LastIndex = entries[^1].LastIndex,
-            CommitIndex = new LogIndex(7),
-        },
-        entries);
+            Kind = EntryKind.Gap,
+            Index = new LogIndex(first),
+            IndexSpan = last - first + 1,
+            Term = new Term(2),
+            BaseOffset = new Offset(first - 1),
+            RecordSpan = last - first + 1,
+        };
+
+    private void Give(int previous, params LogEntry[] entries) =>
+        _cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 4) with
+            {
+                PrevIndex = new LogIndex(previous),
+                PrevTerm = new Term(previous > 2 ? 2 : 1),
+                LastIndex = entries[^1].LastIndex,
+                CommitIndex = new LogIndex(7),
+            },
+            entries
+        );
 }

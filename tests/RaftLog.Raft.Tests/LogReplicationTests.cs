@@ -49,15 +49,16 @@ public class LogReplicationTests
         Assert.Equal("1@1 2@1 3@2 4@2 5@2", cluster[2].LogText());
     }
 
-    public static TheoryData<string, int[]> Figure7 => new()
-    {
-        { "(a)", [1, 1, 1, 4, 4, 5, 5, 6, 6] },
-        { "(b)", [1, 1, 1, 4] },
-        { "(c)", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6] },
-        { "(d)", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7] },
-        { "(e)", [1, 1, 1, 4, 4, 4, 4] },
-        { "(f)", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
-    };
+    public static TheoryData<string, int[]> Figure7 =>
+        new()
+        {
+            { "(a)", [1, 1, 1, 4, 4, 5, 5, 6, 6] },
+            { "(b)", [1, 1, 1, 4] },
+            { "(c)", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6] },
+            { "(d)", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7] },
+            { "(e)", [1, 1, 1, 4, 4, 4, 4] },
+            { "(f)", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
+        };
 
     [Theory]
     [MemberData(nameof(Figure7))]
@@ -90,13 +91,22 @@ public class LogReplicationTests
         cluster.Elect(1);
 
         Assert.Equal(cluster[1].LogText(), cluster[2].LogText());
-        Assert.True(cluster.Sent[RaftMessageKind.AppendEntriesResponse] < 16, $"{cluster.Sent[RaftMessageKind.AppendEntriesResponse]} answers");
+        Assert.True(
+            cluster.Sent[RaftMessageKind.AppendEntriesResponse] < 16,
+            $"{cluster.Sent[RaftMessageKind.AppendEntriesResponse]} answers"
+        );
     }
 
     [Fact]
     public void At_most_a_window_of_messages_is_under_way_and_acknowledgements_open_it()
     {
-        var cluster = new RaftTestCluster(3, configure: options => options with { MaxInflightMessages = 3, MaxAppendBytes = 1 }).Elect(1);
+        var cluster = new RaftTestCluster(3, configure: options =>
+            options with
+            {
+                MaxInflightMessages = 3,
+                MaxAppendBytes = 1,
+            }
+        ).Elect(1);
 
         cluster.Propose(1, "a", "b", "c", "d", "e");
         Assert.Equal(3, cluster.To(2).Count(message => message.Kind == RaftMessageKind.AppendEntries));
@@ -136,7 +146,9 @@ public class LogReplicationTests
 
         cluster[2].Node.RequestEntry();
         cluster.Settle();
-        Assert.All(cluster.Replicas, replica => Assert.Equal(("1@1 2@1", new LogIndex(2)), (replica.LogText(), replica.Node.CommitIndex)));
+        Assert.All(cluster.Replicas, replica =>
+            Assert.Equal(("1@1 2@1", new LogIndex(2)), (replica.LogText(), replica.Node.CommitIndex))
+        );
 
         cluster.Propose(1, "a");
         cluster[2].Node.RequestEntry();
@@ -197,7 +209,10 @@ public class LogReplicationTests
         cluster.Give(append with { Sequence = 2 }, gap);
 
         var rest = cluster[2].Log.Entries[^1];
-        Assert.Equal((new LogIndex(5), 3, new Offset(4), 3L), (rest.Index, rest.IndexSpan, rest.BaseOffset, rest.RecordSpan));
+        Assert.Equal(
+            (new LogIndex(5), 3, new Offset(4), 3L),
+            (rest.Index, rest.IndexSpan, rest.BaseOffset, rest.RecordSpan)
+        );
         Assert.Equal(new LogIndex(7), cluster[2].Applied);
         Assert.Empty(cluster[2].Truncations);
     }
@@ -207,8 +222,19 @@ public class LogReplicationTests
     {
         var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1);
-        var entry = new LogEntry { Kind = EntryKind.Data, Index = new LogIndex(2), Term = new Term(2), BaseOffset = new Offset(1), RecordSpan = 1 };
-        var append = RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 2) with { PrevIndex = new LogIndex(1), PrevTerm = new Term(1) };
+        var entry = new LogEntry
+        {
+            Kind = EntryKind.Data,
+            Index = new LogIndex(2),
+            Term = new Term(2),
+            BaseOffset = new Offset(1),
+            RecordSpan = 1,
+        };
+        var append = RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 2) with
+        {
+            PrevIndex = new LogIndex(1),
+            PrevTerm = new Term(1),
+        };
 
         cluster.Give(append, entry with { Index = new LogIndex(3) });
         cluster.Give(append, entry with { Term = new Term(9) });

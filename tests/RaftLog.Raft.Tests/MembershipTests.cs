@@ -3,7 +3,9 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Raft §6 and the traps around it: joint consensus, learners, non-members, removed replicas, incarnations.</summary>
+/// <summary>
+/// Raft §6 and the traps around it: joint consensus, learners, non-members, removed replicas, incarnations.
+/// </summary>
 public class MembershipTests
 {
     [Fact]
@@ -28,7 +30,10 @@ public class MembershipTests
     {
         var cluster = new RaftTestCluster(voters: 3, learners: 2).Elect(1);
 
-        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(4)], Remove = [new NodeId(3)] }));
+        Assert.Equal(
+            ProposeResult.Accepted,
+            Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(4)], Remove = [new NodeId(3)] })
+        );
         Assert.Equal("voters(1,2,4)&&outgoing(1,2,3) learners(5)", cluster[1].Node.Configuration.ToString());
         cluster.Settle();
 
@@ -43,13 +48,14 @@ public class MembershipTests
     public void Trap_14_a_joint_phase_commits_only_with_both_majorities(params int[] unreachable)
     {
         var cluster = new RaftTestCluster(voters: 3, nonMembers: 3).Elect(1);
-        foreach (var id in unreachable) cluster.CutBoth(1, id);
+        foreach (var id in unreachable)
+            cluster.CutBoth(1, id);
 
-        Change(cluster, 1, new()
-        {
-            AddVoters = [.. RaftTestCluster.Members(4, 3)],
-            Remove = [new NodeId(2), new NodeId(3)],
-        });
+        Change(
+            cluster,
+            1,
+            new() { AddVoters = [.. RaftTestCluster.Members(4, 3)], Remove = [new NodeId(2), new NodeId(3)] }
+        );
         cluster.Settle();
         Assert.True(cluster[1].Node.Configuration.IsJoint);
         Assert.Equal(new LogIndex(1), cluster[1].Node.CommitIndex);
@@ -86,12 +92,19 @@ public class MembershipTests
         var cluster = new RaftTestCluster(voters: 3, nonMembers: 2);
         cluster[1].AutoFlush = cluster[2].AutoFlush = cluster[3].AutoFlush = false;
         cluster.Elect(1);
-        Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(4)] }));
+        Assert.Equal(
+            ProposeResult.ConfigurationChangeRefused,
+            Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(4)] })
+        );
 
-        foreach (var replica in cluster.Replicas) replica.Flush();
+        foreach (var replica in cluster.Replicas)
+            replica.Flush();
         cluster.Settle();
         Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(4)] }));
-        Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(5)] }));
+        Assert.Equal(
+            ProposeResult.ConfigurationChangeRefused,
+            Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(5)] })
+        );
     }
 
     [Fact]
@@ -117,7 +130,8 @@ public class MembershipTests
     {
         // raft-dev 2015: S1 adds S5 and is cut off; S2 leads and removes S1. S1 must not win with S4 and S5 afterwards.
         var cluster = new RaftTestCluster(voters: 4, nonMembers: 1).Elect(1);
-        foreach (var id in (int[])[2, 3, 4]) cluster.CutBoth(1, id);
+        foreach (var id in (int[])[2, 3, 4])
+            cluster.CutBoth(1, id);
         Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(5)] });
         cluster.Settle();
         Assert.True(cluster[5].Node.Configuration.IsJoint);
@@ -142,8 +156,16 @@ public class MembershipTests
     {
         var cluster = new RaftTestCluster(voters: 3);
 
-        cluster[1].Receive(
-            RaftTestCluster.Compose(RaftMessageKind.VoteRequest, 9, 1, term: 3) with { CampaignTerm = new Term(3), LastTerm = new Term(2), LastIndex = new LogIndex(5) }, []);
+        cluster[1]
+            .Receive(
+                RaftTestCluster.Compose(RaftMessageKind.VoteRequest, 9, 1, term: 3) with
+                {
+                    CampaignTerm = new Term(3),
+                    LastTerm = new Term(2),
+                    LastIndex = new LogIndex(5),
+                },
+                []
+            );
         cluster[1].Pump();
 
         Assert.Equal(new NodeId(9), cluster[1].DurableHardState.Vote);
@@ -198,13 +220,23 @@ public class MembershipTests
         cluster.Tick(4);
         Assert.Equal("", cluster[3].LogText());
 
-        var swap = new RaftConfigurationChange { Remove = [new NodeId(3)], AddVoters = [RaftTestCluster.MemberOf(3, 1)] };
+        var swap = new RaftConfigurationChange
+        {
+            Remove = [new NodeId(3)],
+            AddVoters = [RaftTestCluster.MemberOf(3, 1)],
+        };
         Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, swap));
         Change(cluster, 1, new() { Remove = [new NodeId(3)] });
         cluster.Settle();
-        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(3, 1)] }));
+        Assert.Equal(
+            ProposeResult.Accepted,
+            Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(3, 1)] })
+        );
         cluster.Settle();
-        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(3, 1)] }));
+        Assert.Equal(
+            ProposeResult.Accepted,
+            Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(3, 1)] })
+        );
         cluster.Settle();
         cluster.Tick(4);
 
@@ -263,7 +295,11 @@ public class MembershipTests
         ];
 
         Assert.All(illegal, change => Assert.Null(change.TargetFrom(current)));
-        Assert.Null(new RaftConfigurationChange { Remove = [new NodeId(1)] }.TargetFrom(current.EnterJoint(RaftConfiguration.Create(RaftTestCluster.Members(1, 2)))));
+        Assert.Null(
+            new RaftConfigurationChange { Remove = [new NodeId(1)] }.TargetFrom(
+                current.EnterJoint(RaftConfiguration.Create(RaftTestCluster.Members(1, 2)))
+            )
+        );
     }
 
     [Fact]

@@ -13,7 +13,12 @@ public class RaftPaperTests
     {
         var cluster = new RaftTestCluster(3).Elect(1);
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 7) with { Rejected = true });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 7) with
+            {
+                Rejected = true,
+            }
+        );
 
         Assert.Equal((RaftRole.Follower, new Term(7)), (cluster[1].Node.Role, cluster[1].Node.Term));
         Assert.Equal(new HardState(new Term(7), NodeId.None, RaftTestCluster.UuidOf(1)), cluster[1].DurableHardState);
@@ -43,10 +48,12 @@ public class RaftPaperTests
         var cluster = new RaftTestCluster(3, seed: seed);
 
         cluster[1].Node.Tick();
-        for (var tick = 1; tick < Timeout - 1; tick++) cluster[1].Node.Tick();
+        for (var tick = 1; tick < Timeout - 1; tick++)
+            cluster[1].Node.Tick();
         Assert.Equal(RaftRole.Follower, cluster[1].Node.Role);
 
-        for (var tick = 0; tick <= Timeout; tick++) cluster[1].Node.Tick();
+        for (var tick = 0; tick <= Timeout; tick++)
+            cluster[1].Node.Tick();
         Assert.Equal(RaftRole.PreCandidate, cluster[1].Node.Role);
     }
 
@@ -58,7 +65,8 @@ public class RaftPaperTests
         {
             var replica = new RaftTestCluster(3, seed: seed)[1];
             var ticks = 0;
-            for (; replica.Node.Role == RaftRole.Follower; ticks++) replica.Node.Tick();
+            for (; replica.Node.Role == RaftRole.Follower; ticks++)
+                replica.Node.Tick();
             firsts.Add(ticks);
         }
 
@@ -77,7 +85,9 @@ public class RaftPaperTests
         Assert.Equal((RaftRole.Candidate, new Term(1)), (cluster[1].Node.Role, cluster[1].Node.Term));
         Assert.Equal(new NodeId(1), cluster[1].DurableHardState.Vote);
         Assert.Equal(2, cluster.Network.Count);
-        Assert.All(cluster.Network, packet => Assert.Equal((RaftMessageKind.VoteRequest, new Term(1)), (packet.Message.Kind, packet.Message.Term)));
+        Assert.All(cluster.Network, packet =>
+            Assert.Equal((RaftMessageKind.VoteRequest, new Term(1)), (packet.Message.Kind, packet.Message.Term))
+        );
     }
 
     [Theory]
@@ -95,7 +105,8 @@ public class RaftPaperTests
         cluster[1].Node.Campaign();
         cluster.Pump();
 
-        for (var voter = 2; voter <= granted + 1; voter++) cluster.Deliver(cluster.Find(RaftMessageKind.VoteRequest, 1, voter));
+        for (var voter = 2; voter <= granted + 1; voter++)
+            cluster.Deliver(cluster.Find(RaftMessageKind.VoteRequest, 1, voter));
         cluster.Settle(message => message.Kind == RaftMessageKind.VoteResponse);
 
         Assert.Equal(wins, cluster[1].Node.IsLeader);
@@ -105,7 +116,11 @@ public class RaftPaperTests
     public void Section_5_2_a_voter_gives_one_vote_per_term_to_the_first_that_asks()
     {
         var cluster = new RaftTestCluster(3);
-        var ask = (int from) => RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 1, term: 1) with { CampaignTerm = new Term(1) };
+        var ask = (int from) =>
+            RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 1, term: 1) with
+            {
+                CampaignTerm = new Term(1),
+            };
 
         cluster.Give(ask(2));
         cluster.Give(ask(3));
@@ -130,7 +145,8 @@ public class RaftPaperTests
         cluster.Append(2, 1, leaderTerm, prev: (1, 1), commit: 0);
 
         Assert.Equal(expected, cluster[1].Node.Role);
-        if (expected == RaftRole.Follower) Assert.Equal(new NodeId(2), cluster[1].Node.LeaderId);
+        if (expected == RaftRole.Follower)
+            Assert.Equal(new NodeId(2), cluster[1].Node.LeaderId);
     }
 
     [Fact]
@@ -167,19 +183,26 @@ public class RaftPaperTests
     [InlineData(3, 1, true)]
     [InlineData(2, 1, false)]
     [InlineData(1, 9, false)]
-    public void Section_5_4_1_a_voter_refuses_a_candidate_whose_log_is_less_up_to_date(int lastTerm, int lastIndex, bool granted)
+    public void Section_5_4_1_a_voter_refuses_a_candidate_whose_log_is_less_up_to_date(
+        int lastTerm,
+        int lastIndex,
+        bool granted
+    )
     {
         var cluster = new RaftTestCluster(3);
         cluster[1].Preload(term: 3, 1, 2);
         cluster[1].Node.Tick();
-        for (var tick = 0; tick < Timeout; tick++) cluster[1].Node.Tick();
+        for (var tick = 0; tick < Timeout; tick++)
+            cluster[1].Node.Tick();
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteRequest, 2, 1, term: 40) with
-        {
-            CampaignTerm = new Term(40),
-            LastTerm = new Term(lastTerm),
-            LastIndex = new LogIndex(lastIndex),
-        });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.VoteRequest, 2, 1, term: 40) with
+            {
+                CampaignTerm = new Term(40),
+                LastTerm = new Term(lastTerm),
+                LastIndex = new LogIndex(lastIndex),
+            }
+        );
 
         Assert.Equal(granted, !cluster.TakeLast(RaftMessageKind.VoteResponse, 1, 2).Rejected);
     }
@@ -204,14 +227,26 @@ public class RaftPaperTests
         cluster[1].Node.EntriesAckable(new LogIndex(2), new Term(2), cluster[1].Generation);
         var entries = cluster[1].Log.Read(new LogIndex(1), new LogIndex(2));
         RaftMessage[] appends =
-            [cluster.Find(RaftMessageKind.AppendEntries, 1, 2).Message, cluster.Find(RaftMessageKind.AppendEntries, 1, 3).Message];
+        [
+            cluster.Find(RaftMessageKind.AppendEntries, 1, 2).Message,
+            cluster.Find(RaftMessageKind.AppendEntries, 1, 3).Message,
+        ];
         cluster.Network.Clear();
         foreach (var append in appends)
         {
-            cluster.Give(append with { PrevIndex = new LogIndex(1), PrevTerm = new Term(1), LastIndex = new LogIndex(2) }, entries);
+            cluster.Give(
+                append with
+                {
+                    PrevIndex = new LogIndex(1),
+                    PrevTerm = new Term(1),
+                    LastIndex = new LogIndex(2),
+                },
+                entries
+            );
         }
 
-        foreach (var packet in cluster.Network.ToList()) cluster[1].Receive(packet.Message, []);
+        foreach (var packet in cluster.Network.ToList())
+            cluster[1].Receive(packet.Message, []);
         cluster[1].Pump();
 
         // Three of five hold 2@2 durably, and yet it is not committed.

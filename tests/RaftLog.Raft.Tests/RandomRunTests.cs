@@ -3,8 +3,8 @@ using RaftLog.Raft.Tests.Harness;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// Any faults in any order on small clusters, one seed each; figure 3 holds after every step, reads are linearizable, and once the faults
-/// end the cluster elects, commits and converges.
+/// Any faults in any order on small clusters, one seed each; figure 3 holds after every step, reads are linearizable,
+/// and once the faults end the cluster elects, commits and converges.
 /// </summary>
 public class RandomRunTests
 {
@@ -16,7 +16,12 @@ public class RandomRunTests
     [InlineData(3, 0, false, true)]
     [InlineData(5, 0, false, true)]
     [InlineData(3, 2, true, true)]
-    public void Safety_holds_under_any_faults_and_the_cluster_comes_back(int voters, int others, bool membership, bool hasWitness)
+    public void Safety_holds_under_any_faults_and_the_cluster_comes_back(
+        int voters,
+        int others,
+        bool membership,
+        bool hasWitness
+    )
     {
         var (first, budget) = (RandomRuns.Seed, RandomRuns.Scale(10));
         var committed = 0;
@@ -32,7 +37,10 @@ public class RandomRunTests
             }
             catch (Exception exception)
             {
-                throw new InvalidOperationException($"RAFTLOG_TEST_SEED={seed} (voters {voters}, others {others}, witness {hasWitness}): {exception.Message}", exception);
+                throw new InvalidOperationException(
+                    $"RAFTLOG_TEST_SEED={seed} (voters {voters}, others {others}, witness {hasWitness}): {exception.Message}",
+                    exception
+                );
             }
         }
 

@@ -78,7 +78,8 @@ public class ReadAndTransferTests
         cluster[1].Preload(1, 1, 1);
         cluster[2].Preload(1, 1, 1);
         cluster.ForgetLeader(1, 2, 3);
-        foreach (var replica in cluster.Replicas) replica.AutoFlush = false;
+        foreach (var replica in cluster.Replicas)
+            replica.AutoFlush = false;
         cluster.Elect(1);
 
         var id = cluster[1].Node.RequestRead();
@@ -87,7 +88,8 @@ public class ReadAndTransferTests
         Assert.Empty(cluster[1].Reads);
         Assert.False(cluster[1].Node.TryLeaseRead(out _));
 
-        foreach (var replica in cluster.Replicas) replica.Flush();
+        foreach (var replica in cluster.Replicas)
+            replica.Flush();
         cluster.Settle();
         Assert.Equal([new ReadState(id, new LogIndex(3), Failed: false)], cluster[1].Reads);
     }
@@ -121,7 +123,8 @@ public class ReadAndTransferTests
 
         cluster.Isolate(1);
         var lasted = 0;
-        for (; cluster[1].Node.TryLeaseRead(out _); lasted++) cluster.Tick();
+        for (; cluster[1].Node.TryLeaseRead(out _); lasted++)
+            cluster.Tick();
         Assert.InRange(lasted, 5, 10);
         Assert.True(cluster[2].Node.Role == RaftRole.Follower, "the voters were still loyal");
     }
@@ -268,7 +271,9 @@ public class ReadAndTransferTests
         for (var tick = 0; tick < 60; tick++)
         {
             cluster.Tick(settle: false);
-            cluster.Settle(message => message.To.Value != 1 || message.Kind == RaftMessageKind.HeartbeatResponse || message.From.Value == 2);
+            cluster.Settle(message =>
+                message.To.Value != 1 || message.Kind == RaftMessageKind.HeartbeatResponse || message.From.Value == 2
+            );
             cluster.Network.RemoveAll(packet => packet.Message.From.Value == 3);
         }
 
@@ -279,10 +284,12 @@ public class ReadAndTransferTests
     [Fact]
     public void Priority_lets_the_preferred_replica_campaign_first()
     {
-        var cluster = new RaftTestCluster(3, configure: options => options with
-        {
-            Priority = options.SelfId.Value == 2 ? RaftOptions.PriorityMax : 0,
-        });
+        var cluster = new RaftTestCluster(3, configure: options =>
+            options with
+            {
+                Priority = options.SelfId.Value == 2 ? RaftOptions.PriorityMax : 0,
+            }
+        );
 
         cluster.Tick(24);
 

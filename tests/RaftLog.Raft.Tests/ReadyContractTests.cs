@@ -43,9 +43,42 @@ public class ReadyContractTests
         var good = new RaftOptions { SelfId = new NodeId(1) };
         RaftOptions[] bad =
         [
-            good with { ElectionTimeoutTicks = 1 }, good with { HeartbeatTicks = 12 }, good with { LeaseMarginTicks = 0 },
-            good with { CheckQuorum = false }, good with { Priority = 11 }, good with { MaxInflightMessages = 0 },
-            good with { SnapshotChunkBytes = 0 }, good with { MaxUncommittedBytes = 0 }, good with { SelfId = NodeId.None },
+            good with
+            {
+                ElectionTimeoutTicks = 1,
+            },
+            good with
+            {
+                HeartbeatTicks = 12,
+            },
+            good with
+            {
+                LeaseMarginTicks = 0,
+            },
+            good with
+            {
+                CheckQuorum = false,
+            },
+            good with
+            {
+                Priority = 11,
+            },
+            good with
+            {
+                MaxInflightMessages = 0,
+            },
+            good with
+            {
+                SnapshotChunkBytes = 0,
+            },
+            good with
+            {
+                MaxUncommittedBytes = 0,
+            },
+            good with
+            {
+                SelfId = NodeId.None,
+            },
         ];
 
         good.Validate();

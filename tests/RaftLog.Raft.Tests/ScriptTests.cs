@@ -4,8 +4,8 @@ using RaftLog.Raft.Tests.Harness;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// Every script gives the transcript it states. <c>RAFTLOG_REWRITE=1</c> writes what comes out now into the sources; commit
-/// only a difference you can explain.
+/// Every script gives the transcript it states. <c>RAFTLOG_REWRITE=1</c> writes what comes out now into the sources;
+/// commit only a difference you can explain.
 /// </summary>
 public class ScriptTests
 {
@@ -14,13 +14,17 @@ public class ScriptTests
         get
         {
             var data = new TheoryData<string>();
-            foreach (var path in Directory.GetFiles(SourceDirectory, "*.txt").Order(StringComparer.Ordinal)) data.Add(Path.GetFileName(path));
+            foreach (var path in Directory.GetFiles(SourceDirectory, "*.txt").Order(StringComparer.Ordinal))
+                data.Add(Path.GetFileName(path));
             return data;
         }
     }
 
-    private static string SourceDirectory => typeof(ScriptTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-        .First(attribute => attribute.Key == "ScriptsDirectory").Value!;
+    private static string SourceDirectory =>
+        typeof(ScriptTests)
+            .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+            .First(attribute => attribute.Key == "ScriptsDirectory")
+            .Value!;
 
     [Theory]
     [MemberData(nameof(Scripts))]
@@ -32,7 +36,9 @@ public class ScriptTests
 
         var actual = ScriptRunner.Rewrite(stated);
 
-        if (Environment.GetEnvironmentVariable("RAFTLOG_REWRITE") == "1") File.WriteAllText(path, actual);
-        else Assert.Equal(stated, actual);
+        if (Environment.GetEnvironmentVariable("RAFTLOG_REWRITE") == "1")
+            File.WriteAllText(path, actual);
+        else
+            Assert.Equal(stated, actual);
     }
 }

@@ -66,6 +66,6 @@ public class SingleVoterTests
         Assert.Equal(["a"], replica.AppliedTexts());
     }
 
-    private static TestReplica Replica() => new(
-        new RaftOptions { SelfId = One.Node }, One.ReplicaUuid, RaftConfiguration.Create([One]), seed: 1);
+    private static TestReplica Replica() =>
+        new(new RaftOptions { SelfId = One.Node }, One.ReplicaUuid, RaftConfiguration.Create([One]), seed: 1);
 }

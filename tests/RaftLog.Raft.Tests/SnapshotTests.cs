@@ -3,11 +3,19 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Raft §7 and figure 13: snapshots sent in chunks, resumed, guarded, and never at the price of newer entries (trap 11).</summary>
+/// <summary>
+/// Raft §7 and figure 13: snapshots sent in chunks, resumed, guarded, and never at the price of newer entries (trap
+/// 11).
+/// </summary>
 public class SnapshotTests
 {
-    private static readonly SnapshotDescriptor AtFive =
-        new(new LogIndex(5), new Term(2), new Offset(5), RaftConfiguration.Create(RaftTestCluster.Members(1, 3)), Length: 8);
+    private static readonly SnapshotDescriptor AtFive = new(
+        new LogIndex(5),
+        new Term(2),
+        new Offset(5),
+        RaftConfiguration.Create(RaftTestCluster.Members(1, 3)),
+        Length: 8
+    );
 
     [Fact]
     public void A_follower_whose_next_entry_is_gone_gets_the_snapshot_and_then_the_rest()
@@ -27,7 +35,8 @@ public class SnapshotTests
     {
         var cluster = Lagging(chunkBytes: 4);
         cluster.Tick(3, settle: false);
-        while (!cluster.HasMessage(RaftMessageKind.InstallSnapshotResponse, 3, 1)) cluster.Deliver(cluster.Network[0]);
+        while (!cluster.HasMessage(RaftMessageKind.InstallSnapshotResponse, 3, 1))
+            cluster.Deliver(cluster.Network[0]);
         cluster.Network.RemoveAll(packet => packet.Message.Kind == RaftMessageKind.InstallSnapshotResponse);
         cluster[1].Node.PeerUnreachable(new NodeId(3));
 
@@ -261,11 +270,13 @@ public class SnapshotTests
 
     private static RaftTestCluster Lagging(int chunkBytes, long bytesPerTick = 1 << 20)
     {
-        var cluster = new RaftTestCluster(3, configure: options => options with
-        {
-            SnapshotChunkBytes = chunkBytes,
-            SnapshotBytesPerTick = bytesPerTick,
-        }).Elect(1);
+        var cluster = new RaftTestCluster(3, configure: options =>
+            options with
+            {
+                SnapshotChunkBytes = chunkBytes,
+                SnapshotBytesPerTick = bytesPerTick,
+            }
+        ).Elect(1);
         cluster.Isolate(3);
         cluster.Propose(1, "a", "b", "c", "d", "e", "f");
         cluster.Settle();
@@ -275,7 +286,8 @@ public class SnapshotTests
         return cluster;
     }
 
-    private static void Offer(RaftTestCluster cluster, SnapshotDescriptor snapshot) => Chunk(cluster, snapshot, 0, (int)snapshot.Length);
+    private static void Offer(RaftTestCluster cluster, SnapshotDescriptor snapshot) =>
+        Chunk(cluster, snapshot, 0, (int)snapshot.Length);
 
     private static void Chunk(RaftTestCluster cluster, SnapshotDescriptor snapshot, long offset, int length) =>
         cluster.Give(Message(snapshot, offset, length));

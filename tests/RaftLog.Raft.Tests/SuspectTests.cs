@@ -3,7 +3,10 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Replicas that may have lost what they acknowledged: memory durability and a new boot, or a disk that lied (trap 20, D5).</summary>
+/// <summary>
+/// Replicas that may have lost what they acknowledged: memory durability and a new boot, or a disk that lied (trap 20,
+/// D5).
+/// </summary>
 public class SuspectTests
 {
     private static readonly LogPosition FirstEntry = new(new Term(1), new LogIndex(1));
@@ -140,7 +143,11 @@ public class SuspectTests
     public void A_log_that_went_back_to_before_its_leader_voted_does_not_stand_alone(bool hasStaleFloor)
     {
         var cluster = new RaftTestCluster(voters: 1, nonMembers: 2).Elect(1);
-        cluster[1].Node.ProposeConfiguration(new() { AddVoters = [RaftTestCluster.MemberOf(2), RaftTestCluster.MemberOf(3)] }, appendTimeMs: 0);
+        cluster[1]
+            .Node.ProposeConfiguration(
+                new() { AddVoters = [RaftTestCluster.MemberOf(2), RaftTestCluster.MemberOf(3)] },
+                appendTimeMs: 0
+            );
         cluster.Settle();
         cluster.Crash(1);
         cluster.Tick(120);
@@ -214,11 +221,18 @@ public class SuspectTests
     {
         var cluster = new RaftTestCluster(voters: 3, nonMembers: 2).Elect(2);
         cluster.Isolate(1);
-        cluster[2].Node.ProposeConfiguration(new() { AddVoters = [RaftTestCluster.MemberOf(4), RaftTestCluster.MemberOf(5)] }, appendTimeMs: 0);
+        cluster[2]
+            .Node.ProposeConfiguration(
+                new() { AddVoters = [RaftTestCluster.MemberOf(4), RaftTestCluster.MemberOf(5)] },
+                appendTimeMs: 0
+            );
         cluster.Tick(8);
         Assert.Equal("voters(1,2,3,4,5)", cluster[4].Node.Configuration.ToString());
-        var floor = hasFloor ? new LogPosition(cluster[2].Node.Term, cluster[2].Node.ConfigurationIndex) : (LogPosition?)null;
-        foreach (var id in (int[])[2, 3, 4, 5]) cluster.Crash(id);
+        var floor = hasFloor
+            ? new LogPosition(cluster[2].Node.Term, cluster[2].Node.ConfigurationIndex)
+            : (LogPosition?)null;
+        foreach (var id in (int[])[2, 3, 4, 5])
+            cluster.Crash(id);
         cluster.Network.Clear();
         RestartEmpty(cluster, 2, floor);
         RestartEmpty(cluster, 3, floor);
@@ -251,7 +265,8 @@ public class SuspectTests
         cluster[1].Log.LoseFrom(new LogIndex(2));
         cluster[2].Log.LoseFrom(new LogIndex(2));
         (cluster[3].IsRefillingOnRestart, cluster[3].ElectionFloorOnRestart) = (true, hasFloor ? FirstEntry : null);
-        foreach (var id in (int[])[1, 2, 3]) cluster.Restart(id);
+        foreach (var id in (int[])[1, 2, 3])
+            cluster.Restart(id);
 
         cluster.Tick(120);
 
@@ -263,7 +278,10 @@ public class SuspectTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(2, false)]
-    public void An_outdated_and_a_refilling_voter_elect_a_log_only_if_it_reaches_the_term_of_their_floor(int term, bool isElected)
+    public void An_outdated_and_a_refilling_voter_elect_a_log_only_if_it_reaches_the_term_of_their_floor(
+        int term,
+        bool isElected
+    )
     {
         var cluster = Restarted(suspects: [2], down: [2, 3]);
         var floor = new LogPosition(new Term(term), new LogIndex(2));
@@ -282,7 +300,11 @@ public class SuspectTests
     [InlineData(1, 4, false)]
     [InlineData(2, 2, false)]
     [InlineData(2, 0, true)]
-    public void Suspects_whose_logs_lack_the_reported_configuration_elect_no_leader(int epoch, long configurationIndex, bool isElected)
+    public void Suspects_whose_logs_lack_the_reported_configuration_elect_no_leader(
+        int epoch,
+        long configurationIndex,
+        bool isElected
+    )
     {
         var cluster = Restarted(suspects: [1, 2, 3], down: [1, 2, 3]);
         foreach (var id in (int[])[1, 2, 3])
@@ -331,9 +353,16 @@ public class SuspectTests
         RestartEmpty(cluster, 3);
         cluster.ForgetLeader(3);
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.PreVoteRequest, from: 1, to: 3, term: 1) with { CampaignTerm = new Term(2) });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.PreVoteRequest, from: 1, to: 3, term: 1) with
+            {
+                CampaignTerm = new Term(2),
+            }
+        );
 
-        Assert.True(cluster.TakeLast(RaftMessageKind.PreVoteResponse, from: 3, to: 1) is { Rejected: true, Urgent: true });
+        Assert.True(
+            cluster.TakeLast(RaftMessageKind.PreVoteResponse, from: 3, to: 1) is { Rejected: true, Urgent: true }
+        );
     }
 
     [Fact]
@@ -363,9 +392,18 @@ public class SuspectTests
         cluster[3].IsSuspectOnRestart = true;
         cluster.Restart(3);
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.Heartbeat, from: 4, to: 3, term: 2) with { ToReplica = cluster[3].Node.ReplicaUuid, Sequence = 1 });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.Heartbeat, from: 4, to: 3, term: 2) with
+            {
+                ToReplica = cluster[3].Node.ReplicaUuid,
+                Sequence = 1,
+            }
+        );
 
-        Assert.Equal((new NodeId(4), true, false), (cluster[3].Node.LeaderId, cluster[3].Node.IsSuspect, cluster[3].Node.IsRefilling));
+        Assert.Equal(
+            (new NodeId(4), true, false),
+            (cluster[3].Node.LeaderId, cluster[3].Node.IsSuspect, cluster[3].Node.IsRefilling)
+        );
     }
 
     [Fact]
@@ -391,11 +429,13 @@ public class SuspectTests
     public void A_learner_that_trimmed_what_suspects_lost_stops_before_it_acknowledges_what_it_does_not_hold()
     {
         var cluster = new RaftTestCluster(3);
-        for (var sent = 0; sent < 2; sent++) cluster.Append(1, 3, term: 1, prev: (0, 0), commit: 5, 1, 1, 1, 1, 1);
+        for (var sent = 0; sent < 2; sent++)
+            cluster.Append(1, 3, term: 1, prev: (0, 0), commit: 5, 1, 1, 1, 1, 1);
         cluster.Settle();
         cluster[3].Log.TrimTo(new LogIndex(5));
 
-        // The leader of term 3 was elected with entries 1 and 2 only: its entry 3 lies where this log has nothing left to compare.
+        // The leader of term 3 was elected with entries 1 and 2 only: its entry 3 lies where this log has nothing left
+        // to compare.
         cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2);
         cluster.Settle();
         Assert.Throws<InvariantBrokenException>(() => cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2, 3));
@@ -418,7 +458,8 @@ public class SuspectTests
         {
             cluster.Crash(id);
             cluster[id].IsSuspectOnRestart = suspects.Contains(id);
-            if (!down.Contains(id)) cluster.Restart(id);
+            if (!down.Contains(id))
+                cluster.Restart(id);
         }
 
         cluster.Network.Clear();

@@ -2,17 +2,31 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Tables in docs say which test guards what, such as testing-traps.md; a table that nobody reads goes out of date.</summary>
+/// <summary>
+/// Tables in docs say which test guards what, such as testing-traps.md; a table that nobody reads goes out of date.
+/// </summary>
 public sealed partial class TrapTableTests
 {
     [Fact]
     public void Every_trap_has_a_row_and_every_test_named_there_exists()
     {
         var root = Root();
-        var rows = File.ReadAllLines(Path.Combine(root, "docs", "internals", "testing", "raft-traps.md")).Where(line => Row().IsMatch(line)).ToList();
-        var sources = string.Join('\n', Directory.EnumerateFiles(Path.Combine(root, "tests"), "*Tests.cs", SearchOption.AllDirectories).Select(File.ReadAllText));
+        var rows = File.ReadAllLines(Path.Combine(root, "docs", "internals", "testing", "raft-traps.md"))
+            .Where(line => Row().IsMatch(line))
+            .ToList();
+        var sources = string.Join(
+            '\n',
+            Directory
+                .EnumerateFiles(Path.Combine(root, "tests"), "*Tests.cs", SearchOption.AllDirectories)
+                .Select(File.ReadAllText)
+        );
 
-        Assert.Equal(Enumerable.Range(1, 36), rows.Select(row => int.Parse(Row().Match(row).Groups[1].Value, System.Globalization.CultureInfo.InvariantCulture)));
+        Assert.Equal(
+            Enumerable.Range(1, 36),
+            rows.Select(row =>
+                int.Parse(Row().Match(row).Groups[1].Value, System.Globalization.CultureInfo.InvariantCulture)
+            )
+        );
         foreach (var row in rows)
         {
             var names = TestName().Matches(row).Select(match => match.Groups[1].Value).ToList();
@@ -25,8 +39,16 @@ public sealed partial class TrapTableTests
     public void Every_test_that_the_table_of_pitfalls_names_exists()
     {
         var root = Root();
-        var names = TestName().Matches(File.ReadAllText(Path.Combine(root, "docs", "internals", "kafka-pitfalls.md"))).Select(match => match.Groups[1].Value).ToList();
-        var sources = string.Join('\n', Directory.EnumerateFiles(Path.Combine(root, "tests"), "*Tests.cs", SearchOption.AllDirectories).Select(File.ReadAllText));
+        var names = TestName()
+            .Matches(File.ReadAllText(Path.Combine(root, "docs", "internals", "kafka-pitfalls.md")))
+            .Select(match => match.Groups[1].Value)
+            .ToList();
+        var sources = string.Join(
+            '\n',
+            Directory
+                .EnumerateFiles(Path.Combine(root, "tests"), "*Tests.cs", SearchOption.AllDirectories)
+                .Select(File.ReadAllText)
+        );
 
         Assert.True(names.Count > 20, $"only {names.Count} tests are named");
         Assert.All(names, name => Assert.Contains($" {name}(", sources, StringComparison.Ordinal));
@@ -35,7 +57,8 @@ public sealed partial class TrapTableTests
     private static string Root()
     {
         var directory = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(directory, "RaftLog.sln"))) directory = Path.GetDirectoryName(directory) ?? throw new InvalidOperationException("not in a checkout");
+        while (!File.Exists(Path.Combine(directory, "RaftLog.sln")))
+            directory = Path.GetDirectoryName(directory) ?? throw new InvalidOperationException("not in a checkout");
         return directory;
     }
 

@@ -4,16 +4,27 @@ using RaftLog.Raft.Tests.Harness;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// The traps other implementations fell into, by number, as far as the core decides them. Owned elsewhere, because they are
-/// about bytes, clocks or clients:
+/// The traps other implementations fell into, by number, as far as the core decides them. Owned elsewhere, because they
+/// are about bytes, clocks or clients:
 /// <list type="table">
-/// <item><term>8, 10, 21, 22, 23, 24, 30</term><description>storage: truncation, boundaries, torn tails, fsync and crash points of the files.</description></item>
-/// <item><term>12, 28, 29, 35</term><description>the group's state machines: caches, producer state and replay.</description></item>
-/// <item><term>25</term><description>holds by construction here: the core has no clock (banned symbols); the driver owns the rest.</description></item>
+/// <item>
+/// <term>8, 10, 21, 22, 23, 24, 30</term><description>storage: truncation, boundaries, torn tails, fsync and crash
+/// points of the files.</description>
+/// </item>
+/// <item>
+/// <term>12, 28, 29, 35</term><description>the group's state machines: caches, producer state and replay.</description>
+/// </item>
+/// <item>
+/// <term>25</term><description>holds by construction here: the core has no clock (banned symbols); the driver owns the
+/// rest.</description>
+/// </item>
 /// <item><term>32</term><description>sleeping groups: <see cref="DormancyTests"/>.</description></item>
 /// <item><term>33</term><description>the group's pump; here <see cref="ReadyContractTests"/>.</description></item>
 /// <item><term>34</term><description>the high watermark served to clients: the group.</description></item>
-/// <item><term>36</term><description>replica creation: the broker. The core starts from a restored state only and never invents one.</description></item>
+/// <item>
+/// <term>36</term><description>replica creation: the broker. The core starts from a restored state only and never
+/// invents one.</description>
+/// </item>
 /// </list>
 /// </summary>
 public class TrapTests
@@ -23,7 +34,11 @@ public class TrapTests
     {
         var cluster = new RaftTestCluster(3);
         cluster[3].AutoPersist = false;
-        var ask = (int from) => RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with { CampaignTerm = new Term(1) };
+        var ask = (int from) =>
+            RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with
+            {
+                CampaignTerm = new Term(1),
+            };
 
         cluster.Give(ask(1));
         Assert.Empty(cluster.Network);
@@ -44,7 +59,11 @@ public class TrapTests
     {
         var cluster = new RaftTestCluster(3);
         cluster[3].AutoPersist = false;
-        var ask = (int from) => RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with { CampaignTerm = new Term(1) };
+        var ask = (int from) =>
+            RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with
+            {
+                CampaignTerm = new Term(1),
+            };
         cluster.Give(ask(1));
 
         cluster.Crash(3, loseUnflushed: true);
@@ -64,7 +83,12 @@ public class TrapTests
         cluster.Pump();
 
         Assert.Empty(cluster.Network);
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with { CampaignTerm = new Term(1) });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with
+            {
+                CampaignTerm = new Term(1),
+            }
+        );
         Assert.Equal(RaftRole.Candidate, cluster[1].Node.Role);
 
         cluster[1].Persist();
@@ -116,7 +140,13 @@ public class TrapTests
         var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 1, 1, 1, 1);
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.Heartbeat, 1, 2, term: 2) with { Sequence = 1, CommitIndex = new LogIndex(3) });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.Heartbeat, 1, 2, term: 2) with
+            {
+                Sequence = 1,
+                CommitIndex = new LogIndex(3),
+            }
+        );
 
         var response = cluster.TakeLast(RaftMessageKind.HeartbeatResponse, 2, 1);
         Assert.Equal((LogIndex.Zero, LogIndex.Zero), (response.MatchIndex, response.AckableIndex));
@@ -204,8 +234,18 @@ public class TrapTests
         cluster[2].Preload(term: 1, 1, 1);
         cluster.Append(1, 2, term: 1, prev: (2, 1), commit: 2);
 
-        var entry = new LogEntry { Kind = EntryKind.NoOp, Index = new LogIndex(2), Term = new Term(2), BaseOffset = new Offset(1) };
-        var append = RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 3, 2, term: 2) with { PrevIndex = new LogIndex(1), PrevTerm = new Term(1) };
+        var entry = new LogEntry
+        {
+            Kind = EntryKind.NoOp,
+            Index = new LogIndex(2),
+            Term = new Term(2),
+            BaseOffset = new Offset(1),
+        };
+        var append = RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 3, 2, term: 2) with
+        {
+            PrevIndex = new LogIndex(1),
+            PrevTerm = new Term(1),
+        };
 
         // Committed entries are skipped, never compared again: the append changes nothing.
         cluster.Give(append, entry);
@@ -263,8 +303,18 @@ public class TrapTests
         cluster.Crash(1, loseUnflushed: true);
         cluster.Restart(1);
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with { CampaignTerm = new Term(1) });
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 3, 1, term: 1) with { CampaignTerm = new Term(1) });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with
+            {
+                CampaignTerm = new Term(1),
+            }
+        );
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 3, 1, term: 1) with
+            {
+                CampaignTerm = new Term(1),
+            }
+        );
         Assert.Equal(RaftRole.Follower, cluster[1].Node.Role);
 
         cluster.ForgetLeader(1, 2, 3);
@@ -302,20 +352,25 @@ public class TrapTests
         cluster.Settle();
         var before = cluster.Sent[RaftMessageKind.AppendEntries];
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 1) with
-        {
-            Rejected = true,
-            PrevIndex = new LogIndex(2),
-            HintIndex = new LogIndex(1),
-            HintTerm = new Term(1),
-            LastIndex = new LogIndex(3),
-            Sequence = 1,
-        });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 1) with
+            {
+                Rejected = true,
+                PrevIndex = new LogIndex(2),
+                HintIndex = new LogIndex(1),
+                HintTerm = new Term(1),
+                LastIndex = new LogIndex(3),
+                Sequence = 1,
+            }
+        );
 
         Assert.Equal(before, cluster.Sent[RaftMessageKind.AppendEntries]);
     }
 
-    /// <summary>A crash took back a truncation and what followed it, so the replica's log is longer than what it had acknowledged, and another.</summary>
+    /// <summary>
+    /// A crash took back a truncation and what followed it, so the replica's log is longer than what it had
+    /// acknowledged, and another.
+    /// </summary>
     [Fact]
     public void Trap_31_a_follower_whose_old_tail_is_back_after_a_crash_is_brought_up_again()
     {
@@ -332,7 +387,8 @@ public class TrapTests
 
         cluster.Crash(3);
         cluster[3].Log.LoseFrom(new LogIndex(2));
-        foreach (var entry in old) cluster[3].Log.Append(entry);
+        foreach (var entry in old)
+            cluster[3].Log.Append(entry);
         cluster[3].AutoFlush = true;
         cluster.Restart(3);
         cluster.Tick(10);
@@ -354,12 +410,14 @@ public class TrapTests
         cluster.Tick(10, settle: false);
         var latest = cluster.Find(RaftMessageKind.Heartbeat, 1, 2).Message;
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 1) with
-        {
-            PrevIndex = new LogIndex(2),
-            PrevTerm = new Term(1),
-            Sequence = latest.Sequence,
-        });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 1) with
+            {
+                PrevIndex = new LogIndex(2),
+                PrevTerm = new Term(1),
+                Sequence = latest.Sequence,
+            }
+        );
         var response = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
         cluster.Network.Clear();
         cluster.Give(response);
@@ -375,7 +433,12 @@ public class TrapTests
     {
         var cluster = new RaftTestCluster(3).Elect(1);
 
-        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.HeartbeatResponse, 2, 1, term: 9) with { FromReplica = RaftTestCluster.UuidOf(2, 1) });
+        cluster.Give(
+            RaftTestCluster.Compose(RaftMessageKind.HeartbeatResponse, 2, 1, term: 9) with
+            {
+                FromReplica = RaftTestCluster.UuidOf(2, 1),
+            }
+        );
 
         Assert.Equal((true, new Term(1)), (cluster[1].Node.IsLeader, cluster[1].Node.Term));
     }

@@ -3,7 +3,9 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Replicas that would rather not lead, learners that are held back, and what a leader says of its followers.</summary>
+/// <summary>
+/// Replicas that would rather not lead, learners that are held back, and what a leader says of its followers.
+/// </summary>
 public class WillingnessTests
 {
     [Theory]
@@ -76,11 +78,18 @@ public class WillingnessTests
     [Fact]
     public void A_learner_that_is_behind_gets_so_much_per_tick_and_voters_get_everything()
     {
-        var cluster = new RaftTestCluster(3, nonMembers: 1, configure: options => options with { MaxAppendBytes = 1 }).Elect(1);
+        var cluster = new RaftTestCluster(3, nonMembers: 1, configure: options =>
+            options with
+            {
+                MaxAppendBytes = 1,
+            }
+        ).Elect(1);
         cluster.Cut(1, 4);
-        for (var i = 0; i < 40; i++) cluster.Propose(1, "entry");
+        for (var i = 0; i < 40; i++)
+            cluster.Propose(1, "entry");
         cluster[1].Node.LearnerBytesPerTick = 2;
-        cluster[1].Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [RaftTestCluster.MemberOf(4)] }, 0);
+        cluster[1]
+            .Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [RaftTestCluster.MemberOf(4)] }, 0);
         cluster.Settle();
         cluster.Heal();
         cluster.Tick(2);
@@ -124,7 +133,8 @@ public class WillingnessTests
     {
         var cluster = new RaftTestCluster(3, nonMembers: 1).Elect(1);
         cluster.Isolate(1);
-        cluster[1].Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [RaftTestCluster.MemberOf(4)] }, 0);
+        cluster[1]
+            .Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [RaftTestCluster.MemberOf(4)] }, 0);
         cluster.Pump();
         Assert.Single(cluster[1].Node.Configuration.Learners);
         Assert.Empty(cluster[1].Node.CommittedConfiguration.Learners);

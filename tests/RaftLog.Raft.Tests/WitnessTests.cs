@@ -178,7 +178,8 @@ public class WitnessTests
         var cluster = Ready();
         cluster.Tick(ticks);
         cluster.Propose(1, "a");
-        while (cluster[1].Node.CommitIndex < cluster[1].Node.LastIndex) cluster.Deliver(cluster.Network[0]);
+        while (cluster[1].Node.CommitIndex < cluster[1].Node.LastIndex)
+            cluster.Deliver(cluster.Network[0]);
         cluster.Crash(1, loseUnflushed: true);
 
         cluster.Tick(60);
@@ -232,7 +233,9 @@ public class WitnessTests
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
-    public void A_witness_that_committed_lost_entries_is_overtaken_and_acknowledges_no_others_in_their_place(int proposals)
+    public void A_witness_that_committed_lost_entries_is_overtaken_and_acknowledges_no_others_in_their_place(
+        int proposals
+    )
     {
         var cluster = Ready();
         var kept = cluster[1].Node.LastIndex;
@@ -283,10 +286,21 @@ public class WitnessTests
         var message = cluster.From(1, RaftMessageKind.Heartbeat, to: 3) with { Term = new Term(2) };
         cluster.Give(message);
         cluster.Give(
-            message with { Kind = RaftMessageKind.AppendEntries, LastIndex = new LogIndex(4), Sequence = 2 },
-            Record(1, term: 1), Record(2, term: 1), Record(3, term: 1), Record(4, term: 2));
+            message with
+            {
+                Kind = RaftMessageKind.AppendEntries,
+                LastIndex = new LogIndex(4),
+                Sequence = 2,
+            },
+            Record(1, term: 1),
+            Record(2, term: 1),
+            Record(3, term: 1),
+            Record(4, term: 2)
+        );
 
-        Assert.All(cluster[3].Log.Entries, entry => Assert.Equal((EntryKind.Gap, 0, 0), (entry.Kind, entry.RecordSpan, entry.PayloadLength)));
+        Assert.All(cluster[3].Log.Entries, entry =>
+            Assert.Equal((EntryKind.Gap, 0, 0), (entry.Kind, entry.RecordSpan, entry.PayloadLength))
+        );
         Assert.Equal("1@1 4@2", cluster[3].LogText());
         Assert.Equal(new LogIndex(4), cluster[3].Node.LastIndex);
     }
@@ -308,13 +322,14 @@ public class WitnessTests
         return cluster;
     }
 
-    private static LogEntry Record(int index, int term) => new()
-    {
-        Kind = EntryKind.Data,
-        Index = new LogIndex(index),
-        Term = new Term(term),
-        BaseOffset = new Offset((index - 1) * 10),
-        RecordSpan = 10,
-        Payload = new PayloadPool(0).Copy([1, 2, 3]),
-    };
+    private static LogEntry Record(int index, int term) =>
+        new()
+        {
+            Kind = EntryKind.Data,
+            Index = new LogIndex(index),
+            Term = new Term(term),
+            BaseOffset = new Offset((index - 1) * 10),
+            RecordSpan = 10,
+            Payload = new PayloadPool(0).Copy([1, 2, 3]),
+        };
 }

@@ -23,7 +23,10 @@ public sealed class BatchFilterTests
             Assert.Equal(expected, RecordsOf(filtered));
             Assert.True(RecordBatch.HasValidCrc(filtered));
             Assert.Equal(filtered.Length, header.TotalBytes);
-            Assert.Equal((100, 104, 3), (header.BaseOffset.Value, header.LastOffset.Value, header.PartitionLeaderEpoch));
+            Assert.Equal(
+                (100, 104, 3),
+                (header.BaseOffset.Value, header.LastOffset.Value, header.PartitionLeaderEpoch)
+            );
             Assert.Equal((7, 24, true), (header.ProducerId, header.LastSequence, header.IsTransactional));
             Assert.Equal(expected.Select(r => r.TimestampMs).DefaultIfEmpty(-1).Max(), header.MaxTimestamp);
             Assert.Equal(choice == 0 ? CompressionCodec.None : codec, header.Codec);
@@ -63,8 +66,19 @@ public sealed class BatchFilterTests
     private static byte[] Batch(CompressionCodec codec)
     {
         var builder = new RecordBatchBuilder(
-            new() { Codec = codec, BaseOffset = new(100), LeaderEpoch = new(3), ProducerId = 7, ProducerEpoch = 1, BaseSequence = 20, IsTransactional = true });
-        for (var i = 0; i < TimestampsMs.Length; i++) builder.Append(TimestampsMs[i], new[] { (byte)i }, i == 3 ? null : new byte[i * 50]);
+            new()
+            {
+                Codec = codec,
+                BaseOffset = new(100),
+                LeaderEpoch = new(3),
+                ProducerId = 7,
+                ProducerEpoch = 1,
+                BaseSequence = 20,
+                IsTransactional = true,
+            }
+        );
+        for (var i = 0; i < TimestampsMs.Length; i++)
+            builder.Append(TimestampsMs[i], new[] { (byte)i }, i == 3 ? null : new byte[i * 50]);
         return builder.ToArray();
     }
 
@@ -82,7 +96,14 @@ public sealed class BatchFilterTests
         while (records.MoveNext())
         {
             var record = records.Current;
-            found.Add((record.OffsetDelta, reader.Header.BaseTimestamp + record.TimestampDelta, record.Key.Span[0], record.Value.Length));
+            found.Add(
+                (
+                    record.OffsetDelta,
+                    reader.Header.BaseTimestamp + record.TimestampDelta,
+                    record.Key.Span[0],
+                    record.Value.Length
+                )
+            );
         }
 
         Assert.Equal((RecordFault.None, RecordFault.None), (reader.Fault, records.Fault));

@@ -3,19 +3,35 @@ using static RaftLog.Records.Tests.Samples;
 
 namespace RaftLog.Records.Tests;
 
-/// <summary>One test for each refusal; each starts from a valid batch with one thing changed and the CRC made right again.</summary>
+/// <summary>
+/// One test for each refusal; each starts from a valid batch with one thing changed and the CRC made right again.
+/// </summary>
 public class BatchValidatorTests
 {
-    private static readonly RecordBatchOptions Idempotent = new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 };
+    private static readonly RecordBatchOptions Idempotent = new()
+    {
+        ProducerId = 7,
+        ProducerEpoch = 0,
+        BaseSequence = 0,
+    };
 
     [Fact]
     public void Valid_batch_is_summed_up()
     {
-        var options = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 3, BaseSequence = 11, IsTransactional = true };
+        var options = new RecordBatchOptions
+        {
+            ProducerId = 7,
+            ProducerEpoch = 3,
+            BaseSequence = 11,
+            IsTransactional = true,
+        };
 
         foreach (var codec in Codecs)
         {
-            Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(Three(codec, options), Rules, out var summary));
+            Assert.Equal(
+                BatchValidationResult.Valid,
+                BatchValidator.Validate(Three(codec, options), Rules, out var summary)
+            );
             var expected = new BatchSummary
             {
                 RecordsCount = 3,
@@ -28,7 +44,10 @@ public class BatchValidatorTests
                 Codec = codec,
                 IsTransactional = true,
                 FaultyRecordIndex = -1,
-                DecompressedBytes = codec == CompressionCodec.None ? 0 : Three(CompressionCodec.None, options).Length - RecordBatchHeader.Bytes,
+                DecompressedBytes =
+                    codec == CompressionCodec.None
+                        ? 0
+                        : Three(CompressionCodec.None, options).Length - RecordBatchHeader.Bytes,
             };
             Assert.Equal(expected, summary);
         }
@@ -53,7 +72,10 @@ public class BatchValidatorTests
 
     [Fact]
     public void Length_smaller_than_a_header_is_refused() =>
-        Refused(BatchValidationResult.LengthInvalid, Changed(Three(), (b, _) => BinaryPrimitives.WriteInt32BigEndian(b[8..], 48)));
+        Refused(
+            BatchValidationResult.LengthInvalid,
+            Changed(Three(), (b, _) => BinaryPrimitives.WriteInt32BigEndian(b[8..], 48))
+        );
 
     [Fact]
     public void Batch_above_the_limit_is_refused_and_one_at_the_limit_is_not()
@@ -81,24 +103,29 @@ public class BatchValidatorTests
     [InlineData(0x0080)]
     [InlineData(0x0100)]
     [InlineData(0x8000)]
-    public void Attribute_bit_without_meaning_is_refused(int bit) => Refused(BatchValidationResult.AttributesInvalid, WithAttribute(bit));
+    public void Attribute_bit_without_meaning_is_refused(int bit) =>
+        Refused(BatchValidationResult.AttributesInvalid, WithAttribute(bit));
 
     [Fact]
     public void Delete_horizon_is_refused() => Refused(BatchValidationResult.DeleteHorizonSet, WithAttribute(0x40));
 
     [Fact]
-    public void Control_batch_is_refused() => Refused(
-        BatchValidationResult.ControlBatch,
-        ControlBatch.Build(new TransactionMarker(ControlRecordType.Commit, 1, 0, 0, T)));
+    public void Control_batch_is_refused() =>
+        Refused(
+            BatchValidationResult.ControlBatch,
+            ControlBatch.Build(new TransactionMarker(ControlRecordType.Commit, 1, 0, 0, T))
+        );
 
     [Fact]
-    public void Log_append_time_from_a_client_is_refused() => Refused(BatchValidationResult.LogAppendTimeSet, WithAttribute(0x08));
+    public void Log_append_time_from_a_client_is_refused() =>
+        Refused(BatchValidationResult.LogAppendTimeSet, WithAttribute(0x08));
 
     [Theory]
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(7)]
-    public void Codec_that_does_not_exist_is_refused(int codec) => Refused(BatchValidationResult.CodecUnknown, WithAttribute(codec));
+    public void Codec_that_does_not_exist_is_refused(int codec) =>
+        Refused(BatchValidationResult.CodecUnknown, WithAttribute(codec));
 
     [Fact]
     public void Zstd_is_refused_where_the_request_predates_it() =>
@@ -110,8 +137,8 @@ public class BatchValidatorTests
     [InlineData(3, 3)]
     [InlineData(2, 2)]
     [InlineData(int.MinValue, int.MaxValue)]
-    public void Record_count_that_contradicts_the_last_offset_is_refused(int count, int lastOffsetDelta) => Refused(
-        BatchValidationResult.RecordsCountInvalid, WithCount(Three(), count, lastOffsetDelta));
+    public void Record_count_that_contradicts_the_last_offset_is_refused(int count, int lastOffsetDelta) =>
+        Refused(BatchValidationResult.RecordsCountInvalid, WithCount(Three(), count, lastOffsetDelta));
 
     [Fact]
     public void Producer_id_without_epoch_is_refused() =>
@@ -122,14 +149,22 @@ public class BatchValidatorTests
         Refused(BatchValidationResult.BaseSequenceInvalid, Three(options: Idempotent with { BaseSequence = -1 }));
 
     [Fact]
-    public void Transactional_batch_without_producer_id_is_refused() => Refused(
-        BatchValidationResult.TransactionalWithoutProducerId, Three(options: new RecordBatchOptions { IsTransactional = true }));
+    public void Transactional_batch_without_producer_id_is_refused() =>
+        Refused(
+            BatchValidationResult.TransactionalWithoutProducerId,
+            Three(options: new RecordBatchOptions { IsTransactional = true })
+        );
 
     [Fact]
-    public void Transactional_batch_is_refused_where_the_request_is_not() => Refused(
-        BatchValidationResult.TransactionalNotAllowed,
-        Three(options: Idempotent with { IsTransactional = true }),
-        Rules with { AllowTransactional = false });
+    public void Transactional_batch_is_refused_where_the_request_is_not() =>
+        Refused(
+            BatchValidationResult.TransactionalNotAllowed,
+            Three(options: Idempotent with { IsTransactional = true }),
+            Rules with
+            {
+                AllowTransactional = false,
+            }
+        );
 
     [Fact]
     public void Garbage_after_a_valid_header_is_refused_for_every_codec()
@@ -151,7 +186,9 @@ public class BatchValidatorTests
                 RecordBatch.Seal(shorter);
                 var result = BatchValidator.Validate(shorter, Rules, out _);
                 Assert.True(
-                    result is BatchValidationResult.CompressionInvalid or BatchValidationResult.RecordMalformed, $"{codec} {cut}: {result}");
+                    result is BatchValidationResult.CompressionInvalid or BatchValidationResult.RecordMalformed,
+                    $"{codec} {cut}: {result}"
+                );
             }
         }
     }
@@ -159,14 +196,31 @@ public class BatchValidatorTests
     [Fact]
     public void Snappy_with_bytes_left_over_is_refused_whatever_they_are()
     {
-        var large = Build([new(T, [1], new byte[100_000], []), new(T, [1], [.. Enumerable.Range(0, 70_000).Select(i => (byte)(i * i >> 7))], [])]);
+        var large = Build([
+            new(T, [1], new byte[100_000], []),
+            new(T, [1], [.. Enumerable.Range(0, 70_000).Select(i => (byte)(i * i >> 7))], []),
+        ]);
         foreach (var plain in (byte[][])[Three(), large])
         {
             var records = plain.AsSpan(RecordBatchHeader.Bytes);
             var raw = Snappier.Snappy.CompressToArray(records);
             Accepted(Sealed(plain, raw), Rules);
             Accepted(Sealed(plain, Compressed(CompressionCodec.Snappy, records)), Rules);
-            foreach (var left in (byte[][])[[0], [1], [2], [3], [0xFC], [0xF0], [0x7A, 0x7A], [3, 0, 0, 0], [0, 0], [5, 5]])
+            foreach (
+                var left in (byte[][])
+                    [
+                        [0],
+                        [1],
+                        [2],
+                        [3],
+                        [0xFC],
+                        [0xF0],
+                        [0x7A, 0x7A],
+                        [3, 0, 0, 0],
+                        [0, 0],
+                        [5, 5],
+                    ]
+            )
                 Refused(BatchValidationResult.CompressionInvalid, Sealed(plain, [.. raw, .. left]));
         }
 
@@ -185,7 +239,14 @@ public class BatchValidatorTests
         var bytes = Three().Length - RecordBatchHeader.Bytes;
         foreach (var codec in RealCodecs)
         {
-            Refused(BatchValidationResult.DecompressedTooLarge, Three(codec), Rules with { DecompressedBytesMax = bytes - 1 });
+            Refused(
+                BatchValidationResult.DecompressedTooLarge,
+                Three(codec),
+                Rules with
+                {
+                    DecompressedBytesMax = bytes - 1,
+                }
+            );
             Accepted(Three(codec), Rules with { DecompressedBytesMax = bytes });
         }
     }
@@ -209,7 +270,8 @@ public class BatchValidatorTests
     [InlineData("feffffff0f000000010100", 1)]
     public void Malformed_record_is_refused_in_every_codec(string block, int count)
     {
-        foreach (var codec in Codecs) Refused(BatchValidationResult.RecordMalformed, Around(Convert.FromHexString(block), count, codec));
+        foreach (var codec in Codecs)
+            Refused(BatchValidationResult.RecordMalformed, Around(Convert.FromHexString(block), count, codec));
     }
 
     [Theory]
@@ -219,7 +281,8 @@ public class BatchValidatorTests
     [InlineData("100000000101020000", 1)]
     public void Well_formed_counterparts_are_accepted_in_every_codec(string block, int count)
     {
-        foreach (var codec in Codecs) Accepted(Around(Convert.FromHexString(block), count, codec), Rules);
+        foreach (var codec in Codecs)
+            Accepted(Around(Convert.FromHexString(block), count, codec), Rules);
     }
 
     [Fact]
@@ -227,8 +290,16 @@ public class BatchValidatorTests
     {
         foreach (var codec in Codecs)
         {
-            Refused(BatchValidationResult.OffsetDeltaNotSequential, Around(Convert.FromHexString("0c0000000101000c000004010100"), 2, codec), index: 1);
-            Refused(BatchValidationResult.OffsetDeltaNotSequential, Around(Convert.FromHexString("0c000002010100"), 1, codec), index: 0);
+            Refused(
+                BatchValidationResult.OffsetDeltaNotSequential,
+                Around(Convert.FromHexString("0c0000000101000c000004010100"), 2, codec),
+                index: 1
+            );
+            Refused(
+                BatchValidationResult.OffsetDeltaNotSequential,
+                Around(Convert.FromHexString("0c000002010100"), 1, codec),
+                index: 0
+            );
         }
     }
 
@@ -254,8 +325,10 @@ public class BatchValidatorTests
         var batch = Build([new(T, null, [1], []), new(T + distance, null, [1], [])]);
         var rules = Rules with { TimestampBeforeMaxMs = 100, TimestampAfterMaxMs = 50 };
 
-        if (accepted) Accepted(batch, rules);
-        else Refused(BatchValidationResult.TimestampOutOfRange, batch, rules, index: 1);
+        if (accepted)
+            Accepted(batch, rules);
+        else
+            Refused(BatchValidationResult.TimestampOutOfRange, batch, rules, index: 1);
         Accepted(batch, rules with { TimestampType = TimestampType.LogAppendTime });
     }
 
@@ -264,7 +337,10 @@ public class BatchValidatorTests
     {
         var batch = Build([new(-1, null, [1], [])]);
 
-        Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(batch, Rules with { TimestampBeforeMaxMs = 5 }, out var summary));
+        Assert.Equal(
+            BatchValidationResult.Valid,
+            BatchValidator.Validate(batch, Rules with { TimestampBeforeMaxMs = 5 }, out var summary)
+        );
         Assert.Equal((-1, false), (summary.MaxTimestamp, summary.MaxTimestampNeedsRepair));
     }
 
@@ -272,7 +348,12 @@ public class BatchValidatorTests
     public void Timestamp_that_overflows_is_refused_and_extreme_bounds_do_not_overflow()
     {
         var batch = Changed(Three(), (b, _) => BinaryPrimitives.WriteInt64BigEndian(b[27..], long.MaxValue - 5));
-        var rules = Rules with { NowMs = long.MaxValue - 6, TimestampBeforeMaxMs = long.MaxValue, TimestampAfterMaxMs = long.MaxValue };
+        var rules = Rules with
+        {
+            NowMs = long.MaxValue - 6,
+            TimestampBeforeMaxMs = long.MaxValue,
+            TimestampAfterMaxMs = long.MaxValue,
+        };
 
         Refused(BatchValidationResult.TimestampOutOfRange, batch, rules, index: 1);
         Accepted(Build([new(long.MaxValue, null, null, [])]), rules);
@@ -284,7 +365,10 @@ public class BatchValidatorTests
         var rules = Rules with { TimestampType = TimestampType.LogAppendTime, NowMs = T + 1000 };
 
         Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(Three(), rules, out var summary));
-        Assert.Equal((T + 1000, 0, false), (summary.MaxTimestamp, summary.MaxTimestampOffsetDelta, summary.MaxTimestampNeedsRepair));
+        Assert.Equal(
+            (T + 1000, 0, false),
+            (summary.MaxTimestamp, summary.MaxTimestampOffsetDelta, summary.MaxTimestampNeedsRepair)
+        );
     }
 
     [Fact]
@@ -296,7 +380,8 @@ public class BatchValidatorTests
 
         var allocated = Allocations.Of(() =>
         {
-            for (var i = 0; i < 100; i++) BatchValidator.Validate(batch, rules, out _);
+            for (var i = 0; i < 100; i++)
+                BatchValidator.Validate(batch, rules, out _);
         });
 
         Assert.Equal(0, allocated);
@@ -305,7 +390,13 @@ public class BatchValidatorTests
     [Fact]
     public void Every_record_to_blame_is_listed_up_to_a_bound_and_all_are_counted()
     {
-        Row[] rows = [new(T, null, [1], []), new(T, [1], [1], []), new(T - 200, [1], [1], []), new(T - 200, null, [1], [])];
+        Row[] rows =
+        [
+            new(T, null, [1], []),
+            new(T, [1], [1], []),
+            new(T - 200, [1], [1], []),
+            new(T - 200, null, [1], []),
+        ];
         var rules = Rules with { RequireKeys = true, TimestampBeforeMaxMs = 100 };
         foreach (var codec in Codecs)
         {
@@ -315,10 +406,12 @@ public class BatchValidatorTests
             Assert.Equal((3, 3), (count, countOfTwo));
             Assert.Equal(
                 [
-                    new(0, BatchValidationResult.KeyMissing, T), new(2, BatchValidationResult.TimestampOutOfRange, T - 200),
+                    new(0, BatchValidationResult.KeyMissing, T),
+                    new(2, BatchValidationResult.TimestampOutOfRange, T - 200),
                     new(3, BatchValidationResult.KeyMissing, T - 200),
                 ],
-                all);
+                all
+            );
             Assert.Equal(all.Take(2), two);
         }
     }
@@ -327,7 +420,10 @@ public class BatchValidatorTests
     public void Every_result_has_its_own_explanation()
     {
         var batch = Three();
-        string[] explanations = [.. Enum.GetValues<BatchValidationResult>().Select(result => BatchExplanation.Of(result, batch, Rules))];
+        string[] explanations =
+        [
+            .. Enum.GetValues<BatchValidationResult>().Select(result => BatchExplanation.Of(result, batch, Rules)),
+        ];
 
         Assert.Equal(explanations.Length, explanations.Distinct().Count());
         Assert.DoesNotContain("The batch was rejected.", explanations);
@@ -342,22 +438,28 @@ public class BatchValidatorTests
         Assert.Equal(BatchValidationResult.TooLarge, BatchValidator.Validate(batch, rules, out _));
         Assert.Equal(
             $"The record batch has {batch.Length} bytes; the topic accepts at most 80 (max.message.bytes).",
-            BatchExplanation.Of(BatchValidationResult.TooLarge, batch, rules));
+            BatchExplanation.Of(BatchValidationResult.TooLarge, batch, rules)
+        );
     }
 
-    private static byte[] WithAttribute(int bits) => Changed(
-        Three(), (b, _) => BinaryPrimitives.WriteInt16BigEndian(b[21..], unchecked((short)bits)));
+    private static byte[] WithAttribute(int bits) =>
+        Changed(Three(), (b, _) => BinaryPrimitives.WriteInt16BigEndian(b[21..], unchecked((short)bits)));
 
     private static byte[] WithCount(byte[] batch, int count, int lastOffsetDelta) => Changed(batch, (b, _) =>
-    {
-        BinaryPrimitives.WriteInt32BigEndian(b[57..], count);
-        BinaryPrimitives.WriteInt32BigEndian(b[23..], lastOffsetDelta);
-    });
+        {
+            BinaryPrimitives.WriteInt32BigEndian(b[57..], count);
+            BinaryPrimitives.WriteInt32BigEndian(b[23..], lastOffsetDelta);
+        });
 
     private static void Accepted(byte[] batch, BatchValidationRules rules) =>
         Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(batch, rules, out _));
 
-    private static void Refused(BatchValidationResult expected, byte[] batch, BatchValidationRules? rules = null, int index = -1)
+    private static void Refused(
+        BatchValidationResult expected,
+        byte[] batch,
+        BatchValidationRules? rules = null,
+        int index = -1
+    )
     {
         Assert.Equal(expected, BatchValidator.Validate(batch, rules ?? Rules, out var summary));
         Assert.Equal(index, summary.FaultyRecordIndex);

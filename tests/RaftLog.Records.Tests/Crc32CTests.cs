@@ -31,28 +31,35 @@ public class Crc32CTests
     public void Any_start_length_and_seed_agree_with_the_bitwise_reference()
     {
         var bytes = Noise(40_000);
-        Gen.Select(Gen.Int[0, 64], Gen.Int[0, 20_000], Gen.UInt).ForAll(
-            (start, length, seed) => Crc32C.Append(seed, bytes.AsSpan(start, length)) == Reference(seed, bytes.AsSpan(start, length)),
-            runs: 300);
+        Gen.Select(Gen.Int[0, 64], Gen.Int[0, 20_000], Gen.UInt)
+            .ForAll(
+                (start, length, seed) =>
+                    Crc32C.Append(seed, bytes.AsSpan(start, length)) == Reference(seed, bytes.AsSpan(start, length)),
+                runs: 300
+            );
     }
 
     [Fact]
     public void Crc_of_two_parts_is_the_second_seeded_with_the_first()
     {
         var bytes = Noise(9000);
-        Gen.Int[0, 9000].ForAll(cut =>
-            Crc32C.Append(Crc32C.Compute(bytes.AsSpan(0, cut)), bytes.AsSpan(cut)) == Crc32C.Compute(bytes));
+        Gen.Int[0, 9000]
+            .ForAll(cut =>
+                Crc32C.Append(Crc32C.Compute(bytes.AsSpan(0, cut)), bytes.AsSpan(cut)) == Crc32C.Compute(bytes)
+            );
     }
 
     [Fact]
     public void Crc_of_a_sequence_is_that_of_its_bytes()
     {
         var bytes = Noise(6000);
-        Gen.Int[0, 6000].Array[0, 6].ForAll(cuts =>
-        {
-            Array.Sort(cuts);
-            return Crc32C.Compute(Sequence(bytes, cuts)) == Crc32C.Compute(bytes);
-        });
+        Gen.Int[0, 6000]
+            .Array[0, 6]
+            .ForAll(cuts =>
+            {
+                Array.Sort(cuts);
+                return Crc32C.Compute(Sequence(bytes, cuts)) == Crc32C.Compute(bytes);
+            });
     }
 
     [Fact]
@@ -90,7 +97,8 @@ public class Crc32CTests
         foreach (var b in bytes)
         {
             crc ^= b;
-            for (var bit = 0; bit < 8; bit++) crc = (crc & 1) == 0 ? crc >> 1 : (crc >> 1) ^ 0x82F63B78;
+            for (var bit = 0; bit < 8; bit++)
+                crc = (crc & 1) == 0 ? crc >> 1 : (crc >> 1) ^ 0x82F63B78;
         }
 
         return ~crc;
@@ -117,7 +125,8 @@ public class Crc32CTests
         public Segment(ReadOnlyMemory<byte> memory, Segment? previous)
         {
             Memory = memory;
-            if (previous is null) return;
+            if (previous is null)
+                return;
             previous.Next = this;
             RunningIndex = previous.RunningIndex + previous.Memory.Length;
         }

@@ -7,12 +7,12 @@ namespace RaftLog.Records.Tests;
 public class GoldenBatchTests
 {
     private const string AsSent =
-        "00000000000000000000004fffffffff026a650b8f0000000000010000018bcfe568000000018bcfe56805ffffffffffffffffffffffffffff" +
-        "0000000222000000046b310a68656c6c6f020268027816000a02010a776f726c6400";
+        "00000000000000000000004fffffffff026a650b8f0000000000010000018bcfe568000000018bcfe56805ffffffffffffffffffffffffffff"
+        + "0000000222000000046b310a68656c6c6f020268027816000a02010a776f726c6400";
 
     private const string CommitMarker =
-        "00000000000003ea00000042000000070269c199240030000000000000018bcfe568090000018bcfe568090000000000000fa00002ffffffff" +
-        "000000012000000008000000010c00000000000300";
+        "00000000000003ea00000042000000070269c199240030000000000000018bcfe568090000018bcfe568090000000000000fa00002ffffffff"
+        + "000000012000000008000000010c00000000000300";
 
     [Fact]
     public void Builder_writes_the_batch_byte_for_byte()
@@ -31,9 +31,7 @@ public class GoldenBatchTests
         var (fault, rows) = Read(Convert.FromHexString(AsSent));
 
         Assert.Equal(RecordFault.None, fault);
-        Assert.Equal(
-            [$"{T} '6B31' '68656C6C6F' h='78'", $"{T + 5} null '776F726C64' "],
-            rows.Select(r => r.Text));
+        Assert.Equal([$"{T} '6B31' '68656C6C6F' h='78'", $"{T + 5} null '776F726C64' "], rows.Select(r => r.Text));
         Assert.Equal([0, 1], rows.Select(r => r.OffsetDelta));
     }
 
@@ -43,7 +41,10 @@ public class GoldenBatchTests
         var result = BatchValidator.Validate(Convert.FromHexString(AsSent), Rules, out var summary);
 
         Assert.Equal(BatchValidationResult.Valid, result);
-        Assert.Equal((2, 1, T + 5, 1), (summary.RecordsCount, summary.LastOffsetDelta, summary.MaxTimestamp, summary.MaxTimestampOffsetDelta));
+        Assert.Equal(
+            (2, 1, T + 5, 1),
+            (summary.RecordsCount, summary.LastOffsetDelta, summary.MaxTimestamp, summary.MaxTimestampOffsetDelta)
+        );
         Assert.False(summary.MaxTimestampNeedsRepair);
         Assert.Equal(-1, summary.ProducerId);
     }
@@ -97,12 +98,20 @@ public class GoldenBatchTests
 
     [Fact]
     public void Snappy_block_starts_with_the_sixteen_bytes_that_kafka_python_compares() =>
-        Assert.Equal("82534e4150505900" + "00000001" + "00000001", Hex(Compressed(CompressionCodec.Snappy, [1, 2, 3]).AsSpan(0, 16)));
+        Assert.Equal(
+            "82534e4150505900" + "00000001" + "00000001",
+            Hex(Compressed(CompressionCodec.Snappy, [1, 2, 3]).AsSpan(0, 16))
+        );
 
     [Fact]
     public void Sequence_numbers_wrap_to_zero_after_the_largest_int()
     {
-        var options = new RecordBatchOptions { ProducerId = 1, ProducerEpoch = 0, BaseSequence = int.MaxValue - 1 };
+        var options = new RecordBatchOptions
+        {
+            ProducerId = 1,
+            ProducerEpoch = 0,
+            BaseSequence = int.MaxValue - 1,
+        };
 
         Assert.Equal(0, new RecordBatchHeader(Three(options: options)).LastSequence);
     }

@@ -6,7 +6,9 @@ using static RaftLog.Records.Tests.Samples;
 
 namespace RaftLog.Records.Tests;
 
-/// <summary>What Kafka's Java client reads of the LZ4 frame format, each case tried against Kafka's own broker.</summary>
+/// <summary>
+/// What Kafka's Java client reads of the LZ4 frame format, each case tried against Kafka's own broker.
+/// </summary>
 public class Lz4FramingTests
 {
     private const byte Independent = 0x60;
@@ -48,7 +50,8 @@ public class Lz4FramingTests
         var frame = Frame(Independent | 0x1C, 0x40, [1, 2, 3], [4]);
 
         Assert.True(Lz4Framing.IsJavaCompatible(frame));
-        for (var cut = 0; cut < frame.Length; cut++) Assert.False(Lz4Framing.IsJavaCompatible(frame.AsSpan(0, cut)));
+        for (var cut = 0; cut < frame.Length; cut++)
+            Assert.False(Lz4Framing.IsJavaCompatible(frame.AsSpan(0, cut)));
         Assert.False(Lz4Framing.IsJavaCompatible([.. frame, 0]));
         Assert.False(Lz4Framing.IsJavaCompatible([.. frame, .. frame]));
     }
@@ -87,7 +90,9 @@ public class Lz4FramingTests
     {
         var plain = Three();
         var settings = new LZ4EncoderSettings { ChainBlocks = true };
-        var frame = LZ4Frame.Encode(plain.AsSpan(RecordBatchHeader.Bytes), new System.Buffers.ArrayBufferWriter<byte>(), settings).WrittenSpan;
+        var frame = LZ4Frame
+            .Encode(plain.AsSpan(RecordBatchHeader.Bytes), new System.Buffers.ArrayBufferWriter<byte>(), settings)
+            .WrittenSpan;
         byte[] batch = [.. plain.AsSpan(0, RecordBatchHeader.Bytes), .. frame];
         BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(21), (short)CompressionCodec.Lz4);
         RecordBatch.Seal(batch);
@@ -101,18 +106,22 @@ public class Lz4FramingTests
     private static byte[] Frame(byte flags, byte blockSize, params byte[][] blocks)
     {
         var frame = new List<byte> { 0x04, 0x22, 0x4D, 0x18, flags, blockSize };
-        if ((flags & 0x08) != 0) frame.AddRange(new byte[8]);
-        if ((flags & 0x01) != 0) frame.AddRange(new byte[4]);
+        if ((flags & 0x08) != 0)
+            frame.AddRange(new byte[8]);
+        if ((flags & 0x01) != 0)
+            frame.AddRange(new byte[4]);
         frame.Add((byte)(XXH32.DigestOf(frame.ToArray().AsSpan(4)) >> 8));
         foreach (var block in blocks)
         {
             frame.AddRange(BitConverter.GetBytes(0x8000_0000 | (uint)block.Length));
             frame.AddRange(block);
-            if ((flags & 0x10) != 0) frame.AddRange(new byte[4]);
+            if ((flags & 0x10) != 0)
+                frame.AddRange(new byte[4]);
         }
 
         frame.AddRange(new byte[4]);
-        if ((flags & 0x04) != 0) frame.AddRange(new byte[4]);
+        if ((flags & 0x04) != 0)
+            frame.AddRange(new byte[4]);
         return [.. frame];
     }
 }

@@ -9,23 +9,28 @@ namespace RaftLog.Records.Tests;
 public class RecordBatchTests
 {
     [Fact]
-    public void Any_records_come_back_through_every_codec() => Rows.ForAll(
-        rows =>
-        {
-            foreach (var codec in Codecs)
+    public void Any_records_come_back_through_every_codec() =>
+        Rows.ForAll(
+            rows =>
             {
-                var batch = Build(rows, codec);
-                var (fault, read) = Read(batch);
-                Assert.Equal(RecordFault.None, fault);
-                Assert.Equal(rows.Select(r => r.Text), read.Select(r => r.Text));
-                Assert.Equal(Enumerable.Range(0, rows.Length), read.Select(r => r.OffsetDelta));
-                Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(batch, Rules, out var summary));
-                Assert.Equal(rows.Max(r => r.Timestamp), summary.MaxTimestamp);
-                Assert.Equal(Array.FindIndex(rows, r => r.Timestamp == summary.MaxTimestamp), summary.MaxTimestampOffsetDelta);
-                Assert.False(summary.MaxTimestampNeedsRepair);
-            }
-        },
-        runs: 60);
+                foreach (var codec in Codecs)
+                {
+                    var batch = Build(rows, codec);
+                    var (fault, read) = Read(batch);
+                    Assert.Equal(RecordFault.None, fault);
+                    Assert.Equal(rows.Select(r => r.Text), read.Select(r => r.Text));
+                    Assert.Equal(Enumerable.Range(0, rows.Length), read.Select(r => r.OffsetDelta));
+                    Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(batch, Rules, out var summary));
+                    Assert.Equal(rows.Max(r => r.Timestamp), summary.MaxTimestamp);
+                    Assert.Equal(
+                        Array.FindIndex(rows, r => r.Timestamp == summary.MaxTimestamp),
+                        summary.MaxTimestampOffsetDelta
+                    );
+                    Assert.False(summary.MaxTimestampNeedsRepair);
+                }
+            },
+            runs: 60
+        );
 
     [Fact]
     public void Frames_are_found_one_after_the_other_and_a_cut_one_needs_more_data()
@@ -85,7 +90,10 @@ public class RecordBatchTests
         foreach (var batch in Codecs.Select(c => Three(c)))
         {
             for (var cut = 1; cut < batch.Length; cut++)
-                Assert.Equal(BatchValidationResult.Truncated, BatchValidator.Validate(batch.AsSpan(0, cut), Rules, out _));
+                Assert.Equal(
+                    BatchValidationResult.Truncated,
+                    BatchValidator.Validate(batch.AsSpan(0, cut), Rules, out _)
+                );
         }
     }
 
@@ -104,7 +112,9 @@ public class RecordBatchTests
                     < 8 => [BatchValidationResult.BaseOffsetNotZero],
                     < 12 =>
                     [
-                        BatchValidationResult.Truncated, BatchValidationResult.MoreThanOneBatch, BatchValidationResult.TooLarge,
+                        BatchValidationResult.Truncated,
+                        BatchValidationResult.MoreThanOneBatch,
+                        BatchValidationResult.TooLarge,
                         BatchValidationResult.LengthInvalid,
                     ],
                     < 16 => [BatchValidationResult.Valid],
@@ -141,7 +151,10 @@ public class RecordBatchTests
         RecordBatch.StampProducer(batch, 9, 2, 5);
 
         var header = new RecordBatchHeader(batch);
-        Assert.Equal((9L, (short)2, 5, 7), (header.ProducerId, header.ProducerEpoch, header.BaseSequence, header.LastSequence));
+        Assert.Equal(
+            (9L, (short)2, 5, 7),
+            (header.ProducerId, header.ProducerEpoch, header.BaseSequence, header.LastSequence)
+        );
         Assert.True(RecordBatch.HasValidCrc(batch));
         Assert.Equal(before[57..], batch[57..]);
     }
@@ -161,13 +174,22 @@ public class RecordBatchTests
     [Fact]
     public void Recompression_keeps_records_and_header_whatever_the_codecs()
     {
-        var options = new RecordBatchOptions { ProducerId = 9, ProducerEpoch = 1, BaseSequence = 5, IsTransactional = true };
+        var options = new RecordBatchOptions
+        {
+            ProducerId = 9,
+            ProducerEpoch = 1,
+            BaseSequence = 5,
+            IsTransactional = true,
+        };
         var pool = new PayloadPool(poisonOnReturn: true);
         foreach (var from in Codecs)
         {
             foreach (var to in Codecs)
             {
-                Assert.Equal(RecordFault.None, RecordBatch.Recompress(Three(from, options), to, null, Cap, pool, out var recompressed));
+                Assert.Equal(
+                    RecordFault.None,
+                    RecordBatch.Recompress(Three(from, options), to, null, Cap, pool, out var recompressed)
+                );
                 Assert.Equal(Three(to, options), recompressed!.Span);
                 recompressed.Release();
             }
@@ -180,8 +202,14 @@ public class RecordBatchTests
         var garbage = Changed(Three(CompressionCodec.Zstd), (b, _) => b[61..].Fill(0x55));
         var writer = new ArrayBufferWriter<byte>();
 
-        Assert.Equal(RecordFault.CompressionInvalid, RecordBatch.Recompress(garbage, CompressionCodec.Lz4, null, Cap, writer));
-        Assert.Equal(RecordFault.DecompressedTooLarge, RecordBatch.Recompress(Three(CompressionCodec.Gzip), CompressionCodec.Lz4, null, 5, writer));
+        Assert.Equal(
+            RecordFault.CompressionInvalid,
+            RecordBatch.Recompress(garbage, CompressionCodec.Lz4, null, Cap, writer)
+        );
+        Assert.Equal(
+            RecordFault.DecompressedTooLarge,
+            RecordBatch.Recompress(Three(CompressionCodec.Gzip), CompressionCodec.Lz4, null, 5, writer)
+        );
         Assert.Equal(0, writer.WrittenCount);
     }
 
@@ -195,7 +223,16 @@ public class RecordBatchTests
         var batch = builder.Append(T, NullableBytes.Null, "c"u8).ToArray();
 
         var header = new RecordBatchHeader(batch);
-        Assert.Equal((3, 1, 0, T, T), (header.BaseOffset.Value, header.RecordsCount, header.LastOffsetDelta, header.BaseTimestamp, header.MaxTimestamp));
+        Assert.Equal(
+            (3, 1, 0, T, T),
+            (
+                header.BaseOffset.Value,
+                header.RecordsCount,
+                header.LastOffsetDelta,
+                header.BaseTimestamp,
+                header.MaxTimestamp
+            )
+        );
         Assert.Single(Read(batch).Rows);
     }
 
@@ -249,6 +286,7 @@ public class RecordBatchTests
         Assert.Equal(2, Read(leaderChange).Rows[0].Key![3]);
         Assert.False(ControlBatch.TryRead(leaderChange, out _));
         Assert.False(ControlBatch.TryRead(Three(), out _));
-        for (var cut = 61; cut < marker.Length; cut++) Assert.False(ControlBatch.TryRead(marker.AsSpan(0, cut), out _));
+        for (var cut = 61; cut < marker.Length; cut++)
+            Assert.False(ControlBatch.TryRead(marker.AsSpan(0, cut), out _));
     }
 }

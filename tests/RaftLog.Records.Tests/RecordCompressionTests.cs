@@ -12,18 +12,21 @@ public class RecordCompressionTests
     private const int MiB = 1 << 20;
 
     [Fact]
-    public void Bytes_of_any_size_come_back_from_every_codec() => Gen.Select(Gen.Int[0, 300_000], Gen.Int[1, 255], Gen.Int).ForAll(
-        (length, variety, seed) =>
-        {
-            var bytes = Noise(length, variety, seed);
-            foreach (var codec in Codecs)
-            {
-                var (fault, read) = Decompressed(codec, Compressed(codec, bytes), Math.Max(length, 1));
-                Assert.Equal(RecordFault.None, fault);
-                Assert.True(read.AsSpan().SequenceEqual(bytes), $"{codec}, {length} bytes");
-            }
-        },
-        runs: 40);
+    public void Bytes_of_any_size_come_back_from_every_codec() =>
+        Gen.Select(Gen.Int[0, 300_000], Gen.Int[1, 255], Gen.Int)
+            .ForAll(
+                (length, variety, seed) =>
+                {
+                    var bytes = Noise(length, variety, seed);
+                    foreach (var codec in Codecs)
+                    {
+                        var (fault, read) = Decompressed(codec, Compressed(codec, bytes), Math.Max(length, 1));
+                        Assert.Equal(RecordFault.None, fault);
+                        Assert.True(read.AsSpan().SequenceEqual(bytes), $"{codec}, {length} bytes");
+                    }
+                },
+                runs: 40
+            );
 
     [Fact]
     public void Every_level_and_any_beyond_the_bounds_can_be_read()
@@ -42,7 +45,14 @@ public class RecordCompressionTests
         var random = new Random(5);
         var words = Enumerable.Range(0, 400).Select(i => Noise(3 + (i % 9), 26, i)).ToArray();
         var bytes = Enumerable.Range(0, 20_000).SelectMany(_ => words[random.Next(1 + random.Next(400))]).ToArray();
-        foreach (var (codec, low, high) in new[] { (CompressionCodec.Gzip, 1, 9), (CompressionCodec.Lz4, 1, 12), (CompressionCodec.Zstd, 1, 19) })
+        foreach (
+            var (codec, low, high) in new[]
+            {
+                (CompressionCodec.Gzip, 1, 9),
+                (CompressionCodec.Lz4, 1, 12),
+                (CompressionCodec.Zstd, 1, 19),
+            }
+        )
             Assert.True(Compressed(codec, bytes, high).Length < Compressed(codec, bytes, low).Length, codec.ToString());
     }
 
@@ -80,14 +90,22 @@ public class RecordCompressionTests
     [InlineData("82534e415050590000000001000000017fffffff00")]
     [InlineData("82534e4150505900000000010000000100000002ff")]
     public void Snappy_framing_that_is_broken_is_invalid(string hex) =>
-        Assert.Equal(RecordFault.CompressionInvalid, Decompressed(CompressionCodec.Snappy, Convert.FromHexString(hex)).Fault);
+        Assert.Equal(
+            RecordFault.CompressionInvalid,
+            Decompressed(CompressionCodec.Snappy, Convert.FromHexString(hex)).Fault
+        );
 
     [Fact]
     public void Snappy_block_that_announces_more_than_it_can_hold_costs_nothing()
     {
         byte[] liar = [0xFF, 0xFF, 0xFF, 0x7F, 0x00, 0x61, 0xFE, 0x01, 0x00];
 
-        var allocated = Allocated(() => Assert.Equal(RecordFault.CompressionInvalid, Decompressed(CompressionCodec.Snappy, liar, int.MaxValue).Fault));
+        var allocated = Allocated(() =>
+            Assert.Equal(
+                RecordFault.CompressionInvalid,
+                Decompressed(CompressionCodec.Snappy, liar, int.MaxValue).Fault
+            )
+        );
 
         Assert.InRange(allocated, 0, 256 * 1024);
     }
@@ -99,7 +117,10 @@ public class RecordCompressionTests
         foreach (var codec in RealCodecs)
         {
             var once = Compressed(codec, bytes);
-            Assert.Equal((byte[])[.. bytes, .. bytes, .. bytes], Decompressed(codec, [.. once, .. once, .. once]).Bytes);
+            Assert.Equal(
+                (byte[])[.. bytes, .. bytes, .. bytes],
+                Decompressed(codec, [.. once, .. once, .. once]).Bytes
+            );
         }
     }
 
@@ -127,10 +148,18 @@ public class RecordCompressionTests
         {
             foreach (var checksums in new[] { false, true })
             {
-                var settings = new LZ4EncoderSettings { ChainBlocks = chained, ContentChecksum = checksums, BlockChecksum = checksums };
-                var frame = LZ4Frame.Encode(bytes.AsSpan(), new System.Buffers.ArrayBufferWriter<byte>(), settings).WrittenSpan.ToArray();
+                var settings = new LZ4EncoderSettings
+                {
+                    ChainBlocks = chained,
+                    ContentChecksum = checksums,
+                    BlockChecksum = checksums,
+                };
+                var frame = LZ4Frame
+                    .Encode(bytes.AsSpan(), new System.Buffers.ArrayBufferWriter<byte>(), settings)
+                    .WrittenSpan.ToArray();
                 Assert.Equal(bytes, Decompressed(CompressionCodec.Lz4, frame).Bytes);
-                if (!checksums) continue;
+                if (!checksums)
+                    continue;
                 frame[^1] ^= 1;
                 Assert.Equal(RecordFault.CompressionInvalid, Decompressed(CompressionCodec.Lz4, frame).Fault);
             }
@@ -180,14 +209,16 @@ public class RecordCompressionTests
     public void Bomb_stops_at_the_cap_with_bounded_memory()
     {
         var zeros = new byte[48 * MiB];
-        foreach (var (name, codec, bomb) in new[]
-        {
-            ("gzip", CompressionCodec.Gzip, Compressed(CompressionCodec.Gzip, zeros)),
-            ("xerial", CompressionCodec.Snappy, Compressed(CompressionCodec.Snappy, zeros)),
-            ("raw snappy", CompressionCodec.Snappy, Snappy.CompressToArray(zeros)),
-            ("lz4", CompressionCodec.Lz4, Compressed(CompressionCodec.Lz4, zeros)),
-            ("zstd", CompressionCodec.Zstd, Compressed(CompressionCodec.Zstd, zeros)),
-        })
+        foreach (
+            var (name, codec, bomb) in new[]
+            {
+                ("gzip", CompressionCodec.Gzip, Compressed(CompressionCodec.Gzip, zeros)),
+                ("xerial", CompressionCodec.Snappy, Compressed(CompressionCodec.Snappy, zeros)),
+                ("raw snappy", CompressionCodec.Snappy, Snappy.CompressToArray(zeros)),
+                ("lz4", CompressionCodec.Lz4, Compressed(CompressionCodec.Lz4, zeros)),
+                ("zstd", CompressionCodec.Zstd, Compressed(CompressionCodec.Zstd, zeros)),
+            }
+        )
         {
             var batch = new byte[RecordBatchHeader.Bytes + bomb.Length];
             Three().AsSpan(0, RecordBatchHeader.Bytes).CopyTo(batch);
@@ -200,7 +231,9 @@ public class RecordCompressionTests
 
             // A block of zeros is records of length 0, so this one is refused at the first of them, whatever follows.
             var rules = Rules with { DecompressedBytesMax = MiB, BatchBytesMax = int.MaxValue };
-            var allocated = Allocated(() => Assert.NotEqual(BatchValidationResult.Valid, BatchValidator.Validate(batch, rules, out _)));
+            var allocated = Allocated(() =>
+                Assert.NotEqual(BatchValidationResult.Valid, BatchValidator.Validate(batch, rules, out _))
+            );
             Assert.True(allocated < MiB, $"{name}: {allocated} bytes");
         }
     }
@@ -211,12 +244,22 @@ public class RecordCompressionTests
         var bomb = Build([new(T, null, new byte[48 * MiB], [])]);
         foreach (var codec in RealCodecs)
         {
-            Assert.Equal(RecordFault.None, RecordBatch.Recompress(bomb, codec, null, 64 * MiB, new Primitives.PayloadPool(), out var batch));
+            Assert.Equal(
+                RecordFault.None,
+                RecordBatch.Recompress(bomb, codec, null, 64 * MiB, new Primitives.PayloadPool(), out var batch)
+            );
             var rules = Rules with { BatchBytesMax = int.MaxValue, DecompressedBytesMax = 8 * MiB };
-            var allocated = Allocated(() => Assert.Equal(
-                BatchValidationResult.DecompressedTooLarge, BatchValidator.Validate(batch!.Span, rules, out _)));
+            var allocated = Allocated(() =>
+                Assert.Equal(
+                    BatchValidationResult.DecompressedTooLarge,
+                    BatchValidator.Validate(batch!.Span, rules, out _)
+                )
+            );
             Assert.True(allocated < MiB, $"{codec}: {allocated} bytes");
-            Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(batch!.Span, rules with { DecompressedBytesMax = 64 * MiB }, out _));
+            Assert.Equal(
+                BatchValidationResult.Valid,
+                BatchValidator.Validate(batch!.Span, rules with { DecompressedBytesMax = 64 * MiB }, out _)
+            );
         }
     }
 
@@ -260,7 +303,9 @@ public class RecordCompressionTests
             var block = Mutate(seeds[round % seeds.Length], random);
             sink.Bytes = 0;
             var fault = RecordCompression.Decompress(codec, block, sink, cap);
-            Assert.True(fault is RecordFault.None or RecordFault.CompressionInvalid or RecordFault.DecompressedTooLarge);
+            Assert.True(
+                fault is RecordFault.None or RecordFault.CompressionInvalid or RecordFault.DecompressedTooLarge
+            );
             Assert.InRange(sink.Bytes, 0, cap);
         }
     }
@@ -275,9 +320,12 @@ public class RecordCompressionTests
             Compressed(codec, Noise(200, 255, 3)),
             Compressed(codec, new byte[100_000]),
         };
-        if (codec == CompressionCodec.Snappy) seeds.AddRange([Snappy.CompressToArray(Noise(15, 2, 4)), Snappy.CompressToArray(Noise(900, 2, 5))]);
-        if (codec == CompressionCodec.Lz4) seeds.AddRange([Lz4WithContentSize(3), Lz4Chained()]);
-        if (codec == CompressionCodec.Zstd) seeds.AddRange([ZstdRaw(20), ZstdRaw(27)]);
+        if (codec == CompressionCodec.Snappy)
+            seeds.AddRange([Snappy.CompressToArray(Noise(15, 2, 4)), Snappy.CompressToArray(Noise(900, 2, 5))]);
+        if (codec == CompressionCodec.Lz4)
+            seeds.AddRange([Lz4WithContentSize(3), Lz4Chained()]);
+        if (codec == CompressionCodec.Zstd)
+            seeds.AddRange([ZstdRaw(20), ZstdRaw(27)]);
         return [.. seeds];
     }
 
@@ -309,14 +357,15 @@ public class RecordCompressionTests
     {
         var random = new Random(seed);
         var bytes = new byte[length];
-        for (var i = 0; i < length; i++) bytes[i] = (byte)random.Next(variety);
+        for (var i = 0; i < length; i++)
+            bytes[i] = (byte)random.Next(variety);
         return bytes;
     }
 
     private static List<byte[]> BlocksOf(byte[] framed)
     {
         var blocks = new List<byte[]>();
-        for (var at = 16; at < framed.Length;)
+        for (var at = 16; at < framed.Length; )
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(framed.AsSpan(at));
             blocks.Add(framed[(at + 4)..(at + 4 + length)]);
@@ -341,8 +390,14 @@ public class RecordCompressionTests
         return frame;
     }
 
-    private static byte[] Lz4Chained() => LZ4Frame.Encode(
-        Noise(70_000, 2, 6).AsSpan(), new System.Buffers.ArrayBufferWriter<byte>(), new LZ4EncoderSettings { ChainBlocks = true }).WrittenSpan.ToArray();
+    private static byte[] Lz4Chained() =>
+        LZ4Frame
+            .Encode(
+                Noise(70_000, 2, 6).AsSpan(),
+                new System.Buffers.ArrayBufferWriter<byte>(),
+                new LZ4EncoderSettings { ChainBlocks = true }
+            )
+            .WrittenSpan.ToArray();
 
     /// <summary>A frame with a window descriptor, no content size, and one raw block of one byte.</summary>
     private static byte[] ZstdRaw(int windowLog) =>

@@ -5,8 +5,8 @@ using static RaftLog.Records.Tests.Samples;
 namespace RaftLog.Records.Tests;
 
 /// <summary>
-/// Two parsers read records: one in place, one streaming through a small buffer. Whatever the bytes, they must agree on what is
-/// well-formed and on what every record says.
+/// Two parsers read records: one in place, one streaming through a small buffer. Whatever the bytes, they must agree on
+/// what is well-formed and on what every record says.
 /// </summary>
 public class RecordScannerTests
 {
@@ -15,13 +15,20 @@ public class RecordScannerTests
     {
         var random = new Random(11);
         var sound = Three().AsSpan(61).ToArray();
-        var large = Build([new(T, new byte[90_000], new byte[70_000], [new("h", new byte[66_000])]), new(T, [1], [2], [])]).AsSpan(61).ToArray();
+        var large = Build([
+                new(T, new byte[90_000], new byte[70_000], [new("h", new byte[66_000])]),
+                new(T, [1], [2], []),
+            ])
+            .AsSpan(61)
+            .ToArray();
         for (var round = 0; round < RandomRuns.Scale(2000); round++)
         {
             var isLarge = round % 50 == 0;
             var block = (byte[])(isLarge ? large : sound).Clone();
-            for (var i = random.Next(1, 4); i > 0; i--) block[Position(random, block.Length)] = (byte)random.Next(256);
-            if (random.Next(4) == 0) block = block[..random.Next(block.Length)];
+            for (var i = random.Next(1, 4); i > 0; i--)
+                block[Position(random, block.Length)] = (byte)random.Next(256);
+            if (random.Next(4) == 0)
+                block = block[..random.Next(block.Length)];
             var count = (isLarge ? 2 : 3) + random.Next(-1, 2);
             var codec = Codecs[round % 5];
             Assert.Equal(InPlace(block, count), Streamed(Around(block, count, codec)));
@@ -29,18 +36,46 @@ public class RecordScannerTests
 
         // The fields of the large records lie at its ends, where a mutation means something.
         static int Position(Random random, int length) =>
-            random.Next(2) == 0 ? random.Next(length) : Math.Min(length - 1, random.Next(2) == 0 ? random.Next(24) : length - 1 - random.Next(24));
+            random.Next(2) == 0
+                ? random.Next(length)
+                : Math.Min(length - 1, random.Next(2) == 0 ? random.Next(24) : length - 1 - random.Next(24));
     }
 
     [Fact]
     public void Records_of_every_size_around_the_buffer_stream_through()
     {
-        int[] sizes = [0, 1, 63, 64, 65_000, 65_500, 65_520, 65_524, 65_525, 65_526, 65_527, 65_528, 65_529, 65_530, 65_531, 65_536, 65_537, 131_072, 300_000];
+        int[] sizes =
+        [
+            0,
+            1,
+            63,
+            64,
+            65_000,
+            65_500,
+            65_520,
+            65_524,
+            65_525,
+            65_526,
+            65_527,
+            65_528,
+            65_529,
+            65_530,
+            65_531,
+            65_536,
+            65_537,
+            131_072,
+            300_000,
+        ];
         foreach (var codec in Codecs)
         {
             foreach (var size in sizes)
             {
-                Row[] rows = [new(T, [1], new byte[30], []), new(T + 1, null, new byte[size], [new("a", new byte[size])]), new(T + 2, new byte[size], null, [])];
+                Row[] rows =
+                [
+                    new(T, [1], new byte[30], []),
+                    new(T + 1, null, new byte[size], [new("a", new byte[size])]),
+                    new(T + 2, new byte[size], null, []),
+                ];
                 var batch = Build(rows, codec);
                 Assert.Equal(InPlace(Build(rows).AsSpan(61), 3), Streamed(batch));
                 Assert.Equal(BatchValidationResult.Valid, BatchValidator.Validate(batch, Rules, out _));
@@ -49,14 +84,19 @@ public class RecordScannerTests
     }
 
     [Fact]
-    public void Any_run_of_records_streams_as_it_reads() => Gen.Int[0, 9000].Array[1, 60].ForAll(
-        sizes =>
-        {
-            var rows = sizes.Select((s, i) => new Row(T + i, null, new byte[s], [])).ToArray();
-            var expected = InPlace(Build(rows).AsSpan(61), rows.Length);
-            foreach (var codec in RealCodecs) Assert.Equal(expected, Streamed(Build(rows, codec)));
-        },
-        runs: 30);
+    public void Any_run_of_records_streams_as_it_reads() =>
+        Gen.Int[0, 9000]
+            .Array[1, 60]
+            .ForAll(
+                sizes =>
+                {
+                    var rows = sizes.Select((s, i) => new Row(T + i, null, new byte[s], [])).ToArray();
+                    var expected = InPlace(Build(rows).AsSpan(61), rows.Length);
+                    foreach (var codec in RealCodecs)
+                        Assert.Equal(expected, Streamed(Build(rows, codec)));
+                },
+                runs: 30
+            );
 
     [Fact]
     public void First_record_at_or_after_a_time_is_found_in_every_codec()
@@ -76,7 +116,13 @@ public class RecordScannerTests
     [Fact]
     public void Earliest_record_with_the_largest_timestamp_is_found_in_every_codec()
     {
-        Row[] rows = [new(T, null, null, []), new(T + 9, null, null, []), new(T + 4, null, null, []), new(T + 9, null, null, [])];
+        Row[] rows =
+        [
+            new(T, null, null, []),
+            new(T + 9, null, null, []),
+            new(T + 4, null, null, []),
+            new(T + 9, null, null, []),
+        ];
         foreach (var codec in Codecs)
         {
             Assert.Equal(RecordFault.None, RecordSearch.FindMaxTimestamp(Build(rows, codec), Cap, out var found));
@@ -103,7 +149,10 @@ public class RecordScannerTests
 
         Assert.Equal(RecordFault.Truncated, RecordSearch.FindMaxTimestamp(malformed, Cap, out var found));
         Assert.Null(found);
-        Assert.Equal(RecordFault.DecompressedTooLarge, RecordSearch.FindFirstAtOrAfter(Three(CompressionCodec.Zstd), T, Offset.Zero, 3, out found));
+        Assert.Equal(
+            RecordFault.DecompressedTooLarge,
+            RecordSearch.FindFirstAtOrAfter(Three(CompressionCodec.Zstd), T, Offset.Zero, 3, out found)
+        );
         Assert.Null(found);
         Assert.Equal(RecordFault.None, RecordSearch.FindMaxTimestamp(emptied, Cap, out found));
         Assert.Null(found);
@@ -120,7 +169,10 @@ public class RecordScannerTests
 
     private static (long, long)? First(byte[] batch, long timestamp, long from = 0)
     {
-        Assert.Equal(RecordFault.None, RecordSearch.FindFirstAtOrAfter(batch, timestamp, new Offset(from), Cap, out var found));
+        Assert.Equal(
+            RecordFault.None,
+            RecordSearch.FindFirstAtOrAfter(batch, timestamp, new Offset(from), Cap, out var found)
+        );
         return found is null ? null : (found.Value.Offset.Value, found.Value.TimestampMs);
     }
 
@@ -128,7 +180,8 @@ public class RecordScannerTests
     {
         var walked = new List<string>();
         var records = new RecordEnumerator(block, count);
-        while (records.MoveNext()) walked.Add($"{records.Current.OffsetDelta}/{records.Current.TimestampDelta}/{records.Current.HasKey}");
+        while (records.MoveNext())
+            walked.Add($"{records.Current.OffsetDelta}/{records.Current.TimestampDelta}/{records.Current.HasKey}");
         return string.Join(' ', walked) + (records.Fault == RecordFault.None ? " ok" : " bad");
     }
 

@@ -18,20 +18,36 @@ internal static class Samples
         Gen.Long[T - 1_000_000, T + 1_000_000],
         Gen.Byte.Array[0, 200].Null(),
         Gen.OneOf(Gen.Byte.Array[0, 300], Gen.Byte.Array[100, 3000]).Null(),
-        Gen.Select(Gen.String[Gen.Char.AlphaNumeric, 0, 70], Gen.Byte.Array[0, 80].Null(), (k, v) => new RecordHeader(k, v)).Array[0, 3],
-        (t, k, v, h) => new Row(t, k, v, h)).Array[1, 40];
+        Gen.Select(Gen.String[Gen.Char.AlphaNumeric, 0, 70], Gen.Byte.Array[0, 80].Null(), (k, v) =>
+            new RecordHeader(k, v)
+        ).Array[0, 3],
+        (t, k, v, h) => new Row(t, k, v, h)
+    ).Array[1, 40];
 
-    public static BatchValidationRules Rules => BatchValidationRules.Default(T) with { TimestampAfterMaxMs = long.MaxValue };
+    public static BatchValidationRules Rules =>
+        BatchValidationRules.Default(T) with
+        {
+            TimestampAfterMaxMs = long.MaxValue,
+        };
 
-    public static byte[] Build(IEnumerable<Row> rows, CompressionCodec codec = CompressionCodec.None, RecordBatchOptions? options = null)
+    public static byte[] Build(
+        IEnumerable<Row> rows,
+        CompressionCodec codec = CompressionCodec.None,
+        RecordBatchOptions? options = null
+    )
     {
         var builder = new RecordBatchBuilder((options ?? RecordBatchOptions.Plain) with { Codec = codec });
-        foreach (var row in rows) builder.Append(row.Timestamp, row.Key, row.Value, row.Headers);
+        foreach (var row in rows)
+            builder.Append(row.Timestamp, row.Key, row.Value, row.Headers);
         return builder.ToArray();
     }
 
-    public static byte[] Three(CompressionCodec codec = CompressionCodec.None, RecordBatchOptions? options = null) => Build(
-        [new(T, [1], [2, 3], [new("h", [4])]), new(T + 7, [5], null, []), new(T + 3, [6], [7], [])], codec, options);
+    public static byte[] Three(CompressionCodec codec = CompressionCodec.None, RecordBatchOptions? options = null) =>
+        Build(
+            [new(T, [1], [2, 3], [new("h", [4])]), new(T + 7, [5], null, []), new(T + 3, [6], [7], [])],
+            codec,
+            options
+        );
 
     /// <summary>A header of <see cref="Three"/> around any block of records, with length and CRC right.</summary>
     public static byte[] Around(ReadOnlySpan<byte> block, int count, CompressionCodec codec = CompressionCodec.None)
@@ -63,7 +79,11 @@ internal static class Samples
         return writer.WrittenSpan.ToArray();
     }
 
-    public static (RecordFault Fault, byte[] Bytes) Decompressed(CompressionCodec codec, ReadOnlySpan<byte> bytes, int cap = Cap)
+    public static (RecordFault Fault, byte[] Bytes) Decompressed(
+        CompressionCodec codec,
+        ReadOnlySpan<byte> bytes,
+        int cap = Cap
+    )
     {
         var writer = new ArrayBufferWriter<byte>();
         var fault = RecordCompression.Decompress(codec, bytes, writer, cap);
@@ -74,7 +94,8 @@ internal static class Samples
     {
         var rows = new List<Row>();
         using var reader = new RecordBatchReader(batch, Cap);
-        if (reader.Fault != RecordFault.None) return (reader.Fault, rows);
+        if (reader.Fault != RecordFault.None)
+            return (reader.Fault, rows);
         var records = reader.Records;
         while (records.MoveNext())
         {
@@ -82,9 +103,15 @@ internal static class Samples
             var headers = new List<RecordHeader>();
             foreach (var header in record.Headers)
                 headers.Add(new RecordHeader(System.Text.Encoding.UTF8.GetString(header.Key), header.Value.ToArray()));
-            rows.Add(new Row(
-                reader.Header.BaseTimestamp + record.TimestampDelta, record.Key.ToArray(), record.Value.ToArray(), [.. headers],
-                record.OffsetDelta));
+            rows.Add(
+                new Row(
+                    reader.Header.BaseTimestamp + record.TimestampDelta,
+                    record.Key.ToArray(),
+                    record.Value.ToArray(),
+                    [.. headers],
+                    record.OffsetDelta
+                )
+            );
         }
 
         return (records.Fault, rows);

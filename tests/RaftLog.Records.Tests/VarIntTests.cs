@@ -28,26 +28,28 @@ public class VarIntTests
     }
 
     [Fact]
-    public void Every_int_comes_back_and_every_truncation_of_it_needs_more_data() => Gen.Int.ForAll(value =>
-    {
-        var bytes = new byte[5];
-        var length = VarInt.WriteInt32(bytes, value);
-        Assert.Equal(OperationStatus.Done, VarInt.ReadInt32(bytes, out var read, out var bytesRead));
-        Assert.Equal((value, length, length), (read, bytesRead, VarInt.SizeOf(value)));
-        for (var cut = 0; cut < length; cut++)
-            Assert.Equal(OperationStatus.NeedMoreData, VarInt.ReadInt32(bytes.AsSpan(0, cut), out _, out _));
-    });
+    public void Every_int_comes_back_and_every_truncation_of_it_needs_more_data() =>
+        Gen.Int.ForAll(value =>
+        {
+            var bytes = new byte[5];
+            var length = VarInt.WriteInt32(bytes, value);
+            Assert.Equal(OperationStatus.Done, VarInt.ReadInt32(bytes, out var read, out var bytesRead));
+            Assert.Equal((value, length, length), (read, bytesRead, VarInt.SizeOf(value)));
+            for (var cut = 0; cut < length; cut++)
+                Assert.Equal(OperationStatus.NeedMoreData, VarInt.ReadInt32(bytes.AsSpan(0, cut), out _, out _));
+        });
 
     [Fact]
-    public void Every_long_comes_back_and_every_truncation_of_it_needs_more_data() => Gen.Long.ForAll(value =>
-    {
-        var bytes = new byte[10];
-        var length = VarInt.WriteInt64(bytes, value);
-        Assert.Equal(OperationStatus.Done, VarInt.ReadInt64(bytes, out var read, out var bytesRead));
-        Assert.Equal((value, length, length), (read, bytesRead, VarInt.SizeOf(value)));
-        for (var cut = 0; cut < length; cut++)
-            Assert.Equal(OperationStatus.NeedMoreData, VarInt.ReadInt64(bytes.AsSpan(0, cut), out _, out _));
-    });
+    public void Every_long_comes_back_and_every_truncation_of_it_needs_more_data() =>
+        Gen.Long.ForAll(value =>
+        {
+            var bytes = new byte[10];
+            var length = VarInt.WriteInt64(bytes, value);
+            Assert.Equal(OperationStatus.Done, VarInt.ReadInt64(bytes, out var read, out var bytesRead));
+            Assert.Equal((value, length, length), (read, bytesRead, VarInt.SizeOf(value)));
+            for (var cut = 0; cut < length; cut++)
+                Assert.Equal(OperationStatus.NeedMoreData, VarInt.ReadInt64(bytes.AsSpan(0, cut), out _, out _));
+        });
 
     [Theory]
     [InlineData("ffffffff10")]

@@ -1,5 +1,5 @@
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests;
@@ -17,12 +17,14 @@ public sealed class BrokenOperationTests
         var broken = new Decision(() => throw new InvalidOperationException("broken"));
 
         // What is posted from the pump is one round's work together.
-        partition.Replica.Commands.Submit(new Decision(() =>
-        {
-            partition.Replica.Commands.Submit(broken);
-            partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
-            description = partition.Replica.Members.DescribeOwnAsync();
-        }));
+        partition.Replica.Commands.Submit(
+            new Decision(() =>
+            {
+                partition.Replica.Commands.Submit(broken);
+                partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
+                description = partition.Replica.Members.DescribeOwnAsync();
+            })
+        );
 
         Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
         Assert.Equal(CommandOutcome.StorageError, broken.Outcome);
@@ -36,14 +38,18 @@ public sealed class BrokenOperationTests
         using var broker = new Broker(new MemoryDisk(), new ReplicationOptions { UncommittedBytesTotalMax = 1 });
         var partition = broker.Open();
         var responses = new RecordingProduceObserver();
-        for (var i = 0; i < 3; i++) partition.Produce(broker.Batch(), AckLevel.Quorum, responses, i);
+        for (var i = 0; i < 3; i++)
+            partition.Produce(broker.Batch(), AckLevel.Quorum, responses, i);
         Assert.Equal(0, responses.Count);
 
         broker.Clock.FailsOnce = true;
         broker.Flushes.FlushAll();
 
         Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
-        Assert.Equal([ProduceStatus.Ok, ProduceStatus.StorageError, ProduceStatus.StorageError], Enumerable.Range(0, 3).Select(i => responses[i].Status));
+        Assert.Equal(
+            [ProduceStatus.Ok, ProduceStatus.StorageError, ProduceStatus.StorageError],
+            Enumerable.Range(0, 3).Select(i => responses[i].Status)
+        );
     }
 
     private sealed class Decision(Action decide) : ReplicatedCommand

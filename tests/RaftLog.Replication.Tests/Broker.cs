@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
@@ -7,13 +8,12 @@ using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Tests;
 
 /// <summary>
-/// The replication layer of one broker on a disk of the test's choice, with flushes that run when the test says so. Everything happens on
-/// the test's own thread.
+/// The replication layer of one broker on a disk of the test's choice, with flushes that run when the test says so.
+/// Everything happens on the test's own thread.
 /// </summary>
 internal sealed class Broker : IDisposable
 {
@@ -23,38 +23,46 @@ internal sealed class Broker : IDisposable
     internal Broker(IDisk disk, ReplicationOptions? options = null)
     {
         Clock = new SplitClock(Time);
-        _directory = DataDirectory.Open(disk, new DataDirectoryOptions
-        {
-            Location = "test",
-            NodeId = new NodeId(1),
-            BootId = "boot",
-            CreatedBy = "test",
-        });
+        _directory = DataDirectory.Open(
+            disk,
+            new DataDirectoryOptions
+            {
+                Location = "test",
+                NodeId = new NodeId(1),
+                BootId = "boot",
+                CreatedBy = "test",
+            }
+        );
         _journal = StateJournal.Open(_directory, Flushes);
-        Host = new ReplicationHost(new ReplicationEnvironment
-        {
-            Directory = _directory,
-            Journal = _journal,
-            Flusher = Flushes,
-            Io = new InlineIoScheduler(),
-            Payloads = new PayloadPool(poisonOnReturn: true),
-            TailBudget = new TailCacheBudget(1 << 20),
-            Transport = new NoPeers(),
-            Random = new FixedRandom(),
-            Time = Clock,
-            Loggers = NullLoggerFactory.Instance,
-            Options = options ?? new ReplicationOptions(),
-        });
+        Host = new ReplicationHost(
+            new ReplicationEnvironment
+            {
+                Directory = _directory,
+                Journal = _journal,
+                Flusher = Flushes,
+                Io = new InlineIoScheduler(),
+                Payloads = new PayloadPool(poisonOnReturn: true),
+                TailBudget = new TailCacheBudget(1 << 20),
+                Transport = new NoPeers(),
+                Random = new FixedRandom(),
+                Time = Clock,
+                Loggers = NullLoggerFactory.Instance,
+                Options = options ?? new ReplicationOptions(),
+            }
+        );
     }
 
-    /// <summary>For tests in which weeks pass: retention runs when the test says so, and nothing else twenty times a second.</summary>
-    internal static ReplicationOptions ForWeeks { get; } = new()
-    {
-        RetentionInterval = TimeSpan.FromDays(10_000),
-        TickInterval = TimeSpan.FromMinutes(1),
-        ElectionTimeout = TimeSpan.FromMinutes(12),
-        MaintenanceInterval = TimeSpan.FromMinutes(1),
-    };
+    /// <summary>
+    /// For tests in which weeks pass: retention runs when the test says so, and nothing else twenty times a second.
+    /// </summary>
+    internal static ReplicationOptions ForWeeks { get; } =
+        new()
+        {
+            RetentionInterval = TimeSpan.FromDays(10_000),
+            TickInterval = TimeSpan.FromMinutes(1),
+            ElectionTimeout = TimeSpan.FromMinutes(12),
+            MaintenanceInterval = TimeSpan.FromMinutes(1),
+        };
 
     internal FakeTimeProvider Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
@@ -72,7 +80,8 @@ internal sealed class Broker : IDisposable
 
     internal DiskReserve Reserve => _directory.Reserve;
 
-    internal bool IsOnRecordAsMemory => _journal.TryGet(Group, out var replica) && (replica.Flags & ReplicaFlags.MemoryDurability) != 0;
+    internal bool IsOnRecordAsMemory =>
+        _journal.TryGet(Group, out var replica) && (replica.Flags & ReplicaFlags.MemoryDurability) != 0;
 
     /// <summary>Opens a partition of another name and lets it elect itself.</summary>
     internal void OpenAs(TopicPartition name)
@@ -86,19 +95,38 @@ internal sealed class Broker : IDisposable
     internal Partition Open(PartitionSettings? settings = null, bool elect = true)
     {
         var partition = Host.OpenPartition(
-            Group, new TopicPartition("orders", 0), [new Member(new NodeId(1), _directory.NodeUuid)], settings ?? new PartitionSettings());
-        if (elect) Flushes.FlushAll();
+            Group,
+            new TopicPartition("orders", 0),
+            [new Member(new NodeId(1), _directory.NodeUuid)],
+            settings ?? new PartitionSettings()
+        );
+        if (elect)
+            Flushes.FlushAll();
         return partition;
     }
 
     /// <summary>A batch of <paramref name="records"/> records; with a producer when an id is given.</summary>
     internal ProducedBatch Batch(
-        int records = 1, long producerId = -1, short epoch = -1, int sequence = -1, int valueBytes = 100, long timestampMs = 1_700_000_000_000,
-        long stepMs = 1)
+        int records = 1,
+        long producerId = -1,
+        short epoch = -1,
+        int sequence = -1,
+        int valueBytes = 100,
+        long timestampMs = 1_700_000_000_000,
+        long stepMs = 1
+    )
     {
-        var builder = new RecordBatchBuilder(new RecordBatchOptions { ProducerId = producerId, ProducerEpoch = epoch, BaseSequence = sequence });
+        var builder = new RecordBatchBuilder(
+            new RecordBatchOptions
+            {
+                ProducerId = producerId,
+                ProducerEpoch = epoch,
+                BaseSequence = sequence,
+            }
+        );
         var value = new byte[valueBytes];
-        for (var i = 0; i < records; i++) builder.Append(timestampMs + (i * stepMs), "key"u8, value);
+        for (var i = 0; i < records; i++)
+            builder.Append(timestampMs + (i * stepMs), "key"u8, value);
         return new ProducedBatch
         {
             Payload = builder.ToPayload(Payloads),
@@ -117,7 +145,8 @@ internal sealed class Broker : IDisposable
         while (from < partition.Status.HighWatermark)
         {
             var read = partition.Read(from, 1, atLeastOne: true, onlyStable: false);
-            if (read.Status == ReadStatus.NotInMemory) read = partition.ReadFromDisk(from, 1, atLeastOne: true, onlyStable: false);
+            if (read.Status == ReadStatus.NotInMemory)
+                read = partition.ReadFromDisk(from, 1, atLeastOne: true, onlyStable: false);
             Assert.Equal(ReadStatus.Ok, read.Status);
             using var batches = read.Batches!;
             offsets.Add(batches.FirstOffset.Value);
@@ -127,7 +156,9 @@ internal sealed class Broker : IDisposable
         return offsets;
     }
 
-    /// <summary>Marks the replica suspect on record, as a broker does at its first start after the power was cut.</summary>
+    /// <summary>
+    /// Marks the replica suspect on record, as a broker does at its first start after the power was cut.
+    /// </summary>
     internal void Distrust()
     {
         Assert.True(_journal.TryGet(Group, out var replica));

@@ -21,7 +21,10 @@ public class ClockGuardTests
     [InlineData(1.1, 24 * 60)]
     [InlineData(0.9, 10)]
     [InlineData(-3650, 10)]
-    public void A_clock_that_was_put_right_is_trusted_once_it_has_gone_on_evenly_for_a_day_after_a_leap_ahead(double days, int minutes)
+    public void A_clock_that_was_put_right_is_trusted_once_it_has_gone_on_evenly_for_a_day_after_a_leap_ahead(
+        double days,
+        int minutes
+    )
     {
         Jump(TimeSpan.FromDays(days));
         Assert.False(_guard.Observe());

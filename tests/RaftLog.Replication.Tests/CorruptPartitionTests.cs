@@ -5,7 +5,9 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests;
 
-/// <summary>A partition with one replica whose log is damaged: there is no other copy, so everything that is whole stays in use.</summary>
+/// <summary>
+/// A partition with one replica whose log is damaged: there is no other copy, so everything that is whole stays in use.
+/// </summary>
 public sealed class CorruptPartitionTests
 {
     private static readonly PartitionSettings TinySegments = new() { SegmentBytes = 2048 };
@@ -111,8 +113,10 @@ public sealed class CorruptPartitionTests
         var broker = new Broker(disk);
         broker.Open(TinySegments);
         Fill(broker, batches);
-        if (isClean) broker.Stop();
-        else broker.Dispose();
+        if (isClean)
+            broker.Stop();
+        else
+            broker.Dispose();
     }
 
     private static void Fill(Broker broker, int batches)
@@ -121,7 +125,12 @@ public sealed class CorruptPartitionTests
         for (var i = 0; i < batches; i++)
         {
             var sequence = (int)partition.Status.LogEndOffset.Value;
-            partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence, timestampMs: 1000 + sequence), AckLevel.Quorum, new RecordingProduceObserver(), 0);
+            partition.Produce(
+                broker.Batch(1, producerId: 7, epoch: 0, sequence, timestampMs: 1000 + sequence),
+                AckLevel.Quorum,
+                new RecordingProduceObserver(),
+                0
+            );
             broker.Flushes.FlushAll();
         }
     }
@@ -147,13 +156,19 @@ public sealed class CorruptPartitionTests
         return rejected;
     }
 
-    private static string FolderOf(IDisk disk) => disk.ListDirectories("").Single(static name => name.StartsWith("orders-0.", StringComparison.Ordinal));
+    private static string FolderOf(IDisk disk) =>
+        disk.ListDirectories("").Single(static name => name.StartsWith("orders-0.", StringComparison.Ordinal));
 
     private static void Flip(MemoryDisk disk, int segment, long position)
     {
         var folder = FolderOf(disk);
-        var logs = disk.ListFiles(folder).Where(static name => name.EndsWith(".log", StringComparison.Ordinal)).ToList();
-        using var file = disk.Open($"{folder}/{logs[segment < 0 ? logs.Count + segment : segment]}", DiskOpenMode.ReadWrite);
+        var logs = disk.ListFiles(folder)
+            .Where(static name => name.EndsWith(".log", StringComparison.Ordinal))
+            .ToList();
+        using var file = disk.Open(
+            $"{folder}/{logs[segment < 0 ? logs.Count + segment : segment]}",
+            DiskOpenMode.ReadWrite
+        );
         Span<byte> one = stackalloc byte[1];
         file.Read(one, position);
         one[0] ^= 4;

@@ -61,30 +61,35 @@ public class DeadlineWheelTests
     [Fact]
     public void Each_deadline_fires_on_time_for_any_sequence_of_operations()
     {
-        Gen.Select(Gen.Int[1, 30_000], Gen.Bool, Gen.Int[0, 500]).Array[1, 60].ForAll(steps =>
-        {
-            var time = new FakeTimeProvider();
-            using var wheel = new DeadlineWheel(time);
-            var due = new List<(Counter Deadline, long Due, bool IsCancelled)>();
-            var now = 0L;
-            foreach (var (delay, isCancelled, wait) in steps)
+        Gen.Select(Gen.Int[1, 30_000], Gen.Bool, Gen.Int[0, 500])
+            .Array[1, 60]
+            .ForAll(steps =>
             {
-                var deadline = new Counter();
-                wheel.Add(deadline, TimeSpan.FromMilliseconds(delay));
-                if (isCancelled) wheel.Cancel(deadline);
-                due.Add((deadline, now + delay, isCancelled));
-                time.Advance(TimeSpan.FromMilliseconds(wait));
-                now += wait;
-                foreach (var row in due)
+                var time = new FakeTimeProvider();
+                using var wheel = new DeadlineWheel(time);
+                var due = new List<(Counter Deadline, long Due, bool IsCancelled)>();
+                var now = 0L;
+                foreach (var (delay, isCancelled, wait) in steps)
                 {
-                    if (row.IsCancelled || now < row.Due) Assert.Equal(0, row.Deadline.Fired);
-                    else if (now >= row.Due + 20) Assert.Equal(1, row.Deadline.Fired);
+                    var deadline = new Counter();
+                    wheel.Add(deadline, TimeSpan.FromMilliseconds(delay));
+                    if (isCancelled)
+                        wheel.Cancel(deadline);
+                    due.Add((deadline, now + delay, isCancelled));
+                    time.Advance(TimeSpan.FromMilliseconds(wait));
+                    now += wait;
+                    foreach (var row in due)
+                    {
+                        if (row.IsCancelled || now < row.Due)
+                            Assert.Equal(0, row.Deadline.Fired);
+                        else if (now >= row.Due + 20)
+                            Assert.Equal(1, row.Deadline.Fired);
+                    }
                 }
-            }
 
-            time.Advance(TimeSpan.FromSeconds(40));
-            Assert.All(due, row => Assert.Equal(row.IsCancelled ? 0 : 1, row.Deadline.Fired));
-        });
+                time.Advance(TimeSpan.FromSeconds(40));
+                Assert.All(due, row => Assert.Equal(row.IsCancelled ? 0 : 1, row.Deadline.Fired));
+            });
     }
 
     private sealed class Counter : Deadline

@@ -1,16 +1,19 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Tests;
 
-/// <summary>Deleting a topic with many partitions does not block on disk I/O, and a crash during deletion leaks no files permanently.</summary>
+/// <summary>
+/// Deleting a topic with many partitions does not block on disk I/O, and a crash during deletion leaks no files
+/// permanently.
+/// </summary>
 public sealed class DeletionTests
 {
     private const int Partitions = 100;
@@ -18,7 +21,9 @@ public sealed class DeletionTests
     private static readonly Guid Topic = new("11111111-2222-3333-4444-555555555555");
 
     private static IEnumerable<(RaftGroupId Id, TopicPartition Name)> All =>
-        Enumerable.Range(0, Partitions).Select(static p => (new RaftGroupId(Topic, p), new TopicPartition("orders", p)));
+        Enumerable
+            .Range(0, Partitions)
+            .Select(static p => (new RaftGroupId(Topic, p), new TopicPartition("orders", p)));
 
     [Fact]
     public void Deleted_partitions_are_found_no_more_at_once_and_their_files_go_a_few_at_a_time()
@@ -82,13 +87,20 @@ public sealed class DeletionTests
     {
         using var deleted = new Broker(new MemoryDisk());
         using var closed = new Broker(new MemoryDisk());
-        var partitions = new[] { deleted, closed }.Select(static broker =>
-        {
-            var partition = broker.Open();
-            partition.Produce(broker.Batch(valueBytes: 4 << 20), AckLevel.Leader, new RecordingProduceObserver(), 0);
-            broker.Flushes.FlushAll();
-            return partition;
-        }).ToList();
+        var partitions = new[] { deleted, closed }
+            .Select(static broker =>
+            {
+                var partition = broker.Open();
+                partition.Produce(
+                    broker.Batch(valueBytes: 4 << 20),
+                    AckLevel.Leader,
+                    new RecordingProduceObserver(),
+                    0
+                );
+                broker.Flushes.FlushAll();
+                return partition;
+            })
+            .ToList();
 
         deleted.Host.DeletePartition(Broker.Group);
         closed.Host.Stop();
@@ -100,7 +112,12 @@ public sealed class DeletionTests
     [Theory]
     [InlineData(DiskOperation.Rename, "orders-5.", int.MaxValue, 1)]
     [InlineData(DiskOperation.SyncDirectory, "trash", 1, 0)]
-    public void One_that_cannot_be_thrown_away_holds_up_no_other_and_goes_when_the_disk_lets_it(DiskOperation operation, string path, int times, int left)
+    public void One_that_cannot_be_thrown_away_holds_up_no_other_and_goes_when_the_disk_lets_it(
+        DiskOperation operation,
+        string path,
+        int times,
+        int left
+    )
     {
         var disk = new SimulatedDisk(1);
         using (var run = new Run(disk))
@@ -110,7 +127,10 @@ public sealed class DeletionTests
 
             run.Host.DeletePartitions(All);
             run.Io.RunAll();
-            Assert.Equal((left, left, left), (Folders(disk), run.Host.PendingDeletionCount, run.Host.ListReplicas().Count()));
+            Assert.Equal(
+                (left, left, left),
+                (Folders(disk), run.Host.PendingDeletionCount, run.Host.ListReplicas().Count())
+            );
 
             disk.HealFaults();
             run.Time.Advance(new ReplicationOptions().MaintenanceInterval);
@@ -123,7 +143,8 @@ public sealed class DeletionTests
         Assert.Equal(0, Folders(disk));
     }
 
-    private static int Folders(IDisk disk) => disk.ListDirectories("").Count(static name => name.StartsWith("orders-", StringComparison.Ordinal));
+    private static int Folders(IDisk disk) =>
+        disk.ListDirectories("").Count(static name => name.StartsWith("orders-", StringComparison.Ordinal));
 
     /// <summary>Jobs that run when the test says so.</summary>
     private sealed class HeldJobs : IIoScheduler
@@ -140,7 +161,8 @@ public sealed class DeletionTests
 
         internal void RunAll()
         {
-            while (_jobs.TryDequeue(out var job)) job.Run();
+            while (_jobs.TryDequeue(out var job))
+                job.Run();
         }
     }
 
@@ -153,21 +175,32 @@ public sealed class DeletionTests
 
         internal Run(IDisk disk)
         {
-            _directory = DataDirectory.Open(disk, new DataDirectoryOptions { Location = "test", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
+            _directory = DataDirectory.Open(
+                disk,
+                new DataDirectoryOptions
+                {
+                    Location = "test",
+                    NodeId = new NodeId(1),
+                    BootId = "boot",
+                    CreatedBy = "test",
+                }
+            );
             _journal = StateJournal.Open(_directory, _flushes);
-            Host = new ReplicationHost(new ReplicationEnvironment
-            {
-                Directory = _directory,
-                Journal = _journal,
-                Flusher = _flushes,
-                Io = Io,
-                Payloads = new PayloadPool(poisonOnReturn: true),
-                TailBudget = new TailCacheBudget(1 << 20),
-                Transport = new NoPeers(),
-                Random = new FirstChoice(),
-                Time = Time,
-                Loggers = NullLoggerFactory.Instance,
-            });
+            Host = new ReplicationHost(
+                new ReplicationEnvironment
+                {
+                    Directory = _directory,
+                    Journal = _journal,
+                    Flusher = _flushes,
+                    Io = Io,
+                    Payloads = new PayloadPool(poisonOnReturn: true),
+                    TailBudget = new TailCacheBudget(1 << 20),
+                    Transport = new NoPeers(),
+                    Random = new FirstChoice(),
+                    Time = Time,
+                    Loggers = NullLoggerFactory.Instance,
+                }
+            );
         }
 
         internal ReplicationHost Host { get; }
@@ -178,7 +211,8 @@ public sealed class DeletionTests
 
         internal void Open()
         {
-            foreach (var (id, name) in All) Open(id, name);
+            foreach (var (id, name) in All)
+                Open(id, name);
         }
 
         internal void Open(RaftGroupId id, TopicPartition name)

@@ -44,7 +44,8 @@ public sealed class FullDiskTests
     [Fact]
     public async Task A_trim_commits_after_a_restart_on_a_full_disk()
     {
-        using (var before = new Broker(_disk)) await FillAsync(before);
+        using (var before = new Broker(_disk))
+            await FillAsync(before);
         _disk.Crash(CrashMode.KeepingAll);
         _disk.CapacityBytes = _disk.UsedBytes;
 
@@ -58,7 +59,8 @@ public sealed class FullDiskTests
     {
         using var broker = new Broker(_disk);
         var partition = broker.Open();
-        for (var i = 0; i < 30; i++) Produce(broker, partition);
+        for (var i = 0; i < 30; i++)
+            Produce(broker, partition);
         _disk.Inject(new SimulatedFault(DiskOperation.Write, Times: int.MaxValue) { Failure = DiskFailure.Full });
         Produce(broker, partition, bytes: 10);
         Assert.Equal(ReplicaHealth.DiskFull, partition.Status.Health);
@@ -101,7 +103,8 @@ public sealed class FullDiskTests
         var partition = broker.Open(new PartitionSettings { RetentionMs = 1000 });
         broker.Reserve.TargetBytes = ReserveBytes;
         await broker.Host.RunMaintenanceAsync();
-        for (var i = 0; i < 10; i++) Assert.Equal(ProduceStatus.Ok, Produce(broker, partition));
+        for (var i = 0; i < 10; i++)
+            Assert.Equal(ProduceStatus.Ok, Produce(broker, partition));
         _disk.CapacityBytes = _disk.UsedBytes;
         Produce(broker, partition, lastBatchBytes);
         ProduceUntilRejected(broker, partition);
@@ -121,7 +124,10 @@ public sealed class FullDiskTests
     }
 
     private static void ProduceUntilRejected(Broker broker, Partition partition) =>
-        Assert.Equal(ProduceStatus.StorageError, Enumerable.Range(0, 100).Select(_ => Produce(broker, partition)).First(status => status != ProduceStatus.Ok));
+        Assert.Equal(
+            ProduceStatus.StorageError,
+            Enumerable.Range(0, 100).Select(_ => Produce(broker, partition)).First(status => status != ProduceStatus.Ok)
+        );
 
     private static ProduceStatus Produce(Broker broker, Partition partition, int bytes = BatchBytes)
     {

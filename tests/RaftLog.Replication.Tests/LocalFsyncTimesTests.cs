@@ -15,7 +15,10 @@ public sealed class LocalFsyncTimesTests
         var second = Sync(syncs, ackable: 4, awaited: 5);
         Sync(syncs, ackable: 4, awaited: 5);
 
-        Assert.Equal([first, first, second, second, null], Enumerable.Range(1, 5).Select(index => syncs.TakeUpTo(new LogIndex(index))));
+        Assert.Equal(
+            [first, first, second, second, null],
+            Enumerable.Range(1, 5).Select(index => syncs.TakeUpTo(new LogIndex(index)))
+        );
     }
 
     [Fact]

@@ -60,10 +60,14 @@ public class ProduceTests
         var partition = broker.Open();
         var responses = new RecordingProduceObserver();
 
-        for (var i = 0; i < 10; i++) partition.Produce(broker.Batch(records: 2), AckLevel.Quorum, responses, i);
+        for (var i = 0; i < 10; i++)
+            partition.Produce(broker.Batch(records: 2), AckLevel.Quorum, responses, i);
         Assert.True(broker.Flushes.FlushOne());
 
-        Assert.Equal(Enumerable.Range(0, 10).Select(i => 2L * i), Enumerable.Range(0, 10).Select(i => responses[i].BaseOffset.Value));
+        Assert.Equal(
+            Enumerable.Range(0, 10).Select(i => 2L * i),
+            Enumerable.Range(0, 10).Select(i => responses[i].BaseOffset.Value)
+        );
         Assert.Equal(Enumerable.Range(0, 10).Select(i => 2L * i), Broker.ReadAll(partition));
     }
 
@@ -80,7 +84,9 @@ public class ProduceTests
         broker.Flushes.FlushAll();
         partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Quorum, responses, 2);
 
-        Assert.All(Enumerable.Range(0, 3), i => Assert.Equal((ProduceStatus.Ok, 0L), (responses[i].Status, responses[i].BaseOffset.Value)));
+        Assert.All(Enumerable.Range(0, 3), i =>
+            Assert.Equal((ProduceStatus.Ok, 0L), (responses[i].Status, responses[i].BaseOffset.Value))
+        );
         Assert.Equal(1, partition.Status.LogEndOffset.Value);
     }
 
@@ -97,13 +103,27 @@ public class ProduceTests
         second.Time.Advance(TimeSpan.FromSeconds(1));
         Produce(second, slot: 1);
 
-        Assert.Equal((ProduceStatus.Ok, first.Time.GetUtcNow().ToUnixTimeMilliseconds()), (responses[0].Status, responses[0].LogAppendTimeMs));
-        Assert.Equal((ProduceStatus.Ok, responses[0].LogAppendTimeMs), (responses[1].Status, responses[1].LogAppendTimeMs));
+        Assert.Equal(
+            (ProduceStatus.Ok, first.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+            (responses[0].Status, responses[0].LogAppendTimeMs)
+        );
+        Assert.Equal(
+            (ProduceStatus.Ok, responses[0].LogAppendTimeMs),
+            (responses[1].Status, responses[1].LogAppendTimeMs)
+        );
 
         void Produce(Broker broker, int slot)
         {
             var partition = broker.Open();
-            partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0) with { UsesLogAppendTime = true }, AckLevel.Quorum, responses, slot);
+            partition.Produce(
+                broker.Batch(1, producerId: 7, epoch: 0, sequence: 0) with
+                {
+                    UsesLogAppendTime = true,
+                },
+                AckLevel.Quorum,
+                responses,
+                slot
+            );
             broker.Flushes.FlushAll();
         }
     }
@@ -128,7 +148,10 @@ public class ProduceTests
         Produce(second, partition, slot: 3);
 
         var start = responses[0].LogAppendTimeMs;
-        Assert.Equal([start, start, start, start + 3_600_000], Enumerable.Range(0, 4).Select(i => responses[i].LogAppendTimeMs));
+        Assert.Equal(
+            [start, start, start, start + 3_600_000],
+            Enumerable.Range(0, 4).Select(i => responses[i].LogAppendTimeMs)
+        );
         using var batches = partition.ReadFromDisk(default, 10_000, true, false).Batches!;
         Assert.All(batches.Batches, batch => Assert.True(RecordBatch.HasValidCrc(batch.Span)));
 
@@ -168,8 +191,15 @@ public class ProduceTests
         partition.Produce(broker.Batch(1, 7, 2, 0), AckLevel.Leader, responses, 4);
 
         Assert.Equal(
-            [ProduceStatus.Ok, ProduceStatus.OutOfOrderSequence, ProduceStatus.InvalidProducerEpoch, ProduceStatus.OutOfOrderSequence, ProduceStatus.Ok],
-            Enumerable.Range(0, 5).Select(i => responses[i].Status));
+            [
+                ProduceStatus.Ok,
+                ProduceStatus.OutOfOrderSequence,
+                ProduceStatus.InvalidProducerEpoch,
+                ProduceStatus.OutOfOrderSequence,
+                ProduceStatus.Ok,
+            ],
+            Enumerable.Range(0, 5).Select(i => responses[i].Status)
+        );
         Assert.Equal(3, partition.Status.LogEndOffset.Value);
     }
 
@@ -201,8 +231,12 @@ public class ProduceTests
         partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
         Assert.Equal(ReplicaHealth.DiskFull, partition.Status.Health);
 
-        // The one that met the full disk is told at once as well; what it sent is still to be written, so its retry is recognised.
-        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (responses[0].Status, responses[1].Status));
+        // The one that met the full disk is told at once as well; what it sent is still to be written, so its retry is
+        // recognised.
+        Assert.Equal(
+            (ProduceStatus.StorageError, ProduceStatus.StorageError),
+            (responses[0].Status, responses[1].Status)
+        );
 
         disk.CapacityBytes = null;
         broker.Host.RetryAfterDiskFull();
@@ -230,7 +264,15 @@ public class ProduceTests
         Assert.False(broker.Host.AcceptsProduces);
 
         partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
-        partition.Produce(broker.Batch() with { OnlyInTerm = partition.Status.LeaderEpoch }, AckLevel.Quorum, responses, 2);
+        partition.Produce(
+            broker.Batch() with
+            {
+                OnlyInTerm = partition.Status.LeaderEpoch,
+            },
+            AckLevel.Quorum,
+            responses,
+            2
+        );
         broker.Flushes.FlushAll();
 
         Assert.Equal((ProduceStatus.StorageError, ProduceStatus.Ok), (responses[1].Status, responses[2].Status));
@@ -250,7 +292,10 @@ public class ProduceTests
         partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
         broker.Flushes.FlushAll();
 
-        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (responses[0].Status, responses[1].Status));
+        Assert.Equal(
+            (ProduceStatus.StorageError, ProduceStatus.StorageError),
+            (responses[0].Status, responses[1].Status)
+        );
         Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
         Assert.Equal(ReadStatus.StorageError, partition.Read(default, 1, true, false).Status);
     }

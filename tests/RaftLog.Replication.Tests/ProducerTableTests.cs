@@ -23,7 +23,8 @@ public class ProducerTableTests
     public void Only_the_last_five_batches_are_recognised()
     {
         var table = new ProducerTable(new ProducerLimits(ExpirationMs));
-        for (var i = 0; i < 6; i++) Append(table, 1, 0, i, 1, i, 0);
+        for (var i = 0; i < 6; i++)
+            Append(table, 1, 0, i, 1, i, 0);
 
         Assert.Equal(ProducerCheck.OutOfOrder, table.Check(1, 0, 0, 1, 0, out _));
         Assert.Equal(ProducerCheck.Duplicate, table.Check(1, 0, 1, 1, 0, out var original));
@@ -44,27 +45,30 @@ public class ProducerTableTests
     public void A_snapshot_and_what_follows_give_the_same_table_as_the_whole_log()
     {
         var gen = Gen.Select(Gen.Long[1, 4], Gen.Short[0, 2], Gen.Int[0, 3], Gen.Int[1, 3], Gen.Int[0, 400]);
-        gen.Array[1, 80].ForAll(steps =>
-        {
-            var whole = new ProducerTable(new ProducerLimits(ExpirationMs));
-            var resumed = new ProducerTable(new ProducerLimits(ExpirationMs));
-            long offset = 0, timeMs = 0;
-            for (var i = 0; i < steps.Length; i++)
+        gen.Array[1, 80]
+            .ForAll(steps =>
             {
-                var (id, epoch, sequence, span, wait) = steps[i];
-                timeMs += wait;
-                if (whole.Check(id, epoch, sequence, span, timeMs, out _) == ProducerCheck.Accept)
+                var whole = new ProducerTable(new ProducerLimits(ExpirationMs));
+                var resumed = new ProducerTable(new ProducerLimits(ExpirationMs));
+                long offset = 0,
+                    timeMs = 0;
+                for (var i = 0; i < steps.Length; i++)
                 {
-                    Append(whole, id, epoch, sequence, span, offset, timeMs);
-                    Append(resumed, id, epoch, sequence, span, offset, timeMs);
-                    offset += span;
+                    var (id, epoch, sequence, span, wait) = steps[i];
+                    timeMs += wait;
+                    if (whole.Check(id, epoch, sequence, span, timeMs, out _) == ProducerCheck.Accept)
+                    {
+                        Append(whole, id, epoch, sequence, span, offset, timeMs);
+                        Append(resumed, id, epoch, sequence, span, offset, timeMs);
+                        offset += span;
+                    }
+
+                    if (i == steps.Length / 2)
+                        resumed = Copy(resumed);
                 }
 
-                if (i == steps.Length / 2) resumed = Copy(resumed);
-            }
-
-            return Bytes(whole).AsSpan().SequenceEqual(Bytes(resumed));
-        });
+                return Bytes(whole).AsSpan().SequenceEqual(Bytes(resumed));
+            });
     }
 
     [Fact]
@@ -73,8 +77,9 @@ public class ProducerTableTests
         var table = new ProducerTable(new ProducerLimits(ExpirationMs));
         var bytes = Convert.FromHexString(
             "01f40100000000000001000000"
-            + "07000000000000000200f40100000000000001"
-            + "030000000400000014000000000000001e0000000000000005000000");
+                + "07000000000000000200f40100000000000001"
+                + "030000000400000014000000000000001e0000000000000005000000"
+        );
 
         Assert.Equal(bytes.Length, table.ReadFrom(bytes));
         Assert.Equal(ProducerCheck.Duplicate, table.Check(7, 2, 3, 2, 500, out var original));
@@ -85,24 +90,31 @@ public class ProducerTableTests
     public void Every_truncation_of_a_snapshot_is_refused()
     {
         var table = new ProducerTable(new ProducerLimits(ExpirationMs));
-        for (var i = 0; i < 8; i++) Append(table, i % 2, 0, i / 2, 1, i, 0);
+        for (var i = 0; i < 8; i++)
+            Append(table, i % 2, 0, i / 2, 1, i, 0);
         var bytes = Bytes(table);
 
         for (var length = 0; length < bytes.Length; length++)
-            Assert.Throws<InvalidDataException>(() => new ProducerTable(new ProducerLimits(ExpirationMs)).ReadFrom(bytes.AsSpan(0, length)));
+            Assert.Throws<InvalidDataException>(() =>
+                new ProducerTable(new ProducerLimits(ExpirationMs)).ReadFrom(bytes.AsSpan(0, length))
+            );
     }
 
     [Fact]
     public void Of_many_producers_those_that_wrote_last_are_remembered()
     {
         var table = new ProducerTable(new ProducerLimits(ExpirationMs));
-        for (var id = 0; id < ProducerLimits.PartitionMax; id++) Append(table, id, 0, 0, 1, id, 0);
+        for (var id = 0; id < ProducerLimits.PartitionMax; id++)
+            Append(table, id, 0, 0, 1, id, 0);
         Append(table, 0, 0, 1, 1, ProducerLimits.PartitionMax, 0);
-        for (var id = 0; id < 10; id++) Append(table, 1_000_000 + id, 0, 0, 1, 1_000_000 + id, 0);
+        for (var id = 0; id < 10; id++)
+            Append(table, 1_000_000 + id, 0, 0, 1, 1_000_000 + id, 0);
 
         Assert.Equal(ProducerLimits.PartitionMax, table.Count);
         Assert.Equal(ProducerCheck.Duplicate, table.Check(0, 0, 0, 1, 0, out _));
-        Assert.All(Enumerable.Range(1, 10), id => Assert.Equal(ProducerCheck.Accept, table.Check(id, 0, 7, 1, 0, out _)));
+        Assert.All(Enumerable.Range(1, 10), id =>
+            Assert.Equal(ProducerCheck.Accept, table.Check(id, 0, 7, 1, 0, out _))
+        );
         Assert.Equal(ProducerCheck.Duplicate, table.Check(11, 0, 0, 1, 0, out _));
 
         // The order survives a snapshot.
@@ -117,9 +129,11 @@ public class ProducerTableTests
     {
         var limits = new ProducerLimits(ExpirationMs);
         var table = new ProducerTable(limits);
-        for (var id = 0; id < 3 * ProducerLimits.PartitionShare; id++) Append(table, id, 0, 0, 1, id, 0);
+        for (var id = 0; id < 3 * ProducerLimits.PartitionShare; id++)
+            Append(table, id, 0, 0, 1, id, 0);
         limits.IsOverBrokerLimit = true;
-        for (var id = 0; id < 3 * ProducerLimits.PartitionShare; id++) Append(table, 1_000_000 + id, 0, 0, 1, 1_000_000 + id, 0);
+        for (var id = 0; id < 3 * ProducerLimits.PartitionShare; id++)
+            Append(table, 1_000_000 + id, 0, 0, 1, 1_000_000 + id, 0);
 
         Assert.Equal(ProducerLimits.PartitionShare, table.Count);
     }
@@ -130,10 +144,12 @@ public class ProducerTableTests
         var limits = new ProducerLimits(ExpirationMs);
         var table = new ProducerTable(limits);
         const int Count = 2 * ProducerLimits.PartitionShare;
-        for (var id = 0; id < Count; id++) Append(table, id, 0, 0, 1, id, 0);
+        for (var id = 0; id < Count; id++)
+            Append(table, id, 0, 0, 1, id, 0);
         limits.IsOverBrokerLimit = true;
 
-        for (var id = 0; id < Count; id++) Append(table, id, 0, 1, 1, Count + id, 0);
+        for (var id = 0; id < Count; id++)
+            Append(table, id, 0, 1, 1, Count + id, 0);
         Assert.Equal(Count, table.Count);
         table.ReadFrom(Bytes(table));
         Assert.Equal(Count, table.Count);
@@ -170,13 +186,22 @@ public class ProducerTableTests
     public void The_size_of_a_snapshot_is_known_before_it_is_written()
     {
         var table = new ProducerTable(new ProducerLimits(ExpirationMs));
-        for (var i = 0; i < 40; i++) Append(table, i % 7, (short)(i / 20), i / 7, 1, i, timeMs: i * 30);
+        for (var i = 0; i < 40; i++)
+            Append(table, i % 7, (short)(i / 20), i / 7, 1, i, timeMs: i * 30);
 
         Assert.Equal(Bytes(table).Length, table.SnapshotBytes);
         Assert.Equal(table.SnapshotBytes, Copy(table).SnapshotBytes);
     }
 
-    private static void Append(ProducerTable table, long id, short epoch, int sequence, int span, long offset, long timeMs)
+    private static void Append(
+        ProducerTable table,
+        long id,
+        short epoch,
+        int sequence,
+        int span,
+        long offset,
+        long timeMs
+    )
     {
         var entry = new LogEntry
         {

@@ -9,40 +9,48 @@ public sealed class ReassignmentStepTests
 {
     [Fact]
     public void Steps_from_any_configuration_are_legal_and_end_at_the_target() =>
-        Gen.Select(Voters(), Members(0, 3), Voters()).ForAll((voters, learners, target) =>
-        {
-            var configuration = RaftConfiguration.Create(voters, learners: learners.Where(l => voters.All(v => v.Node != l.Node)));
-            var leader = configuration.Voters.First(v => !v.IsWitness);
-            for (var steps = 0; steps < 12; steps++)
-            {
-                var step = ReassignmentStep.Next(configuration, target, leader, _ => true);
-                switch (step.Kind)
+        Gen.Select(Voters(), Members(0, 3), Voters())
+            .ForAll(
+                (voters, learners, target) =>
                 {
-                    case ReassignmentStepKind.Done:
-                        Assert.Equal(RaftConfiguration.Create(target), configuration);
-                        return;
-                    case ReassignmentStepKind.HandOver:
-                        if (configuration.Voters.Any(MaySucceed)) leader = configuration.Voters.First(MaySucceed);
-                        break;
-                    case ReassignmentStepKind.Change:
-                        var next = step.Change!.TargetFrom(configuration);
-                        Assert.NotNull(next);
-                        Assert.Contains(leader, next.Voters);
-                        Assert.InRange(next.Voters.Count(v => v.IsWitness), 0, 1);
-                        configuration = next;
-                        break;
-                    default:
-                        Assert.Fail($"{step.Kind} although everybody has caught up");
-                        break;
+                    var configuration = RaftConfiguration.Create(
+                        voters,
+                        learners: learners.Where(l => voters.All(v => v.Node != l.Node))
+                    );
+                    var leader = configuration.Voters.First(v => !v.IsWitness);
+                    for (var steps = 0; steps < 12; steps++)
+                    {
+                        var step = ReassignmentStep.Next(configuration, target, leader, _ => true);
+                        switch (step.Kind)
+                        {
+                            case ReassignmentStepKind.Done:
+                                Assert.Equal(RaftConfiguration.Create(target), configuration);
+                                return;
+                            case ReassignmentStepKind.HandOver:
+                                if (configuration.Voters.Any(MaySucceed))
+                                    leader = configuration.Voters.First(MaySucceed);
+                                break;
+                            case ReassignmentStepKind.Change:
+                                var next = step.Change!.TargetFrom(configuration);
+                                Assert.NotNull(next);
+                                Assert.Contains(leader, next.Voters);
+                                Assert.InRange(next.Voters.Count(v => v.IsWitness), 0, 1);
+                                configuration = next;
+                                break;
+                            default:
+                                Assert.Fail($"{step.Kind} although everybody has caught up");
+                                break;
+                        }
+                    }
+
+                    // Only a group whose last voter is to come back under another uuid cannot be moved: nobody would be
+                    // left to lead it.
+                    var last = Assert.Single(configuration.Voters);
+                    Assert.Contains(target, t => t.Node == last.Node && t != last);
+
+                    bool MaySucceed(Member voter) => target.Contains(voter) && !voter.IsWitness;
                 }
-            }
-
-            // Only a group whose last voter is to come back under another uuid cannot be moved: nobody would be left to lead it.
-            var last = Assert.Single(configuration.Voters);
-            Assert.Contains(target, t => t.Node == last.Node && t != last);
-
-            bool MaySucceed(Member voter) => target.Contains(voter) && !voter.IsWitness;
-        });
+            );
 
     [Fact]
     public void Nobody_votes_before_it_has_caught_up_and_nobody_leaves_before_that()
@@ -62,7 +70,10 @@ public sealed class ReassignmentStepTests
         var step = ReassignmentStep.Next(configuration, null, Member(1), _ => true);
 
         Assert.Equal(RaftConfiguration.Create([Member(1), Member(2)]), step.Change!.TargetFrom(configuration));
-        Assert.Equal(ReassignmentStepKind.Done, ReassignmentStep.Next(RaftConfiguration.Create([Member(1)]), null, Member(1), _ => true).Kind);
+        Assert.Equal(
+            ReassignmentStepKind.Done,
+            ReassignmentStep.Next(RaftConfiguration.Create([Member(1)]), null, Member(1), _ => true).Kind
+        );
     }
 
     [Fact]
@@ -88,8 +99,14 @@ public sealed class ReassignmentStepTests
     [Fact]
     public void An_odd_number_of_copies_has_no_witness_and_an_even_one_gets_it_with_the_last_change()
     {
-        Assert.Equal(["1 2", "1 2 + 3", "1 2 3"], StepsTo([Member(1), Member(2), Member(3)], Member(1), Member(2), Witness(3)));
-        Assert.Equal(["1 2 3 + 4w", "1 2 4w"], StepsTo([Member(1), Member(2), Witness(4)], Member(1), Member(2), Member(3)));
+        Assert.Equal(
+            ["1 2", "1 2 + 3", "1 2 3"],
+            StepsTo([Member(1), Member(2), Member(3)], Member(1), Member(2), Witness(3))
+        );
+        Assert.Equal(
+            ["1 2 3 + 4w", "1 2 4w"],
+            StepsTo([Member(1), Member(2), Witness(4)], Member(1), Member(2), Member(3))
+        );
     }
 
     [Fact]
@@ -97,8 +114,22 @@ public sealed class ReassignmentStepTests
     {
         var configuration = RaftConfiguration.Create([Member(1), Member(2), Witness(3)]);
 
-        var raised = ReassignmentStep.Next(configuration, [Member(1), Member(2), Member(3)], Member(1), _ => true, m => m.Node.Value != 2, isUnreachable: m => m.Node.Value == 2);
-        var replaced = ReassignmentStep.Next(configuration, [Member(1), Member(3)], Member(1), _ => true, m => m.Node.Value != 2, isUnreachable: m => m.Node.Value == 2);
+        var raised = ReassignmentStep.Next(
+            configuration,
+            [Member(1), Member(2), Member(3)],
+            Member(1),
+            _ => true,
+            m => m.Node.Value != 2,
+            isUnreachable: m => m.Node.Value == 2
+        );
+        var replaced = ReassignmentStep.Next(
+            configuration,
+            [Member(1), Member(3)],
+            Member(1),
+            _ => true,
+            m => m.Node.Value != 2,
+            isUnreachable: m => m.Node.Value == 2
+        );
 
         Assert.Equal(ReassignmentStepKind.CatchUp, raised.Kind);
         Assert.Equal(RaftConfiguration.Create([Member(1)]), replaced.Change!.TargetFrom(configuration));
@@ -109,7 +140,13 @@ public sealed class ReassignmentStepTests
     {
         var configuration = RaftConfiguration.Create([Member(1), Member(2), Witness(3)]);
 
-        var step = ReassignmentStep.Next(configuration, [Member(1), Member(3)], Member(1), _ => true, isHealthy: m => m.Node.Value != 2);
+        var step = ReassignmentStep.Next(
+            configuration,
+            [Member(1), Member(3)],
+            Member(1),
+            _ => true,
+            isHealthy: m => m.Node.Value != 2
+        );
 
         Assert.Equal(ReassignmentStepKind.CatchUp, step.Kind);
     }
@@ -124,7 +161,13 @@ public sealed class ReassignmentStepTests
         var configuration = RaftConfiguration.Create([Member(1), Member(2), Witness(3)], learners: witnesses);
         Member[] target = [Member(1), Member(2), .. witnesses];
 
-        var waiting = ReassignmentStep.Next(configuration, target, Member(1), _ => true, m => !unhealthy.Contains(m.Node.Value));
+        var waiting = ReassignmentStep.Next(
+            configuration,
+            target,
+            Member(1),
+            _ => true,
+            m => !unhealthy.Contains(m.Node.Value)
+        );
         var step = ReassignmentStep.Next(configuration, target, Member(1), _ => true, m => m.Node.Value != newWitness);
 
         Assert.Equal(ReassignmentStepKind.CatchUp, waiting.Kind);
@@ -135,37 +178,61 @@ public sealed class ReassignmentStepTests
     [Fact]
     public void A_leader_that_is_to_leave_names_the_voter_that_its_handover_waits_for()
     {
-        var step = ReassignmentStep.Next(RaftConfiguration.Create([Member(1), Member(2)]), [Member(2)], Member(1), _ => true, _ => false);
+        var step = ReassignmentStep.Next(
+            RaftConfiguration.Create([Member(1), Member(2)]),
+            [Member(2)],
+            Member(1),
+            _ => true,
+            _ => false
+        );
 
         Assert.Equal((ReassignmentStepKind.HandOver, Member(2)), (step.Kind, Assert.Single(step.AwaitedVoters!)));
     }
 
-    /// <summary>The configurations on the way to a target, which the first voter leads all the time; learners after a plus.</summary>
+    /// <summary>
+    /// The configurations on the way to a target, which the first voter leads all the time; learners after a plus.
+    /// </summary>
     private static List<string> StepsTo(Member[] target, params Member[] voters)
     {
         var steps = new List<string>();
         var configuration = RaftConfiguration.Create(voters);
-        while (ReassignmentStep.Next(configuration, target, voters[0], _ => true) is { Kind: ReassignmentStepKind.Change, Change: { } change })
+        while (
+            ReassignmentStep.Next(configuration, target, voters[0], _ => true)
+                is { Kind: ReassignmentStepKind.Change, Change: { } change }
+        )
         {
             configuration = change.TargetFrom(configuration)!;
-            steps.Add(Names(configuration.Voters) + (configuration.Learners.Count > 0 ? $" + {Names(configuration.Learners)}" : ""));
+            steps.Add(
+                Names(configuration.Voters)
+                    + (configuration.Learners.Count > 0 ? $" + {Names(configuration.Learners)}" : "")
+            );
         }
 
         Assert.Equal(RaftConfiguration.Create(target), configuration);
         return steps;
 
-        static string Names(IEnumerable<Member> members) => string.Join(" ", members.OrderBy(m => m.IsWitness).Select(m => m.IsWitness ? $"{m.Node}w" : $"{m.Node}"));
+        static string Names(IEnumerable<Member> members) =>
+            string.Join(" ", members.OrderBy(m => m.IsWitness).Select(m => m.IsWitness ? $"{m.Node}w" : $"{m.Node}"));
     }
 
     /// <summary>An even number of copies has a witness on another broker, or none because there is no other.</summary>
-    private static Gen<Member[]> Voters() => Gen.Select(Members(1, 5), Gen.Int[1, 7]).Select((copies, node) =>
-        copies.Length % 2 == 0 && copies.All(c => c.Node.Value != node) ? [.. copies, Witness(node)] : copies);
+    private static Gen<Member[]> Voters() =>
+        Gen.Select(Members(1, 5), Gen.Int[1, 7])
+            .Select(
+                (copies, node) =>
+                    copies.Length % 2 == 0 && copies.All(c => c.Node.Value != node)
+                        ? [.. copies, Witness(node)]
+                        : copies
+            );
 
     private static Gen<Member[]> Members(int min, int max) =>
-        Gen.Select(Gen.Int[1, 6], Gen.Int[0, 9]).Select((node, other) => Member(node, other == 0 ? 1 : 0)).Array[min, max]
+        Gen.Select(Gen.Int[1, 6], Gen.Int[0, 9])
+            .Select((node, other) => Member(node, other == 0 ? 1 : 0))
+            .Array[min, max]
             .Select(all => all.DistinctBy(m => m.Node).ToArray());
 
     private static Member Witness(int node) => new(new NodeId(node), WitnessId.Of(Member(node).ReplicaUuid));
 
-    private static Member Member(int node, int generation = 0) => new(new NodeId(node), new Guid(node, (short)generation, 0, [1, 2, 3, 4, 5, 6, 7, 8]));
+    private static Member Member(int node, int generation = 0) =>
+        new(new NodeId(node), new Guid(node, (short)generation, 0, [1, 2, 3, 4, 5, 6, 7, 8]));
 }

@@ -20,12 +20,19 @@ public class RecoveryTests
         var responses = new RecordingProduceObserver();
         for (var i = 0; i < 40; i++)
         {
-            partition.Produce(first.Batch(1, producerId: 7 + (i % 3), epoch: 0, sequence: i / 3), AckLevel.Quorum, responses, i);
+            partition.Produce(
+                first.Batch(1, producerId: 7 + (i % 3), epoch: 0, sequence: i / 3),
+                AckLevel.Quorum,
+                responses,
+                i
+            );
             first.Flushes.FlushAll();
         }
 
-        if (isClean) first.Stop();
-        else first.Dispose();
+        if (isClean)
+            first.Stop();
+        else
+            first.Dispose();
         using var second = new Broker(disk);
         partition = second.Open(TinySegments);
         var retried = new RecordingProduceObserver();
@@ -57,7 +64,8 @@ public class RecoveryTests
             for (var i = 0; i < 30; i++)
             {
                 partition.Produce(first.Batch(1, 7, 0, i, valueBytes: random.Next(600)), AckLevel.Quorum, responses, i);
-                if (random.Chance(0.4)) first.Flushes.FlushOne(random);
+                if (random.Chance(0.4))
+                    first.Flushes.FlushOne(random);
             }
 
             disk.Crash(CrashMode.Random);
@@ -66,7 +74,10 @@ public class RecoveryTests
 
             var kept = Broker.ReadAll(partition);
             Assert.Equal(Enumerable.Range(0, kept.Count).Select(i => (long)i), kept);
-            Assert.True(kept.Count >= responses.Count, $"seed {seed}: {responses.Count} acknowledged, {kept.Count} kept");
+            Assert.True(
+                kept.Count >= responses.Count,
+                $"seed {seed}: {responses.Count} acknowledged, {kept.Count} kept"
+            );
         }
     }
 
@@ -86,7 +97,10 @@ public class RecoveryTests
         partition.Produce(second.Batch(), AckLevel.Quorum, responses, 0);
         second.Flushes.FlushAll();
 
-        Assert.Equal((ReplicaHealth.Damaged, ProduceStatus.StorageError), (partition.Status.Health, responses[0].Status));
+        Assert.Equal(
+            (ReplicaHealth.Damaged, ProduceStatus.StorageError),
+            (partition.Status.Health, responses[0].Status)
+        );
         Assert.DoesNotContain(disk.ListDirectories(""), d => d.StartsWith("orders-0.", StringComparison.Ordinal));
     }
 
@@ -134,7 +148,8 @@ public class RecoveryTests
         var partition = broker.Open(new PartitionSettings { SyncsBeforeAck = false });
         partition.Produce(broker.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         broker.Flushes.FlushAll();
-        if (isFull) disk.CapacityBytes = disk.UsedBytes;
+        if (isFull)
+            disk.CapacityBytes = disk.UsedBytes;
         partition.Produce(broker.Batch(valueBytes: 5000), AckLevel.Quorum, new RecordingProduceObserver(), 0);
 
         broker.Host.Stop();
@@ -174,7 +189,8 @@ public class RecoveryTests
         partition.Produce(first.Batch(), AckLevel.Quorum, responses, 0);
 
         ReplicationHost.Configure(partition, new PartitionSettings { SyncsBeforeAck = false });
-        while (!responses.Has(0)) first.Flushes.FlushOne();
+        while (!responses.Has(0))
+            first.Flushes.FlushOne();
         Assert.False(IsOnRecordAsMemory(disk));
         disk.Crash(CrashMode.LosingAllUnsynced);
 
@@ -214,7 +230,8 @@ public class RecoveryTests
         var disk = new MemoryDisk();
         var first = new Broker(disk);
         var partition = first.Open(TinySegments);
-        for (var i = 0; i < 60; i++) partition.Produce(first.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 60; i++)
+            partition.Produce(first.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), i);
         first.Flushes.FlushAll();
         var segmentsBefore = partition.SegmentCount;
 
@@ -250,7 +267,8 @@ public class RecoveryTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open(TinySegments with { RetentionBytes = 6000, RetentionMs = -1 });
-        for (var i = 0; i < 100; i++) partition.Produce(broker.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 100; i++)
+            partition.Produce(broker.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
 
         _ = broker.Host.EnforceRetentionAsync();
@@ -264,11 +282,21 @@ public class RecoveryTests
     [Fact]
     public void Retention_by_age_spares_young_records_and_does_nothing_while_the_clock_cannot_be_trusted()
     {
-        using var broker = new Broker(new MemoryDisk(), new ReplicationOptions { RetentionInterval = TimeSpan.FromDays(10_000) });
+        using var broker = new Broker(
+            new MemoryDisk(),
+            new ReplicationOptions { RetentionInterval = TimeSpan.FromDays(10_000) }
+        );
         var partition = broker.Open(TinySegments with { RetentionMs = 60_000 });
         var now = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        for (var i = 0; i < 50; i++) partition.Produce(broker.Batch(timestampMs: now - 120_000), AckLevel.Quorum, new RecordingProduceObserver(), i);
-        for (var i = 50; i < 100; i++) partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 50; i++)
+            partition.Produce(
+                broker.Batch(timestampMs: now - 120_000),
+                AckLevel.Quorum,
+                new RecordingProduceObserver(),
+                i
+            );
+        for (var i = 50; i < 100; i++)
+            partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
 
         _ = broker.Host.EnforceRetentionAsync();
@@ -289,7 +317,13 @@ public class RecoveryTests
         using var broker = new Broker(new MemoryDisk(), Broker.ForWeeks);
         var partition = broker.Open(new PartitionSettings { RetentionMs = 60_000 });
         var now = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        for (var i = 0; i < 50; i++) partition.Produce(broker.Batch(timestampMs: now - 120_000), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 50; i++)
+            partition.Produce(
+                broker.Batch(timestampMs: now - 120_000),
+                AckLevel.Quorum,
+                new RecordingProduceObserver(),
+                i
+            );
         broker.Flushes.FlushAll();
         var full = partition.SizeInBytes;
 
@@ -308,7 +342,8 @@ public class RecoveryTests
         broker.Flushes.FlushAll();
         Assert.Equal((50, 51), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
 
-        // The segment that holds nothing but the trim is older than segments get: what follows begins another, and is let go all the same.
+        // The segment that holds nothing but the trim is older than segments get: what follows begins another, and is
+        // let go all the same.
         broker.Time.Advance(TimeSpan.FromDays(30));
         partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new RecordingProduceObserver(), 51);
         broker.Flushes.FlushAll();
@@ -324,13 +359,21 @@ public class RecoveryTests
         var options = new ReplicationOptions { StateIntervalBytes = 64_000 };
         var first = new Broker(disk, options);
         var partition = first.Open();
-        for (var i = 0; i < 22; i++) partition.Produce(first.Batch(producerId: 7, epoch: 0, sequence: i), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 22; i++)
+            partition.Produce(
+                first.Batch(producerId: 7, epoch: 0, sequence: i),
+                AckLevel.Quorum,
+                new RecordingProduceObserver(),
+                i
+            );
         first.Flushes.FlushAll();
         first.Stop();
 
         // What is read is compared with its CRC.
-        var folder = disk.ListDirectories("").Single(static name => name.StartsWith("orders-0.", StringComparison.Ordinal));
-        using (var file = disk.Open($"{folder}/00000000000000000001.log", DiskOpenMode.ReadWrite)) file.Write(new byte[8], 128 + 64 + 64 + 70);
+        var folder = disk.ListDirectories("")
+            .Single(static name => name.StartsWith("orders-0.", StringComparison.Ordinal));
+        using (var file = disk.Open($"{folder}/00000000000000000001.log", DiskOpenMode.ReadWrite))
+            file.Write(new byte[8], 128 + 64 + 64 + 70);
         using var second = new Broker(disk, options);
         var again = second.Open();
         Assert.Equal(ReplicaHealth.Healthy, again.Status.Health);
@@ -339,7 +382,10 @@ public class RecoveryTests
         again.Produce(second.Batch(producerId: 7, epoch: 0, sequence: 22), AckLevel.Quorum, responses, 1);
         second.Flushes.FlushAll();
 
-        Assert.Equal((true, 21, 22), (responses[0].IsDuplicate, responses[0].BaseOffset.Value, responses[1].BaseOffset.Value));
+        Assert.Equal(
+            (true, 21, 22),
+            (responses[0].IsDuplicate, responses[0].BaseOffset.Value, responses[1].BaseOffset.Value)
+        );
     }
 
     [Fact]
@@ -348,7 +394,13 @@ public class RecoveryTests
         var disk = new MemoryDisk();
         var first = new Broker(disk);
         var partition = first.Open(TinySegments);
-        for (var i = 0; i < 50; i++) partition.Produce(first.Batch(records: 2, timestampMs: 1000 + (10 * i)), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 50; i++)
+            partition.Produce(
+                first.Batch(records: 2, timestampMs: 1000 + (10 * i)),
+                AckLevel.Quorum,
+                new RecordingProduceObserver(),
+                i
+            );
         first.Flushes.FlushAll();
         AssertFinds(partition);
         first.Stop();
@@ -363,7 +415,13 @@ public class RecoveryTests
         var disk = new SimulatedDisk(1);
         using var broker = new Broker(disk);
         var partition = broker.Open();
-        for (var i = 0; i < 600; i++) partition.Produce(broker.Batch(valueBytes: 32 << 10, timestampMs: 1000 + (10 * i)), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 600; i++)
+            partition.Produce(
+                broker.Batch(valueBytes: 32 << 10, timestampMs: 1000 + (10 * i)),
+                AckLevel.Quorum,
+                new RecordingProduceObserver(),
+                i
+            );
         broker.Flushes.FlushAll();
 
         disk.Inject(new SimulatedFault(DiskOperation.Read, ".log", Skip: 100, Times: int.MaxValue));
@@ -379,7 +437,8 @@ public class RecoveryTests
         var partition = broker.Open();
         Assert.Null(partition.FindMaxTimestamp(partition.Status.HighWatermark));
         long[] times = [long.MaxValue, 50, 70, 70, 60, -1];
-        for (var i = 0; i < times.Length; i++) partition.Produce(broker.Batch(timestampMs: times[i]), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < times.Length; i++)
+            partition.Produce(broker.Batch(timestampMs: times[i]), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
 
         Assert.Equal((0L, long.MaxValue), Found(partition.FindMaxTimestamp(partition.Status.HighWatermark)));
@@ -397,7 +456,12 @@ public class RecoveryTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        partition.Produce(broker.Batch(records: 3, timestampMs: 90, stepMs: -10), AckLevel.Quorum, new RecordingProduceObserver(), 0);
+        partition.Produce(
+            broker.Batch(records: 3, timestampMs: 90, stepMs: -10),
+            AckLevel.Quorum,
+            new RecordingProduceObserver(),
+            0
+        );
         broker.Flushes.FlushAll();
 
         _ = partition.TrimAsync(new Offset(1));
@@ -423,5 +487,6 @@ public class RecoveryTests
         Assert.Equal((99L, 1491L), Found(partition.FindMaxTimestamp(partition.Status.HighWatermark)));
     }
 
-    private static (long Offset, long Timestamp) Found(TimestampLookup? lookup) => (lookup!.Value.Offset.Value, lookup.Value.TimestampMs);
+    private static (long Offset, long Timestamp) Found(TimestampLookup? lookup) =>
+        (lookup!.Value.Offset.Value, lookup.Value.TimestampMs);
 }

@@ -5,8 +5,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Replication.Tests;
 
 /// <summary>
-/// Pipelined requests behind a refused one. Found by a chaos run: a broker that became the leader between two requests of a producer refused
-/// the first and called the second a gap, whereupon librdkafka renewed its epoch and wrote records of other partitions twice.
+/// Pipelined requests behind a refused one. Found by a chaos run: a broker that became the leader between two requests
+/// of a producer refused the first and called the second a gap, whereupon librdkafka renewed its epoch and wrote
+/// records of other partitions twice.
 /// </summary>
 public class RejectedBatchesTests
 {
@@ -25,8 +26,10 @@ public class RejectedBatchesTests
         partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Leader, responses, 0);
         broker.Flushes.FlushAll();
         Assert.True(partition.Status.IsLeader);
-        for (var i = 1; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, i);
-        for (var i = 0; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, 3 + i);
+        for (var i = 1; i <= 2; i++)
+            partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, i);
+        for (var i = 0; i <= 2; i++)
+            partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, 3 + i);
 
         Assert.All(Enumerable.Range(0, 3), i => Assert.Equal(ProduceStatus.NotLeader, responses[i].Status));
         Assert.Equal([0L, 1, 2], Enumerable.Range(3, 3).Select(i => responses[i].BaseOffset.Value));
@@ -45,7 +48,10 @@ public class RejectedBatchesTests
         partition.Produce(broker.Batch(1, 7, 0, sequence: 2), AckLevel.Leader, responses, 2);
         broker.Flushes.FlushAll();
 
-        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.OutOfOrderSequence], Enumerable.Range(0, 3).Select(i => responses[i].Status));
+        Assert.Equal(
+            [ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.OutOfOrderSequence],
+            Enumerable.Range(0, 3).Select(i => responses[i].Status)
+        );
     }
 
     [Fact]
@@ -73,7 +79,8 @@ public class RejectedBatchesTests
     [Fact]
     public void Of_very_many_refusals_the_latest_are_kept()
     {
-        for (var i = 0; i <= RejectedBatches.BatchesMax; i++) _refused.Add(7, 0, 10 + i, ProduceStatus.NotLeader);
+        for (var i = 0; i <= RejectedBatches.BatchesMax; i++)
+            _refused.Add(7, 0, 10 + i, ProduceStatus.NotLeader);
 
         Assert.Null(_refused.RejectionOf(Batch(11), lastSequence: 9));
     }
@@ -91,7 +98,10 @@ public class RejectedBatchesTests
         partition.Produce(broker.Batch(1, 7, 0, sequence: 1), AckLevel.Leader, responses, 2);
         broker.Flushes.FlushAll();
 
-        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.Ok], Enumerable.Range(0, 3).Select(i => responses[i].Status));
+        Assert.Equal(
+            [ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.Ok],
+            Enumerable.Range(0, 3).Select(i => responses[i].Status)
+        );
         Assert.Equal([0L, 1], Enumerable.Range(1, 2).Select(i => responses[i].BaseOffset.Value));
     }
 
@@ -133,18 +143,20 @@ public class RejectedBatchesTests
         _refused.Add(-1, 0, -1, ProduceStatus.NotLeader);
         Assert.True(_refused.IsEmpty);
 
-        for (var i = 0; i <= RejectedBatches.ProducersMax; i++) _refused.Add(i, 0, 0, ProduceStatus.NotLeader);
+        for (var i = 0; i <= RejectedBatches.ProducersMax; i++)
+            _refused.Add(i, 0, 0, ProduceStatus.NotLeader);
 
         Assert.Null(_refused.RejectionOf(Batch(1) with { ProducerId = 0 }, null));
         Assert.NotNull(_refused.RejectionOf(Batch(1) with { ProducerId = RejectedBatches.ProducersMax }, null));
     }
 
-    private static ProducedBatch Batch(int sequence) => new()
-    {
-        Payload = null!, // only the numbers are looked at
-        RecordSpan = 1,
-        ProducerId = 7,
-        ProducerEpoch = 0,
-        BaseSequence = sequence,
-    };
+    private static ProducedBatch Batch(int sequence) =>
+        new()
+        {
+            Payload = null!, // only the numbers are looked at
+            RecordSpan = 1,
+            ProducerId = 7,
+            ProducerEpoch = 0,
+            BaseSequence = sequence,
+        };
 }

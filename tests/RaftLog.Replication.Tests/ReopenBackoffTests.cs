@@ -27,7 +27,8 @@ public class ReopenBackoffTests
     public void A_failure_long_after_the_last_is_the_first_again()
     {
         var pauses = new ReopenBackoff(_time);
-        for (var i = 0; i < 10; i++) _time.Advance(pauses.Next(Replica));
+        for (var i = 0; i < 10; i++)
+            _time.Advance(pauses.Next(Replica));
 
         _time.Advance(TimeSpan.FromHours(1));
 

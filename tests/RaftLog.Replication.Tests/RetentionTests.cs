@@ -9,16 +9,24 @@ public class RetentionTests
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     /// <summary>Retention runs when the test says so.</summary>
-    private static readonly ReplicationOptions NoPeriodicRetention = new() { RetentionInterval = TimeSpan.FromDays(10_000) };
+    private static readonly ReplicationOptions NoPeriodicRetention = new()
+    {
+        RetentionInterval = TimeSpan.FromDays(10_000),
+    };
 
-    private static readonly PartitionSettings AWeek = new() { RetentionMs = (long)TimeSpan.FromDays(7).TotalMilliseconds, SegmentMs = (long)Day.TotalMilliseconds };
+    private static readonly PartitionSettings AWeek = new()
+    {
+        RetentionMs = (long)TimeSpan.FromDays(7).TotalMilliseconds,
+        SegmentMs = (long)Day.TotalMilliseconds,
+    };
 
     [Fact]
     public void Imported_records_go_by_their_own_age()
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek);
-        for (var day = 30; day >= 0; day -= 5) Produce(broker, partition, Ago(broker, Day * day));
+        for (var day = 30; day >= 0; day -= 5)
+            Produce(broker, partition, Ago(broker, Day * day));
 
         Enforce(broker);
 
@@ -47,7 +55,8 @@ public class RetentionTests
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek);
-        for (var day = 0; day < 30; day++) Produce(broker, partition, Ago(broker, Day * day));
+        for (var day = 0; day < 30; day++)
+            Produce(broker, partition, Ago(broker, Day * day));
 
         Assert.Equal(1, partition.SegmentCount);
     }
@@ -101,7 +110,8 @@ public class RetentionTests
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek with { SegmentBytes = 1024 });
         Produce(broker, partition, Ago(broker, -Day * 3650));
-        for (var i = 0; i < 100; i++) Produce(broker, partition, Ago(broker, Day * 30));
+        for (var i = 0; i < 100; i++)
+            Produce(broker, partition, Ago(broker, Day * 30));
 
         Enforce(broker);
         Assert.Equal(0, partition.Status.LogStartOffset.Value);
@@ -115,7 +125,8 @@ public class RetentionTests
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek with { SegmentMs = 1000, SegmentJitterMs = 1000 });
-        for (var i = 0; i < 1000; i++) Produce(broker, partition, 1_000_000 + (i * 100));
+        for (var i = 0; i < 1000; i++)
+            Produce(broker, partition, 1_000_000 + (i * 100));
 
         // 99.9 s in pieces of 0 to 1 s; without jitter they were a little more than a second each.
         Assert.InRange(partition.SegmentCount, 120, 300);
@@ -124,7 +135,10 @@ public class RetentionTests
     [Fact]
     public void Retention_by_age_goes_on_by_itself_after_the_clock_was_put_right()
     {
-        using var broker = new Broker(new MemoryDisk(), new ReplicationOptions { RetentionInterval = TimeSpan.FromMinutes(5) });
+        using var broker = new Broker(
+            new MemoryDisk(),
+            new ReplicationOptions { RetentionInterval = TimeSpan.FromMinutes(5) }
+        );
         var partition = broker.Open(AWeek with { RetentionMs = (long)(Day / 4).TotalMilliseconds });
         Produce(broker, partition, Ago(broker, TimeSpan.Zero));
 
@@ -142,14 +156,23 @@ public class RetentionTests
         var first = new Broker(disk, NoPeriodicRetention);
         var settings = AWeek with { RetentionMs = -1, SegmentBytes = 64 << 10 };
         var partition = first.Open(settings);
-        for (var id = 0; id < 4000; id++) partition.Produce(first.Batch(producerId: id, epoch: 0, sequence: 0, valueBytes: 1), AckLevel.Quorum, new RecordingProduceObserver(), 0);
+        for (var id = 0; id < 4000; id++)
+            partition.Produce(
+                first.Batch(producerId: id, epoch: 0, sequence: 0, valueBytes: 1),
+                AckLevel.Quorum,
+                new RecordingProduceObserver(),
+                0
+            );
         first.Flushes.FlushAll();
         _ = partition.TrimAsync(new Offset(-1));
         first.Flushes.FlushAll();
-        for (var i = 0; i < 20; i++) partition.Produce(first.Batch(valueBytes: 40 << 10), AckLevel.Quorum, new RecordingProduceObserver(), 0);
+        for (var i = 0; i < 20; i++)
+            partition.Produce(first.Batch(valueBytes: 40 << 10), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         first.Flushes.FlushAll();
 
-        var snapshots = disk.ListFiles(Folder(disk)).Where(static name => name.EndsWith(".snapshot", StringComparison.Ordinal)).ToList();
+        var snapshots = disk.ListFiles(Folder(disk))
+            .Where(static name => name.EndsWith(".snapshot", StringComparison.Ordinal))
+            .ToList();
         var bytes = snapshots.Sum(name => LengthOf(disk, name));
         Assert.InRange(bytes, 200_000, partition.SizeInBytes + 250_000);
         Assert.InRange(partition.SegmentCount, 15, 25);
@@ -165,7 +188,12 @@ public class RetentionTests
         partition = second.Open(settings);
         Assert.Equal([4018, 4019], Broker.ReadAll(partition));
         var responses = new RecordingProduceObserver();
-        partition.Produce(second.Batch(producerId: 3, epoch: 0, sequence: 0, valueBytes: 1), AckLevel.Quorum, responses, 0);
+        partition.Produce(
+            second.Batch(producerId: 3, epoch: 0, sequence: 0, valueBytes: 1),
+            AckLevel.Quorum,
+            responses,
+            0
+        );
         second.Flushes.FlushAll();
         Assert.Equal((ProduceStatus.Ok, 3), (responses[0].Status, responses[0].BaseOffset.Value));
     }
@@ -175,17 +203,23 @@ public class RetentionTests
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek with { RetentionMs = -1, SegmentBytes = 1024 });
-        for (var i = 0; i < 2000; i++) Produce(broker, partition, 0);
+        for (var i = 0; i < 2000; i++)
+            Produce(broker, partition, 0);
         var inside = partition.Replica.Store.SegmentBoundaries[1].BaseOffset + 1;
         _ = partition.TrimAsync(inside);
         broker.Flushes.FlushAll();
         Assert.Equal(inside, partition.Status.LogStartOffset);
         Assert.InRange(partition.SegmentCount, 200, 2000);
 
-        Assert.InRange(Allocations.Of(() => ((IReplicaListener)partition).Committed(partition.Replica.CommitIndex)), 0, 100);
+        Assert.InRange(
+            Allocations.Of(() => ((IReplicaListener)partition).Committed(partition.Replica.CommitIndex)),
+            0,
+            100
+        );
     }
 
-    private static string Folder(MemoryDisk disk) => disk.ListDirectories("").Single(static name => name.StartsWith("orders-0.", StringComparison.Ordinal));
+    private static string Folder(MemoryDisk disk) =>
+        disk.ListDirectories("").Single(static name => name.StartsWith("orders-0.", StringComparison.Ordinal));
 
     private static long LengthOf(MemoryDisk disk, string name)
     {

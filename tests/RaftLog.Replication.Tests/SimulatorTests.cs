@@ -18,29 +18,44 @@ public sealed class SimulatorTests
             elected += outcome.Statistics.Reached("leader elected");
         }
 
-        Assert.True(acknowledged > 100 && elected > 7, $"{acknowledged} produces acknowledged, {elected} leaders elected");
+        Assert.True(
+            acknowledged > 100 && elected > 7,
+            $"{acknowledged} produces acknowledged, {elected} leaders elected"
+        );
     }
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
     public void Transactions_keep_their_promises_whatever_breaks()
     {
-        var outcomes = Enumerable.Range(0, 6).Select(static i => Cluster.Run(1_000_000 + (2 * (ulong)i), 4000)).ToList();
+        var outcomes = Enumerable
+            .Range(0, 6)
+            .Select(static i => Cluster.Run(1_000_000 + (2 * (ulong)i), 4000))
+            .ToList();
 
         Assert.All(outcomes, static outcome => Assert.Null(outcome.Violation));
-        Assert.Contains(outcomes, static outcome => outcome.Statistics.Reached("committed record read") > 0 && outcome.Statistics.Reached("aborted record dropped") > 0);
+        Assert.Contains(outcomes, static outcome =>
+            outcome.Statistics.Reached("committed record read") > 0
+            && outcome.Statistics.Reached("aborted record dropped") > 0
+        );
         Assert.Equal(outcomes[0].TraceHash, Cluster.Run(1_000_000, 4000).TraceHash);
     }
 
-    /// <summary>The first is a lone leader in memory mode, whose pump has the most rounds to make for an order.</summary>
+    /// <summary>
+    /// The first is a lone leader in memory mode, whose pump has the most rounds to make for an order.
+    /// </summary>
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
     public void Compaction_keeps_its_promises_whatever_breaks()
     {
-        var outcomes = Array.ConvertAll<ulong, Outcome>([1_000_007, 1_000_003, 1_000_011], static seed => Cluster.Run(seed, 3000));
+        var outcomes = Array.ConvertAll<ulong, Outcome>([1_000_007, 1_000_003, 1_000_011], static seed =>
+            Cluster.Run(seed, 3000)
+        );
 
         Assert.All(outcomes, static outcome => Assert.Null(outcome.Violation));
-        Assert.Contains(outcomes, static outcome => outcome.Statistics.Reached("tombstone gone") > 0 && outcome.Statistics.Reached("gap committed") > 0);
+        Assert.Contains(outcomes, static outcome =>
+            outcome.Statistics.Reached("tombstone gone") > 0 && outcome.Statistics.Reached("gap committed") > 0
+        );
         Assert.Equal(outcomes[0].TraceHash, Cluster.Run(1_000_007, 3000).TraceHash);
     }
 
@@ -54,7 +69,8 @@ public sealed class SimulatorTests
     }
 
     [Fact]
-    public void A_seed_replays_exactly() => Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);
+    public void A_seed_replays_exactly() =>
+        Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]

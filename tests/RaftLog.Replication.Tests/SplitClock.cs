@@ -2,7 +2,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace RaftLog.Replication.Tests;
 
-/// <summary>A clock whose wall time can jump while its monotonic time goes on, as an operator or NTP may have it.</summary>
+/// <summary>
+/// A clock whose wall time can jump while its monotonic time goes on, as an operator or NTP may have it.
+/// </summary>
 internal sealed class SplitClock(FakeTimeProvider monotonic) : TimeProvider
 {
     internal TimeSpan WallOffset { get; set; }
@@ -14,7 +16,8 @@ internal sealed class SplitClock(FakeTimeProvider monotonic) : TimeProvider
 
     public override DateTimeOffset GetUtcNow()
     {
-        if (!FailsOnce) return monotonic.GetUtcNow() + WallOffset;
+        if (!FailsOnce)
+            return monotonic.GetUtcNow() + WallOffset;
         FailsOnce = false;
         throw new InvalidOperationException("The clock is broken.");
     }

@@ -14,9 +14,19 @@ public sealed class TickThreadTests
         var interval = TimeSpan.FromMilliseconds(5);
         var begin = TimeProvider.System.GetTimestamp();
         using var thread = TickThread.Start(
-            TimeProvider.System, () => ticks.Add((Environment.CurrentManagedThreadId, TimeProvider.System.GetTimestamp())), interval);
+            TimeProvider.System,
+            () => ticks.Add((Environment.CurrentManagedThreadId, TimeProvider.System.GetTimestamp())),
+            interval
+        );
 
-        var seen = Enumerable.Range(0, 10).Select(_ => ticks.TryTake(out var tick, (int)WaitTimeout.TotalMilliseconds, TestContext.Current.CancellationToken) ? tick : throw new TimeoutException()).ToList();
+        var seen = Enumerable
+            .Range(0, 10)
+            .Select(_ =>
+                ticks.TryTake(out var tick, (int)WaitTimeout.TotalMilliseconds, TestContext.Current.CancellationToken)
+                    ? tick
+                    : throw new TimeoutException()
+            )
+            .ToList();
 
         Assert.Single(seen.Select(t => t.Thread).Distinct());
         Assert.NotEqual(Environment.CurrentManagedThreadId, seen[0].Thread);
@@ -34,12 +44,14 @@ public sealed class TickThreadTests
             TimeProvider.System,
             () =>
             {
-                if (!isSet.IsSet) return;
+                if (!isSet.IsSet)
+                    return;
                 count++;
                 thread!.Dispose();
                 ended.Set();
             },
-            TimeSpan.FromMilliseconds(1));
+            TimeSpan.FromMilliseconds(1)
+        );
         isSet.Set();
 
         Assert.True(ended.Wait(WaitTimeout, TestContext.Current.CancellationToken));

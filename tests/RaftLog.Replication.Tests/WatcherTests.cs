@@ -41,7 +41,10 @@ public class WatcherTests
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
         var responses = new RecordingProduceObserver();
-        var watcher = new Watcher { OnMoved = p => p.Produce(broker.Batch(), AckLevel.Leader, responses, responses.Count) };
+        var watcher = new Watcher
+        {
+            OnMoved = p => p.Produce(broker.Batch(), AckLevel.Leader, responses, responses.Count),
+        };
         partition.Watch(watcher);
 
         partition.Produce(broker.Batch(), AckLevel.Leader, new RecordingProduceObserver(), 0);

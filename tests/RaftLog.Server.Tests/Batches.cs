@@ -14,42 +14,63 @@ internal static class Batches
     {
         var builder = new RecordBatchBuilder(options);
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var value in values) builder.Append(nowMs, default, Encoding.UTF8.GetBytes(value));
+        foreach (var value in values)
+            builder.Append(nowMs, default, Encoding.UTF8.GetBytes(value));
         return builder.ToArray();
     }
 
-    internal static ProduceRequest Produce(string topic, int partition, byte[] batch, short acks = -1, int timeoutMs = 20_000) => new()
-    {
-        Acks = acks,
-        TimeoutMs = timeoutMs,
-        TopicData =
-        [
-            new ProduceRequest.TopicProduceData
-            {
-                Name = topic,
-                PartitionData = [new ProduceRequest.PartitionProduceData { Index = partition, Records = new WireRecords(batch) }],
-            },
-        ],
-    };
+    internal static ProduceRequest Produce(
+        string topic,
+        int partition,
+        byte[] batch,
+        short acks = -1,
+        int timeoutMs = 20_000
+    ) =>
+        new()
+        {
+            Acks = acks,
+            TimeoutMs = timeoutMs,
+            TopicData =
+            [
+                new ProduceRequest.TopicProduceData
+                {
+                    Name = topic,
+                    PartitionData =
+                    [
+                        new ProduceRequest.PartitionProduceData { Index = partition, Records = new WireRecords(batch) },
+                    ],
+                },
+            ],
+        };
 
     internal static ProduceResponse.PartitionProduceResponse Only(this ProduceResponse response) =>
         Assert.Single(Assert.Single(response.Responses).PartitionResponses);
 
-    internal static FetchRequest Fetch(string topic, int partition, long offset, int maxWaitMs = 0, int minBytes = 1) => new()
-    {
-        MaxWaitMs = maxWaitMs,
-        MinBytes = minBytes,
-        MaxBytes = 50 << 20,
-        SessionEpoch = -1,
-        ReplicaId = -1,
-        Topics = [Topic(topic, partition, offset)],
-    };
+    internal static FetchRequest Fetch(string topic, int partition, long offset, int maxWaitMs = 0, int minBytes = 1) =>
+        new()
+        {
+            MaxWaitMs = maxWaitMs,
+            MinBytes = minBytes,
+            MaxBytes = 50 << 20,
+            SessionEpoch = -1,
+            ReplicaId = -1,
+            Topics = [Topic(topic, partition, offset)],
+        };
 
-    internal static FetchRequest.FetchTopic Topic(string topic, int partition, long offset, int bytesMax = 1 << 20) => new()
-    {
-        Topic = topic,
-        Partitions = [new FetchRequest.FetchPartition { Partition = partition, FetchOffset = offset, PartitionMaxBytes = bytesMax }],
-    };
+    internal static FetchRequest.FetchTopic Topic(string topic, int partition, long offset, int bytesMax = 1 << 20) =>
+        new()
+        {
+            Topic = topic,
+            Partitions =
+            [
+                new FetchRequest.FetchPartition
+                {
+                    Partition = partition,
+                    FetchOffset = offset,
+                    PartitionMaxBytes = bytesMax,
+                },
+            ],
+        };
 
     internal static FetchResponse.PartitionData Only(this FetchResponse response) =>
         Assert.Single(Assert.Single(response.Responses).Partitions);
@@ -65,7 +86,8 @@ internal static class Batches
             Assert.True(RecordBatch.HasValidCrc(rest[..length]));
             using var reader = new RecordBatchReader(rest[..length], 1 << 20);
             var records = reader.Records;
-            while (records.MoveNext()) values.Add(Encoding.UTF8.GetString(records.Current.Value.Span));
+            while (records.MoveNext())
+                values.Add(Encoding.UTF8.GetString(records.Current.Value.Span));
             rest = rest[length..];
         }
 
@@ -73,7 +95,11 @@ internal static class Batches
     }
 
     internal static async Task CreateTopicAsync(
-        this RawClient client, string name, int partitions = 1, params (string Name, string? Value)[] configs)
+        this RawClient client,
+        string name,
+        int partitions = 1,
+        params (string Name, string? Value)[] configs
+    )
     {
         var request = new CreateTopicsRequest
         {
@@ -84,7 +110,14 @@ internal static class Batches
                     Name = name,
                     NumPartitions = partitions,
                     ReplicationFactor = 1,
-                    Configs = [.. configs.Select(static c => new CreateTopicsRequest.CreatableTopicConfig { Name = c.Name, Value = c.Value })],
+                    Configs =
+                    [
+                        .. configs.Select(static c => new CreateTopicsRequest.CreatableTopicConfig
+                        {
+                            Name = c.Name,
+                            Value = c.Value,
+                        }),
+                    ],
                 },
             ],
         };
@@ -93,6 +126,13 @@ internal static class Batches
     }
 
     internal static async Task<ProduceResponse.PartitionProduceResponse> ProduceAsync(
-        this RawClient client, string topic, byte[] batch, short acks = -1, int partition = 0) =>
-        (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Produce(topic, partition, batch, acks), 9)).Only();
+        this RawClient client,
+        string topic,
+        byte[] batch,
+        short acks = -1,
+        int partition = 0
+    ) =>
+        (
+            await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Produce(topic, partition, batch, acks), 9)
+        ).Only();
 }

@@ -11,8 +11,8 @@ using RaftLog.Server.Tests.Net;
 namespace RaftLog.Server.Tests;
 
 /// <summary>
-/// A Kafka client without opinions: sends what it is told, pipelined or not, well-formed or not, and reads answers one by one. Used by one
-/// test at a time.
+/// A Kafka client without opinions: sends what it is told, pipelined or not, well-formed or not, and reads answers one
+/// by one. Used by one test at a time.
 /// </summary>
 internal sealed class RawClient : IDisposable
 {
@@ -40,7 +40,8 @@ internal sealed class RawClient : IDisposable
     public static async Task<RawClient> ConnectAsync(IPEndPoint endPoint, int? receiveBufferBytes = null)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        if (receiveBufferBytes is { } bytes) socket.ReceiveBufferSize = bytes;
+        if (receiveBufferBytes is { } bytes)
+            socket.ReceiveBufferSize = bytes;
         await socket.ConnectAsync(endPoint, Cancellation);
         return new RawClient(socket);
     }
@@ -101,9 +102,15 @@ internal sealed class RawClient : IDisposable
     /// <summary>Logs in with the password itself.</summary>
     public async Task LogInAsync(string user, string password)
     {
-        await RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
+        await RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
+            new SaslHandshakeRequest { Mechanism = "PLAIN" },
+            1
+        );
         var token = Encoding.UTF8.GetBytes($"\0{user}\0{password}");
-        var response = await RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = token }, 2);
+        var response = await RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+            new SaslAuthenticateRequest { AuthBytes = token },
+            2
+        );
         Assert.Equal(ErrorCode.None, response.ErrorCode);
     }
 
@@ -119,7 +126,8 @@ internal sealed class RawClient : IDisposable
         var output = new ArrayBufferWriter<byte>();
         var correlationId = ++_correlationId;
         FrameEncoder.WriteRequest(output, TRequest.Api, version, correlationId, ClientId, request);
-        if (expectsAnswer) Sent.Enqueue((TRequest.Api, version, correlationId));
+        if (expectsAnswer)
+            Sent.Enqueue((TRequest.Api, version, correlationId));
         return output.WrittenMemory;
     }
 
@@ -130,7 +138,8 @@ internal sealed class RawClient : IDisposable
     public Task SendFrameAsync(byte[] content) => SendRawAsync(Pieces.Framed(content));
 
     /// <summary>Reads the next answer, which has to be the one of the oldest request that was not answered.</summary>
-    public async Task<TResponse> ReadAsync<TResponse>() where TResponse : class, IKafkaMessage<TResponse>
+    public async Task<TResponse> ReadAsync<TResponse>()
+        where TResponse : class, IKafkaMessage<TResponse>
     {
         var (api, version, correlationId) = Sent.Dequeue();
         var frame = await ReadFrameAsync();
@@ -149,7 +158,8 @@ internal sealed class RawClient : IDisposable
         {
             var prefix = new byte[4];
             var read = await _stream.ReadAtLeastAsync(prefix, prefix.Length, throwOnEndOfStream: false, Cancellation);
-            if (read == 0) return null;
+            if (read == 0)
+                return null;
             Assert.Equal(prefix.Length, read);
             var length = BinaryPrimitives.ReadInt32BigEndian(prefix);
             Assert.InRange(length, 0, ResponseBytesMax);
@@ -166,12 +176,23 @@ internal sealed class RawClient : IDisposable
     /// <summary>Fails unless the broker closes the connection without another answer.</summary>
     public async Task AssertClosedAsync() => Assert.Null(await ReadFrameAsync());
 
-    /// <summary>Fails unless the broker ends the stream in the orderly way, which clients do not report as an error.</summary>
+    /// <summary>
+    /// Fails unless the broker ends the stream in the orderly way, which clients do not report as an error.
+    /// </summary>
     public async Task AssertEndedAsync() => Assert.Equal(0, await _stream.ReadAsync(new byte[1], Cancellation));
 
     /// <summary>Fails unless the broker ends the connection after so many bytes at most.</summary>
     public async Task AssertSaysNoMoreThanAsync(int bytesMax) =>
-        Assert.InRange(await _stream.ReadAtLeastAsync(new byte[bytesMax + 1], bytesMax + 1, throwOnEndOfStream: false, Cancellation), 0, bytesMax);
+        Assert.InRange(
+            await _stream.ReadAtLeastAsync(
+                new byte[bytesMax + 1],
+                bytesMax + 1,
+                throwOnEndOfStream: false,
+                Cancellation
+            ),
+            0,
+            bytesMax
+        );
 
     /// <summary>Closes this side's direction; answers can still be read.</summary>
     public void FinishSending() => _socket.Shutdown(SocketShutdown.Send);

@@ -18,7 +18,13 @@ internal sealed class RecordingAuthorizer : IAuthorizer
 
     public bool HasAcls => true;
 
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail)
+    public bool Allows(
+        IAuthorizableRequest context,
+        AclOperation operation,
+        AclResource resource,
+        string name,
+        OnDenial onDenial = OnDenial.Fail
+    )
     {
         var check = new AccessCheck(operation, resource);
         Checks.Enqueue((context.Api, check));
@@ -32,7 +38,9 @@ internal sealed class RecordingAuthorizer : IAuthorizer
 
     /// <summary>Completes when a handler of the API has begun to work.</summary>
     internal Task WaitForAsync(ApiKey api) =>
-        _asked.GetOrAdd(api, static _ => NewCompletion()).Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        _asked
+            .GetOrAdd(api, static _ => NewCompletion())
+            .Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
     private static TaskCompletionSource NewCompletion() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

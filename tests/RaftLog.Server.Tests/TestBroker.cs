@@ -64,10 +64,15 @@ internal sealed record TestBrokerOptions
 }
 
 /// <summary>
-/// The handlers and connections of a broker over real partitions on a disk in memory and real sockets; only the wiring and the
-/// commit of metadata are the test's own.
+/// The handlers and connections of a broker over real partitions on a disk in memory and real sockets; only the wiring
+/// and the commit of metadata are the test's own.
 /// </summary>
-internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirectories, IMetadataQuorum, IBlockingThreads
+internal sealed class TestBroker
+    : IAsyncDisposable,
+        IPartitionLookup,
+        ILogDirectories,
+        IMetadataQuorum,
+        IBlockingThreads
 {
     /// <summary>Who can log in before there are users.</summary>
     internal const string Administrator = "admin";
@@ -88,21 +93,30 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
         _partitionSettings = options.Partitions;
         _directory = DataDirectory.Open(
             new MemoryDisk(),
-            new DataDirectoryOptions { Location = "memory", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
+            new DataDirectoryOptions
+            {
+                Location = "memory",
+                NodeId = new NodeId(1),
+                BootId = "boot",
+                CreatedBy = "test",
+            }
+        );
         _journal = StateJournal.Open(_directory, _flusher);
-        _host = new ReplicationHost(new ReplicationEnvironment
-        {
-            Directory = _directory,
-            Journal = _journal,
-            Flusher = _flusher,
-            Io = _io,
-            Payloads = Payloads,
-            TailBudget = new TailCacheBudget(options.TailCacheBytes),
-            Transport = new NoPeers(),
-            Random = new TestRandom(),
-            Time = TimeProvider.System,
-            Loggers = NullLoggerFactory.Instance,
-        });
+        _host = new ReplicationHost(
+            new ReplicationEnvironment
+            {
+                Directory = _directory,
+                Journal = _journal,
+                Flusher = _flusher,
+                Io = _io,
+                Payloads = Payloads,
+                TailBudget = new TailCacheBudget(options.TailCacheBytes),
+                Transport = new NoPeers(),
+                Random = new TestRandom(),
+                Time = TimeProvider.System,
+                Loggers = NullLoggerFactory.Instance,
+            }
+        );
         var configs = StaticConfigs.Create(options.Configs, out var problems);
         Assert.Empty(problems);
         Cluster = new TestClusterMetadata(_directory.NodeUuid, configs, Apply);
@@ -132,15 +146,33 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
             Transactions = TestTransactions.ServiceOf(coordinators, Groups),
             LogDirectories = this,
             Transfers = new LeadershipTransfers(Cluster.SelfId, this, new NoPeerCalls(), TimeProvider.System),
-            UncleanElections = new UncleanElections(Cluster, Find, new NoPeerCalls(), TimeProvider.System, NullLogger.Instance),
+            UncleanElections = new UncleanElections(
+                Cluster,
+                Find,
+                new NoPeerCalls(),
+                TimeProvider.System,
+                NullLogger.Instance
+            ),
             Time = TimeProvider.System,
             Logger = NullLogger.Instance,
             Fetch = options.Fetch,
         };
         var table = options.Apis is null ? ServedApis.Build(Handlers) : new ApiTable(options.Apis(Handlers));
-        Connections = new ConnectionServices(options.Connections, table, Metrics, Payloads, Handlers.Quotas, options.ConnectionTime, NullLogger.Instance)
+        Connections = new ConnectionServices(
+            options.Connections,
+            table,
+            Metrics,
+            Payloads,
+            Handlers.Quotas,
+            options.ConnectionTime,
+            NullLogger.Instance
+        )
         {
-            Authentication = new AuthenticationServices(new UserDirectory(() => Cluster.Image, (Administrator, AdministratorPassword)), options.ConnectionTime, NullLogger.Instance),
+            Authentication = new AuthenticationServices(
+                new UserDirectory(() => Cluster.Image, (Administrator, AdministratorPassword)),
+                options.ConnectionTime,
+                NullLogger.Instance
+            ),
         };
         _logins = options.Logins;
     }
@@ -176,17 +208,31 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
 
     public (long TotalBytes, long UsableBytes) Space => (1000, 400);
 
-    public StateMachineReplicaStatus Status => new(
-        ReplicaHealth.Healthy,
-        true,
-        new NodeId(1),
-        new Term(3),
-        new LogIndex(7),
-        new LogIndex(8),
-        new RaftConfiguration { Voters = [new Member(new NodeId(1), _directory.NodeUuid)] });
+    public StateMachineReplicaStatus Status =>
+        new(
+            ReplicaHealth.Healthy,
+            true,
+            new NodeId(1),
+            new Term(3),
+            new LogIndex(7),
+            new LogIndex(8),
+            new RaftConfiguration { Voters = [new Member(new NodeId(1), _directory.NodeUuid)] }
+        );
 
-    public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() => Task.FromResult<IReadOnlyList<PeerProgress>>(
-        [new(Status.Configuration.Voters[0], IsVoter: true, Status.LastIndex, Status.LastIndex, IsActive: true, IsInSync: true, false, false, LagTicks: 0)]);
+    public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() =>
+        Task.FromResult<IReadOnlyList<PeerProgress>>([
+            new(
+                Status.Configuration.Voters[0],
+                IsVoter: true,
+                Status.LastIndex,
+                Status.LastIndex,
+                IsActive: true,
+                IsInSync: true,
+                false,
+                false,
+                LagTicks: 0
+            ),
+        ]);
 
     internal static async Task<TestBroker> StartAsync(TestBrokerOptions? options = null)
     {
@@ -209,7 +255,8 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
     /// <summary>Has it find the partition (again).</summary>
     internal void Show(string topic, int partition) => _hidden.Remove(PartitionOf(topic, partition).Id);
 
-    public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) => _host.TryGet(name, out partition);
+    public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>
+        _host.TryGet(name, out partition);
 
     public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition)
     {
@@ -249,11 +296,15 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
     {
         ListenOptions? listening = null;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseSocketTransport().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
-        {
-            listening = listen;
-            listen.Run(new KafkaListener(TestClusterMetadata.Listener, Connections, tls, _logins).OnConnectedAsync);
-        }));
+        builder
+            .WebHost.UseSocketTransport()
+            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
+                {
+                    listening = listen;
+                    listen.Run(
+                        new KafkaListener(TestClusterMetadata.Listener, Connections, tls, _logins).OnConnectedAsync
+                    );
+                }));
         _server = builder.Build();
         await _server.StartAsync();
         EndPoint = listening!.IPEndPoint!; // bound
@@ -261,27 +312,41 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
 
     private void Apply(MetadataImage before, MetadataImage after)
     {
-        if (Handlers?.Quotas.ApplyMetadata(after) == true) Connections.Connections.UnmuteAll();
+        if (Handlers?.Quotas.ApplyMetadata(after) == true)
+            Connections.Connections.UnmuteAll();
         foreach (var (id, topic) in after.TopicsById)
         {
             var had = before.TryGetTopic(id, out var old) ? old.Partitions.Length : 0;
-            for (var i = had; i < topic.Partitions.Length; i++) Open(topic, i);
+            for (var i = had; i < topic.Partitions.Length; i++)
+                Open(topic, i);
         }
 
         foreach (var (id, topic) in before.TopicsById)
         {
-            if (after.TryGetTopic(id, out _)) continue;
-            for (var i = 0; i < topic.Partitions.Length; i++) _host.DeletePartition(new RaftGroupId(id, i));
+            if (after.TryGetTopic(id, out _))
+                continue;
+            for (var i = 0; i < topic.Partitions.Length; i++)
+                _host.DeletePartition(new RaftGroupId(id, i));
         }
     }
 
     private void Open(TopicImage topic, int index)
     {
-        if (!topic.Partitions[index].IsPlacedOn(Cluster.Image.Brokers[Cluster.SelfId.Value].Identity)) return;
-        var members = topic.Partitions[index].InitialVoters.Select(voter => new Member(voter.Node, voter.NodeUuid)).ToList();
-        var partition = _host.OpenPartition(topic.GroupOf(index), new TopicPartition(topic.Name, index), members, _partitionSettings);
+        if (!topic.Partitions[index].IsPlacedOn(Cluster.Image.Brokers[Cluster.SelfId.Value].Identity))
+            return;
+        var members = topic
+            .Partitions[index]
+            .InitialVoters.Select(voter => new Member(voter.Node, voter.NodeUuid))
+            .ToList();
+        var partition = _host.OpenPartition(
+            topic.GroupOf(index),
+            new TopicPartition(topic.Name, index),
+            members,
+            _partitionSettings
+        );
         var waited = new SpinWait();
-        while (members.Count == 1 && !partition.Status.CanServe) waited.SpinOnce();
+        while (members.Count == 1 && !partition.Status.CanServe)
+            waited.SpinOnce();
     }
 
     private sealed class TestRandom : IRandom

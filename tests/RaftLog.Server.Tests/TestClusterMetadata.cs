@@ -26,21 +26,29 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     /// <param name="applied">Told of each change: the image before and after.</param>
     /// <param name="formatLevel">The cluster's format level.</param>
     internal TestClusterMetadata(
-        Guid nodeUuid, StaticConfigs configs, Action<MetadataImage, MetadataImage> applied, int formatLevel = ClusterFeatures.FormatLevelMax)
+        Guid nodeUuid,
+        StaticConfigs configs,
+        Action<MetadataImage, MetadataImage> applied,
+        int formatLevel = ClusterFeatures.FormatLevelMax
+    )
     {
         _applied = applied;
         Configs = new ConfigLookup(SelfId, configs);
         _machine = new MetadataMachine(Configs) { FormatLevelMax = formatLevel };
         Decide(static machine => machine.DecideForm());
-        Decide(machine => machine.DecideRegisterBroker(new BrokerImage
-        {
-            Id = SelfId,
-            NodeUuid = nodeUuid,
-            Endpoints = [new BrokerEndpoint(Listener, "broker.test", 19092, "PLAINTEXT")],
-            Rack = "r1",
-            FormatLevelMin = ClusterFeatures.FormatLevelMin,
-            FormatLevelMax = formatLevel,
-        }));
+        Decide(machine =>
+            machine.DecideRegisterBroker(
+                new BrokerImage
+                {
+                    Id = SelfId,
+                    NodeUuid = nodeUuid,
+                    Endpoints = [new BrokerEndpoint(Listener, "broker.test", 19092, "PLAINTEXT")],
+                    Rack = "r1",
+                    FormatLevelMin = ClusterFeatures.FormatLevelMin,
+                    FormatLevelMax = formatLevel,
+                }
+            )
+        );
     }
 
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
@@ -60,7 +68,9 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     /// <summary>Answers what would go to another controller; refuses when null.</summary>
     internal PeerCall? RemoteController { get; set; }
 
-    /// <summary>When set, the other controller does what it is asked, and is asked again because its answer got lost.</summary>
+    /// <summary>
+    /// When set, the other controller does what it is asked, and is asked again because its answer got lost.
+    /// </summary>
     internal bool LosesFirstAnswers { get; set; }
 
     /// <summary>When set, this broker acts as the controller and then discovers that it was deposed.</summary>
@@ -70,7 +80,8 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     internal ErrorCode Unavailable { get; set; }
 
     /// <summary>Has decisions wait until <see cref="ReleaseDecisions"/>.</summary>
-    internal void HoldDecisions() => _held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+    internal void HoldDecisions() =>
+        _held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal void ReleaseDecisions()
     {
@@ -80,35 +91,58 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     }
 
     public async Task<TResult> DecideAsync<TResult>(
-        Func<MetadataMachine, Decision<TResult>> decide, CancellationToken cancellationToken)
+        Func<MetadataMachine, Decision<TResult>> decide,
+        CancellationToken cancellationToken
+    )
     {
-        if (Unavailable != ErrorCode.None) throw new MetadataUnavailableException(Unavailable);
-        if (IsDeposed) throw new MetadataUnavailableException(ErrorCode.NotController);
-        if (_held is { } held) await held.Task.WaitAsync(cancellationToken);
+        if (Unavailable != ErrorCode.None)
+            throw new MetadataUnavailableException(Unavailable);
+        if (IsDeposed)
+            throw new MetadataUnavailableException(ErrorCode.NotController);
+        if (_held is { } held)
+            await held.Task.WaitAsync(cancellationToken);
         return Decide(decide);
     }
 
     public async Task<ControllerResponse> CallControllerAsync(
-        PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+        PeerCallKind kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         if (Unavailable != ErrorCode.None || RemoteController is not { } controller)
-            throw new MetadataUnavailableException(Unavailable != ErrorCode.None ? Unavailable : ErrorCode.NotController);
+            throw new MetadataUnavailableException(
+                Unavailable != ErrorCode.None ? Unavailable : ErrorCode.NotController
+            );
         var self = new PeerIdentity(SelfId, Guid.Empty, Guid.Empty, ClusterId);
-        if (LosesFirstAnswers) await controller(self, request, cancellationToken);
+        if (LosesFirstAnswers)
+            await controller(self, request, cancellationToken);
         return new ControllerResponse(await controller(self, request, cancellationToken), LosesFirstAnswers);
     }
 
-    public Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout) => Task.CompletedTask;
+    public Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout) =>
+        Task.CompletedTask;
 
     public Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken) =>
-        DecideAsync(machine => machine.DecideCreateInternalTopic(name, NewTopicId(), seedBrokers: 1), cancellationToken);
+        DecideAsync(
+            machine => machine.DecideCreateInternalTopic(name, NewTopicId(), seedBrokers: 1),
+            cancellationToken
+        );
 
     public async Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
-        IReadOnlyCollection<string> names, string requestedBy, Action<string>? created, CancellationToken cancellationToken)
+        IReadOnlyCollection<string> names,
+        string requestedBy,
+        Action<string>? created,
+        CancellationToken cancellationToken
+    )
     {
         ImmutableArray<NewTopic> topics = [.. names.Select(name => new NewTopic { Name = name, Id = NewTopicId() })];
-        var results = await DecideAsync(machine => machine.DecideAutoCreateTopics(topics, seedBrokers: 1), cancellationToken);
-        foreach (var result in results.Where(result => topics.Any(topic => topic.Id == result.TopicId))) created?.Invoke(result.Name);
+        var results = await DecideAsync(
+            machine => machine.DecideAutoCreateTopics(topics, seedBrokers: 1),
+            cancellationToken
+        );
+        foreach (var result in results.Where(result => topics.Any(topic => topic.Id == result.TopicId)))
+            created?.Invoke(result.Name);
         return results.ToDictionary(static result => result.Name);
     }
 
@@ -119,27 +153,47 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
     public Guid NewTopicId() => Guid.NewGuid() is var id && TopicNames.IsUsableId(id) ? id : NewTopicId();
 
-    /// <summary>A leader reports a partition: its assignment votes, and all of it is in sync unless said otherwise.</summary>
+    /// <summary>
+    /// A leader reports a partition: its assignment votes, and all of it is in sync unless said otherwise.
+    /// </summary>
     internal void Report(string topic, int partition, int leader, int epoch, int[]? inSync = null)
     {
         var known = Image.TopicsByName[topic];
         var voters = known.Partitions[partition].Assignment;
-        ImmutableArray<NodeId> keepUp = inSync is null ? [.. voters.Select(static v => v.Node)] : [.. inSync.Select(static id => new NodeId(id))];
-        var row = new PartitionReportRow(known.GroupOf(partition), new Term(epoch), keepUp, voters, [], new LogIndex(1), ++_reports);
+        ImmutableArray<NodeId> keepUp = inSync is null
+            ? [.. voters.Select(static v => v.Node)]
+            : [.. inSync.Select(static id => new NodeId(id))];
+        var row = new PartitionReportRow(
+            known.GroupOf(partition),
+            new Term(epoch),
+            keepUp,
+            voters,
+            [],
+            new LogIndex(1),
+            ++_reports
+        );
         Assert.True(Decide(machine => machine.DecideReportPartitions(new NodeId(leader), [row])).Succeeded);
     }
 
-    /// <summary>Registers another broker of the cluster; with another number of its disk, one that has lost everything.</summary>
+    /// <summary>
+    /// Registers another broker of the cluster; with another number of its disk, one that has lost everything.
+    /// </summary>
     internal void Register(int id, string listener = Listener, string? rack = null, byte disk = 1) =>
-        Assert.True(Decide(machine => machine.DecideRegisterBroker(new BrokerImage
-        {
-            Id = new NodeId(id),
-            NodeUuid = new Guid(id, 0, 0, 0, 0, 0, 0, 0, 0, 0, disk),
-            Endpoints = [new BrokerEndpoint(listener, $"broker{id}.test", 19090 + id, "PLAINTEXT")],
-            Rack = rack,
-            FormatLevelMin = ClusterFeatures.FormatLevelMin,
-            FormatLevelMax = ClusterFeatures.FormatLevelMax,
-        })).Succeeded);
+        Assert.True(
+            Decide(machine =>
+                machine.DecideRegisterBroker(
+                    new BrokerImage
+                    {
+                        Id = new NodeId(id),
+                        NodeUuid = new Guid(id, 0, 0, 0, 0, 0, 0, 0, 0, 0, disk),
+                        Endpoints = [new BrokerEndpoint(listener, $"broker{id}.test", 19090 + id, "PLAINTEXT")],
+                        Rack = rack,
+                        FormatLevelMin = ClusterFeatures.FormatLevelMin,
+                        FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                    }
+                )
+            ).Succeeded
+        );
 
     /// <summary>Fences a broker.</summary>
     internal void Fence(int id) => Decide(machine => machine.DecideFenceBroker(new NodeId(id), fenced: true));
@@ -147,8 +201,23 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     /// <summary>Creates a topic on given brokers, one list per partition.</summary>
     internal void CreateOn(string topic, params int[][] replicas)
     {
-        ImmutableArray<ReplicaAssignment> assignments = [.. replicas.Select(static (brokers, index) => new ReplicaAssignment(index, [.. brokers]))];
-        var created = Decide(machine => machine.DecideCreateTopics([new NewTopic { Name = topic, Id = NewTopicId(), Assignments = assignments }], false));
+        ImmutableArray<ReplicaAssignment> assignments =
+        [
+            .. replicas.Select(static (brokers, index) => new ReplicaAssignment(index, [.. brokers])),
+        ];
+        var created = Decide(machine =>
+            machine.DecideCreateTopics(
+                [
+                    new NewTopic
+                    {
+                        Name = topic,
+                        Id = NewTopicId(),
+                        Assignments = assignments,
+                    },
+                ],
+                false
+            )
+        );
         Assert.Equal(ErrorCode.None, created.Single().Error);
     }
 

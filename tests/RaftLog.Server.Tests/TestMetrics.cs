@@ -33,7 +33,8 @@ internal sealed class TestMetrics : IRequestMetrics
     {
         lock (_lock)
         {
-            if (condition(this)) return Task.CompletedTask;
+            if (condition(this))
+                return Task.CompletedTask;
             var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _waits.Add((condition, completion));
             return completion.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
@@ -50,7 +51,8 @@ internal sealed class TestMetrics : IRequestMetrics
 
     public void SoftwareDisconnected(string name, string version) => Note(() => SoftwareLeft++);
 
-    public void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times) => Note(() => Answered.Enqueue((api, error)));
+    public void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times) =>
+        Note(() => Answered.Enqueue((api, error)));
 
     public void Throttled(string quota, TimeSpan pause) => Note(() => Pauses.Enqueue((quota, pause)));
 

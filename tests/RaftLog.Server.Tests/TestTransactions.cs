@@ -13,6 +13,12 @@ internal static class TestTransactions
     internal static TransactionService ServiceOf(CoordinatorServices services, GroupCoordinator groups)
     {
         var registry = Metrics.NewCustomRegistry();
-        return new TransactionService(services, groups, new NoPeerCalls(), services.Time, new TransactionMetrics(Metrics.WithCustomRegistry(registry), registry));
+        return new TransactionService(
+            services,
+            groups,
+            new NoPeerCalls(),
+            services.Time,
+            new TransactionMetrics(Metrics.WithCustomRegistry(registry), registry)
+        );
     }
 }

@@ -1,18 +1,27 @@
 namespace RaftLog.Simulation;
 
-/// <summary>Decides what a crash leaves, one question at a time. The questions depend on the disk's history only.</summary>
+/// <summary>
+/// Decides what a crash leaves, one question at a time. The questions depend on the disk's history only.
+/// </summary>
 internal abstract class CrashChoice
 {
     /// <summary>True when a change of a name reached the disk.</summary>
     public abstract bool KeepName();
 
-    /// <summary>How many of <paramref name="changes"/> unsynced changes of a file's length reached the disk, in their order.</summary>
+    /// <summary>
+    /// How many of <paramref name="changes"/> unsynced changes of a file's length reached the disk, in their order.
+    /// </summary>
     public abstract int LengthsKept(int changes);
 
-    /// <summary>A length from <paramref name="shortest"/> (exclusive) to <paramref name="longest"/> (inclusive), for a file that was growing.</summary>
+    /// <summary>
+    /// A length from <paramref name="shortest"/> (exclusive) to <paramref name="longest"/> (inclusive), for a file that
+    /// was growing.
+    /// </summary>
     public abstract long LengthBetween(long shortest, long longest);
 
-    /// <summary>How many of a sector's <paramref name="bytes"/> newly written bytes reached the disk: 0, all, or a torn part.</summary>
+    /// <summary>
+    /// How many of a sector's <paramref name="bytes"/> newly written bytes reached the disk: 0, all, or a torn part.
+    /// </summary>
     public abstract int SectorBytesKept(int bytes);
 }
 
@@ -54,14 +63,15 @@ internal sealed class RandomChoice : CrashChoice
 
     public override int SectorBytesKept(int bytes)
     {
-        if (_random.Chance(_tear)) return _random.Next(bytes + 1);
+        if (_random.Chance(_tear))
+            return _random.Next(bytes + 1);
         return _random.Chance(_keepSector) ? bytes : 0;
     }
 }
 
 /// <summary>
-/// Walks every combination of answers, like an odometer: run the crash, <see cref="Advance"/>, run it again. Torn sectors and
-/// interrupted growth are represented by their middle.
+/// Walks every combination of answers, like an odometer: run the crash, <see cref="Advance"/>, run it again. Torn
+/// sectors and interrupted growth are represented by their middle.
 /// </summary>
 internal sealed class ExhaustiveChoice : CrashChoice
 {
@@ -94,16 +104,25 @@ internal sealed class ExhaustiveChoice : CrashChoice
     public override long LengthBetween(long shortest, long longest) =>
         longest - shortest < 2 || Choose(2) == 0 ? longest : shortest + ((longest - shortest) / 2);
 
-    public override int SectorBytesKept(int bytes) => Choose(bytes < 2 ? 2 : 3) switch { 0 => 0, 1 => bytes, _ => bytes / 2 };
+    public override int SectorBytesKept(int bytes) =>
+        Choose(bytes < 2 ? 2 : 3) switch
+        {
+            0 => 0,
+            1 => bytes,
+            _ => bytes / 2,
+        };
 
     private int Choose(int responses)
     {
-        if (_next == _digits.Count) _digits.Add((0, responses));
+        if (_next == _digits.Count)
+            _digits.Add((0, responses));
         return _digits[_next++].Answer;
     }
 }
 
-/// <summary>Keeps everything and counts how many combinations <see cref="ExhaustiveChoice"/> would walk, at most.</summary>
+/// <summary>
+/// Keeps everything and counts how many combinations <see cref="ExhaustiveChoice"/> would walk, at most.
+/// </summary>
 internal sealed class CountingChoice : CrashChoice
 {
     /// <summary>The product of the numbers of answers, capped well below overflow.</summary>

@@ -1,19 +1,26 @@
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// Cuts the power at every point of a scenario and runs recovery on the states that can be left behind (in the spirit of ALICE and
-/// CrashMonkey).
+/// Cuts the power at every point of a scenario and runs recovery on the states that can be left behind (in the spirit
+/// of ALICE and CrashMonkey).
 /// </summary>
 public static class CrashExplorer
 {
     /// <summary>
-    /// Runs <paramref name="scenario"/> on <paramref name="disk"/>. Before each operation that changes the disk, and after the last, each
-    /// crash state (or a sample of them) goes to <paramref name="recover"/>, which opens it and throws when a promise made by then
-    /// is broken. Because it runs in the middle of the scenario, variables both share say what had been promised.
+    /// Runs <paramref name="scenario"/> on <paramref name="disk"/>. Before each operation that changes the disk, and
+    /// after the last, each crash state (or a sample of them) goes to <paramref name="recover"/>, which opens it and
+    /// throws when a promise made by then is broken. Because it runs in the middle of the scenario, variables both
+    /// share say what had been promised.
     /// </summary>
-    /// <exception cref="CrashStateException">Recovery failed; the message says after which operation and for which state.</exception>
+    /// <exception cref="CrashStateException">
+    /// Recovery failed; the message says after which operation and for which state.
+    /// </exception>
     public static CrashExploration Explore(
-        SimulatedDisk disk, int statesPerPointMax, Action<SimulatedDisk> scenario, Action<SimulatedDisk> recover)
+        SimulatedDisk disk,
+        int statesPerPointMax,
+        Action<SimulatedDisk> scenario,
+        Action<SimulatedDisk> recover
+    )
     {
         var points = 0;
         var states = 0;
@@ -41,7 +48,10 @@ public static class CrashExplorer
                 }
                 catch (Exception e)
                 {
-                    throw new CrashStateException($"power cut at point {points} (before {next}), state {state}: {e.Message}", e);
+                    throw new CrashStateException(
+                        $"power cut at point {points} (before {next}), state {state}: {e.Message}",
+                        e
+                    );
                 }
 
                 state++;

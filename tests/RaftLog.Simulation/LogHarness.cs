@@ -18,13 +18,29 @@ internal sealed class LogHarness : ILogObserver
 
     private readonly ManualFlushScheduler _flusher = new();
 
-    public LogHarness(IDisk disk, LogOptions? options = null, LogCheckpoint? checkpoint = null, long tailBytes = 1 << 20, RaftGroupId? group = null,
-        CorruptionTolerance tolerance = CorruptionTolerance.None, IFlushScheduler? scheduler = null, long freeDiskBytesMin = 0)
+    public LogHarness(
+        IDisk disk,
+        LogOptions? options = null,
+        LogCheckpoint? checkpoint = null,
+        long tailBytes = 1 << 20,
+        RaftGroupId? group = null,
+        CorruptionTolerance tolerance = CorruptionTolerance.None,
+        IFlushScheduler? scheduler = null,
+        long freeDiskBytesMin = 0
+    )
     {
         Pool = new PayloadPool(poisonOnReturn: true);
         Budget = new TailCacheBudget(tailBytes);
         var services = new LogServices(scheduler ?? _flusher, Pool, Budget) { FreeDiskBytesMin = freeDiskBytesMin };
-        Recovered = PartitionLog.Open(disk, Directory, group ?? Group, options ?? SmallSegments, checkpoint, services, tolerance: tolerance);
+        Recovered = PartitionLog.Open(
+            disk,
+            Directory,
+            group ?? Group,
+            options ?? SmallSegments,
+            checkpoint,
+            services,
+            tolerance: tolerance
+        );
         Log.Attach(this);
     }
 
@@ -58,15 +74,19 @@ internal sealed class LogHarness : ILogObserver
 
     public void Failed(StorageFailedException exception) => Failures.Add(exception);
 
-    /// <summary>Completes when the log may be acknowledged up to an index, which a scheduler of its own has brought about.</summary>
+    /// <summary>
+    /// Completes when the log may be acknowledged up to an index, which a scheduler of its own has brought about.
+    /// </summary>
     public async Task ReachedAsync(long index, TimeSpan timeout)
     {
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         OnAckable = (last, _) =>
         {
-            if (last.Value >= index) reached.TrySetResult();
+            if (last.Value >= index)
+                reached.TrySetResult();
         };
-        if (Log.AckableIndex.Value < index) await reached.Task.WaitAsync(timeout);
+        if (Log.AckableIndex.Value < index)
+            await reached.Task.WaitAsync(timeout);
         OnAckable = null;
     }
 
@@ -86,7 +106,8 @@ internal sealed class LogHarness : ILogObserver
 
     public LogEntry AppendNoOp(int term) => AppendOwned(Entry(EntryKind.NoOp, term, null));
 
-    public LogEntry AppendCommand(int term, params byte[] bytes) => AppendOwned(Entry(EntryKind.Command, term, Pool.Copy(bytes)));
+    public LogEntry AppendCommand(int term, params byte[] bytes) =>
+        AppendOwned(Entry(EntryKind.Command, term, Pool.Copy(bytes)));
 
     public LogEntry AppendConfiguration(int term, params byte[] bytes) =>
         AppendOwned(Entry(EntryKind.Configuration, term, Pool.Copy(bytes)));
@@ -99,7 +120,9 @@ internal sealed class LogHarness : ILogObserver
     public static List<string> Contents(PartitionLog log)
     {
         var found = new List<string>();
-        log.Replay(log.FirstIndex, (in LogEntry entry, ReadOnlySpan<byte> payload) => found.Add(Describe(entry, payload)));
+        log.Replay(log.FirstIndex, (in LogEntry entry, ReadOnlySpan<byte> payload) =>
+            found.Add(Describe(entry, payload))
+        );
         return found;
     }
 
@@ -108,8 +131,17 @@ internal sealed class LogHarness : ILogObserver
 
     public static int BatchBytes(int valueBytes) => 61 + valueBytes;
 
-    /// <summary>Lays out a batch whose header is right and whose records are filler: the log does not look inside.</summary>
-    public static void WriteBatch(Span<byte> batch, Offset baseOffset, int term, int records, long timestampMs, byte fill)
+    /// <summary>
+    /// Lays out a batch whose header is right and whose records are filler: the log does not look inside.
+    /// </summary>
+    public static void WriteBatch(
+        Span<byte> batch,
+        Offset baseOffset,
+        int term,
+        int records,
+        long timestampMs,
+        byte fill
+    )
     {
         batch.Fill(fill);
         BinaryPrimitives.WriteInt64BigEndian(batch, baseOffset.Value);
@@ -124,15 +156,16 @@ internal sealed class LogHarness : ILogObserver
         BinaryPrimitives.WriteUInt32BigEndian(batch[17..], Crc32C.Compute(batch[21..]));
     }
 
-    private LogEntry Entry(EntryKind kind, int term, Payload? payload) => new()
-    {
-        Kind = kind,
-        Index = Log.LastIndex + 1,
-        Term = new Term(term),
-        BaseOffset = Log.EndOffset,
-        AppendTimeMs = 5000 + Log.LastIndex.Value,
-        Payload = payload,
-    };
+    private LogEntry Entry(EntryKind kind, int term, Payload? payload) =>
+        new()
+        {
+            Kind = kind,
+            Index = Log.LastIndex + 1,
+            Term = new Term(term),
+            BaseOffset = Log.EndOffset,
+            AppendTimeMs = 5000 + Log.LastIndex.Value,
+            Payload = payload,
+        };
 
     private LogEntry AppendOwned(LogEntry entry)
     {

@@ -15,26 +15,29 @@ public sealed class ManualFlushScheduler : IFlushScheduler
 
     public void Schedule(IFlushable flushable)
     {
-        if (!_due.Contains(flushable)) _due.Add(flushable);
+        if (!_due.Contains(flushable))
+            _due.Add(flushable);
     }
 
-    /// <summary>Flushes one of those due, the oldest unless <paramref name="random"/> picks another; false when none is.</summary>
+    /// <summary>
+    /// Flushes one of those due, the oldest unless <paramref name="random"/> picks another; false when none is.
+    /// </summary>
     public bool FlushOne(DeterministicRandom? random = null)
     {
-        if (_due.Count == 0) return false;
+        if (_due.Count == 0)
+            return false;
         var at = random?.Next(_due.Count) ?? 0;
         var flushable = _due[at];
         _due.RemoveAt(at);
-        if (flushable.Flush()) Schedule(flushable);
+        if (flushable.Flush())
+            Schedule(flushable);
         return true;
     }
 
     /// <summary>Flushes until nothing is due.</summary>
     public void FlushAll()
     {
-        while (FlushOne())
-        {
-        }
+        while (FlushOne()) { }
     }
 
     /// <summary>Forgets what is due: the process it belonged to is gone.</summary>

@@ -3,14 +3,15 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// Real files that can lose power: a process that runs on it ends with <see cref="Cut"/>, and finds on the disk afterwards only what had been
-/// synced, or an arbitrary part of the rest besides. kill -9 keeps the page cache and shows nothing of this.
+/// Real files that can lose power: a process that runs on it ends with <see cref="Cut"/>, and finds on the disk
+/// afterwards only what had been synced, or an arbitrary part of the rest besides. kill -9 keeps the page cache and
+/// shows nothing of this.
 /// </summary>
 /// <remarks>
-/// It writes through and keeps what it would take to undo: bytes that were overwritten or cut off, names that were made, changed or deleted
-/// (deleted and replaced files wait in a shelter beside the root). <see cref="IDiskFile.SyncData"/> and <see cref="SyncDirectory"/> forget what
-/// they made durable, and only that. A rename lasts from the sync of either folder. What was there when this object was made counts as synced.
-/// Thread-safe.
+/// It writes through and keeps what it would take to undo: bytes that were overwritten or cut off, names that were
+/// made, changed or deleted (deleted and replaced files wait in a shelter beside the root).
+/// <see cref="IDiskFile.SyncData"/> and <see cref="SyncDirectory"/> forget what they made durable, and only that. A
+/// rename lasts from the sync of either folder. What was there when this object was made counts as synced. Thread-safe.
 /// </remarks>
 public sealed class PowerCutDisk : IDisk, IDisposable
 {
@@ -26,28 +27,35 @@ public sealed class PowerCutDisk : IDisk, IDisposable
 
     /// <summary>Uses a folder, and one of the same name with <c>.powercut</c> behind it, which is emptied.</summary>
     /// <param name="root">The folder of the files.</param>
-    /// <param name="liesAbout">Syncs that do nothing and succeed all the same, by path and how many there were on this handle: what a test must notice.</param>
+    /// <param name="liesAbout">
+    /// Syncs that do nothing and succeed all the same, by path and how many there were on this handle: what a test must
+    /// notice.
+    /// </param>
     public PowerCutDisk(string root, Func<string, int, bool>? liesAbout = null)
     {
         _liesAbout = liesAbout;
         _disk = new PosixDisk(root);
         _shelter = _disk.Root + ".powercut";
-        if (Directory.Exists(_shelter)) Directory.Delete(_shelter, recursive: true);
+        if (Directory.Exists(_shelter))
+            Directory.Delete(_shelter, recursive: true);
         Directory.CreateDirectory(_shelter);
     }
 
     /// <inheritdoc/>
-    public IDiskFile Open(string path, DiskOpenMode mode) => Powered(() =>
-    {
-        lock (_names)
+    public IDiskFile Open(string path, DiskOpenMode mode) =>
+        Powered(() =>
         {
-            var isNew = mode is DiskOpenMode.CreateNew or DiskOpenMode.OpenOrCreate && !_disk.FileExists(path);
-            var file = _disk.Open(path, mode);
-            if (isNew) _changes.Add(new NameChange(++_lastChange, DiskPath.DirectoryOf(path), null, path, null, null));
-            if (!_files.TryGetValue(path, out var tracked)) _files[path] = tracked = new PowerCutFile(FullPath(path));
-            return new Handle(this, file, tracked, path);
-        }
-    });
+            lock (_names)
+            {
+                var isNew = mode is DiskOpenMode.CreateNew or DiskOpenMode.OpenOrCreate && !_disk.FileExists(path);
+                var file = _disk.Open(path, mode);
+                if (isNew)
+                    _changes.Add(new NameChange(++_lastChange, DiskPath.DirectoryOf(path), null, path, null, null));
+                if (!_files.TryGetValue(path, out var tracked))
+                    _files[path] = tracked = new PowerCutFile(FullPath(path));
+                return new Handle(this, file, tracked, path);
+            }
+        });
 
     /// <inheritdoc/>
     public bool FileExists(string path) => _disk.FileExists(path);
@@ -59,63 +67,80 @@ public sealed class PowerCutDisk : IDisk, IDisposable
     public IReadOnlyList<string> ListDirectories(string directory) => _disk.ListDirectories(directory);
 
     /// <inheritdoc/>
-    public void CreateDirectory(string directory) => Powered(() =>
-    {
-        lock (_names)
+    public void CreateDirectory(string directory) =>
+        Powered(() =>
         {
-            var parts = DiskPath.CheckDirectory(directory).Split('/');
-            for (var i = 1; i <= parts.Length; i++)
+            lock (_names)
             {
-                var part = string.Join('/', parts[..i]);
-                if (part.Length == 0 || Directory.Exists(FullPath(part))) continue;
-                _disk.CreateDirectory(part);
-                _changes.Add(new NameChange(++_lastChange, DiskPath.DirectoryOf(part), null, part, null, null));
-            }
+                var parts = DiskPath.CheckDirectory(directory).Split('/');
+                for (var i = 1; i <= parts.Length; i++)
+                {
+                    var part = string.Join('/', parts[..i]);
+                    if (part.Length == 0 || Directory.Exists(FullPath(part)))
+                        continue;
+                    _disk.CreateDirectory(part);
+                    _changes.Add(new NameChange(++_lastChange, DiskPath.DirectoryOf(part), null, part, null, null));
+                }
 
-            return true;
-        }
-    });
+                return true;
+            }
+        });
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => Powered(() =>
-    {
-        lock (_names)
+    public void Rename(string from, string to) =>
+        Powered(() =>
         {
-            var replaced = _disk.FileExists(to) && _disk.FileExists(from) ? Shelter(to) : null;
-            _disk.Rename(from, to);
-            Move(from, to);
-            _changes.Add(new NameChange(++_lastChange, DiskPath.DirectoryOf(to), DiskPath.DirectoryOf(from), to, from, replaced));
-            return true;
-        }
-    });
+            lock (_names)
+            {
+                var replaced = _disk.FileExists(to) && _disk.FileExists(from) ? Shelter(to) : null;
+                _disk.Rename(from, to);
+                Move(from, to);
+                _changes.Add(
+                    new NameChange(
+                        ++_lastChange,
+                        DiskPath.DirectoryOf(to),
+                        DiskPath.DirectoryOf(from),
+                        to,
+                        from,
+                        replaced
+                    )
+                );
+                return true;
+            }
+        });
 
     /// <inheritdoc/>
     public void DeleteFile(string path) => Delete(path, File.Exists(FullPath(DiskPath.Check(path))));
 
     /// <inheritdoc/>
-    public void DeleteDirectory(string directory) => Delete(directory, Directory.Exists(FullPath(DiskPath.Check(directory))));
+    public void DeleteDirectory(string directory) =>
+        Delete(directory, Directory.Exists(FullPath(DiskPath.Check(directory))));
 
     /// <inheritdoc/>
-    public void SyncDirectory(string directory) => Powered(() =>
-    {
-        long mark;
-        lock (_names) mark = _lastChange;
-        _disk.SyncDirectory(directory);
-        lock (_names)
+    public void SyncDirectory(string directory) =>
+        Powered(() =>
         {
-            // Others sync at the same time: what is older than this call is known by its number, not by its place.
-            for (var i = 0; i < _changes.Count; i++)
+            long mark;
+            lock (_names)
+                mark = _lastChange;
+            _disk.SyncDirectory(directory);
+            lock (_names)
             {
-                var change = _changes[i];
-                if (change.Number > mark || (change.Directory != directory && change.OtherDirectory != directory)) continue;
-                if (change.Sheltered is { } sheltered) Discard(sheltered);
-                _changes[i] = change with { IsDurable = true };
-            }
+                // Others sync at the same time: what is older than this call is known by its number, not by its place.
+                for (var i = 0; i < _changes.Count; i++)
+                {
+                    var change = _changes[i];
+                    if (change.Number > mark || (change.Directory != directory && change.OtherDirectory != directory))
+                        continue;
+                    if (change.Sheltered is { } sheltered)
+                        Discard(sheltered);
+                    _changes[i] = change with { IsDurable = true };
+                }
 
-            _changes.RemoveAll(static c => c.IsDurable);
-            return true;
-        }
-    });
+                _changes.RemoveAll(static c => c.IsDurable);
+                return true;
+            }
+        });
 
     /// <inheritdoc/>
     public IDisposable? TryLock(string path) => _disk.TryLock(path);
@@ -124,23 +149,32 @@ public sealed class PowerCutDisk : IDisk, IDisposable
     public DiskSpace GetSpace() => _disk.GetSpace();
 
     /// <summary>
-    /// The power fails: calls under way finish, all others wait for ever, and the files are brought to a state that the disk might be in.
-    /// The caller ends the process.
+    /// The power fails: calls under way finish, all others wait for ever, and the files are brought to a state that the
+    /// disk might be in. The caller ends the process.
     /// </summary>
-    /// <param name="keep">Null loses all that was not synced. Otherwise it chooses what is kept: each 512-byte sector of a file, and the names up to some moment.</param>
+    /// <param name="keep">
+    /// Null loses all that was not synced. Otherwise it chooses what is kept: each 512-byte sector of a file, and the
+    /// names up to some moment.
+    /// </param>
     public void Cut(Random? keep)
     {
         _power.EnterWriteLock();
-        foreach (var file in _files.Values) file.LosePower(keep);
+        foreach (var file in _files.Values)
+            file.LosePower(keep);
         var kept = keep is null || _changes.Count == 0 ? 0 : keep.Next(_changes.Count + 1);
-        for (var i = _changes.Count - 1; i >= kept; i--) Undo(_changes[i]);
+        for (var i = _changes.Count - 1; i >= kept; i--)
+            Undo(_changes[i]);
         Directory.Delete(_shelter, recursive: true);
     }
 
-    /// <summary>Ends it; everything stays as it is. After a cut nothing happens: the lock is held for ever, and others wait for it.</summary>
+    /// <summary>
+    /// Ends it; everything stays as it is. After a cut nothing happens: the lock is held for ever, and others wait for
+    /// it.
+    /// </summary>
     public void Dispose()
     {
-        if (!_power.IsWriteLockHeld) _power.Dispose();
+        if (!_power.IsWriteLockHeld)
+            _power.Dispose();
     }
 
     private string FullPath(string path) => Path.Combine(_disk.Root, path);
@@ -158,23 +192,30 @@ public sealed class PowerCutDisk : IDisk, IDisposable
         }
     }
 
-    private void Delete(string path, bool exists) => Powered(() =>
-    {
-        if (!exists) return true;
-        lock (_names)
+    private void Delete(string path, bool exists) =>
+        Powered(() =>
         {
-            var sheltered = Shelter(path);
-            _changes.Add(new NameChange(++_lastChange, DiskPath.DirectoryOf(path), null, null, path, sheltered));
-            return true;
-        }
-    });
+            if (!exists)
+                return true;
+            lock (_names)
+            {
+                var sheltered = Shelter(path);
+                _changes.Add(new NameChange(++_lastChange, DiskPath.DirectoryOf(path), null, null, path, sheltered));
+                return true;
+            }
+        });
 
     /// <summary>Takes a name away without taking what it stands for; open files keep working.</summary>
     private string Shelter(string path)
     {
-        var shelter = Path.Combine(_shelter, (++_sheltered).ToString(System.Globalization.CultureInfo.InvariantCulture));
-        if (Directory.Exists(FullPath(path))) Directory.Move(FullPath(path), shelter);
-        else File.Move(FullPath(path), shelter);
+        var shelter = Path.Combine(
+            _shelter,
+            (++_sheltered).ToString(System.Globalization.CultureInfo.InvariantCulture)
+        );
+        if (Directory.Exists(FullPath(path)))
+            Directory.Move(FullPath(path), shelter);
+        else
+            File.Move(FullPath(path), shelter);
         foreach (var (name, file) in Below(path))
         {
             _files.Remove(name);
@@ -187,9 +228,12 @@ public sealed class PowerCutDisk : IDisk, IDisposable
 
     private void Discard(string sheltered)
     {
-        foreach (var (name, _) in Below(sheltered)) _files.Remove(name);
-        if (Directory.Exists(sheltered)) Directory.Delete(sheltered, recursive: true);
-        else File.Delete(sheltered);
+        foreach (var (name, _) in Below(sheltered))
+            _files.Remove(name);
+        if (Directory.Exists(sheltered))
+            Directory.Delete(sheltered, recursive: true);
+        else
+            File.Delete(sheltered);
     }
 
     private void Move(string from, string to)
@@ -204,29 +248,51 @@ public sealed class PowerCutDisk : IDisk, IDisposable
     }
 
     private List<KeyValuePair<string, PowerCutFile>> Below(string path) =>
-        [.. _files.Where(f => f.Key.StartsWith(path, StringComparison.Ordinal) && (f.Key.Length == path.Length || f.Key[path.Length] == '/'))];
+        [
+            .. _files.Where(f =>
+                f.Key.StartsWith(path, StringComparison.Ordinal)
+                && (f.Key.Length == path.Length || f.Key[path.Length] == '/')
+            ),
+        ];
 
     private void Undo(NameChange change)
     {
         if (change is { Now: { } now, Before: { } before })
         {
-            if (Directory.Exists(FullPath(now))) Directory.Move(FullPath(now), FullPath(before));
-            else File.Move(FullPath(now), FullPath(before));
+            if (Directory.Exists(FullPath(now)))
+                Directory.Move(FullPath(now), FullPath(before));
+            else
+                File.Move(FullPath(now), FullPath(before));
         }
         else if (change.Now is { } created)
         {
-            if (Directory.Exists(FullPath(created))) Directory.Delete(FullPath(created), recursive: true);
-            else File.Delete(FullPath(created));
+            if (Directory.Exists(FullPath(created)))
+                Directory.Delete(FullPath(created), recursive: true);
+            else
+                File.Delete(FullPath(created));
         }
 
-        if (change.Sheltered is not { } sheltered) return;
-        var place = FullPath(change.Now is null ? change.Before! : change.Now); // a deletion has a name before, a replacement one now
-        if (Directory.Exists(sheltered)) Directory.Move(sheltered, place);
-        else File.Move(sheltered, place);
+        if (change.Sheltered is not { } sheltered)
+            return;
+        // a deletion has a name before, a replacement one now
+        var place = FullPath(change.Now is null ? change.Before! : change.Now);
+        if (Directory.Exists(sheltered))
+            Directory.Move(sheltered, place);
+        else
+            File.Move(sheltered, place);
     }
 
-    /// <summary>A change of names: created (now), deleted (before), or renamed (both); what it took away is in the shelter.</summary>
-    private sealed record NameChange(long Number, string Directory, string? OtherDirectory, string? Now, string? Before, string? Sheltered)
+    /// <summary>
+    /// A change of names: created (now), deleted (before), or renamed (both); what it took away is in the shelter.
+    /// </summary>
+    private sealed record NameChange(
+        long Number,
+        string Directory,
+        string? OtherDirectory,
+        string? Now,
+        string? Before,
+        string? Sheltered
+    )
     {
         public bool IsDurable { get; init; }
     }
@@ -256,35 +322,41 @@ public sealed class PowerCutDisk : IDisk, IDisposable
             }
         }
 
-        public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) => disk.Powered(() =>
-        {
-            lock (tracked)
+        public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) =>
+            disk.Powered(() =>
             {
-                tracked.BeforeWrite(file, position, pieces.Sum(static p => (long)p.Length));
-                file.Write(pieces, position);
-                return true;
-            }
-        });
+                lock (tracked)
+                {
+                    tracked.BeforeWrite(file, position, pieces.Sum(static p => (long)p.Length));
+                    file.Write(pieces, position);
+                    return true;
+                }
+            });
 
-        public void SetLength(long length) => disk.Powered(() =>
-        {
-            lock (tracked)
+        public void SetLength(long length) =>
+            disk.Powered(() =>
             {
-                tracked.BeforeResize(file, length);
-                file.SetLength(length);
-                return true;
-            }
-        });
+                lock (tracked)
+                {
+                    tracked.BeforeResize(file, length);
+                    file.SetLength(length);
+                    return true;
+                }
+            });
 
-        public void SyncData() => disk.Powered(() =>
-        {
-            if (disk._liesAbout?.Invoke(path, _syncs++) == true) return true;
-            long mark;
-            lock (tracked) mark = tracked.Mark;
-            file.SyncData();
-            lock (tracked) tracked.Forget(mark);
-            return true;
-        });
+        public void SyncData() =>
+            disk.Powered(() =>
+            {
+                if (disk._liesAbout?.Invoke(path, _syncs++) == true)
+                    return true;
+                long mark;
+                lock (tracked)
+                    mark = tracked.Mark;
+                file.SyncData();
+                lock (tracked)
+                    tracked.Forget(mark);
+                return true;
+            });
 
         public void Dispose() => file.Dispose();
     }

@@ -18,13 +18,24 @@ internal sealed class PowerCutFile(string fullPath)
     public void BeforeWrite(IDiskFile file, long position, long count)
     {
         var length = file.Length;
-        _changes.Add(new Change(++Mark, position, count, OldBytes(file, position, Math.Min(count, length - position)), length, IsResize: false));
+        _changes.Add(
+            new Change(
+                ++Mark,
+                position,
+                count,
+                OldBytes(file, position, Math.Min(count, length - position)),
+                length,
+                IsResize: false
+            )
+        );
     }
 
     public void BeforeResize(IDiskFile file, long newLength)
     {
         var length = file.Length;
-        _changes.Add(new Change(++Mark, newLength, 0, OldBytes(file, newLength, length - newLength), length, IsResize: true));
+        _changes.Add(
+            new Change(++Mark, newLength, 0, OldBytes(file, newLength, length - newLength), length, IsResize: true)
+        );
     }
 
     /// <summary>A sync covered everything up to <paramref name="mark"/>.</summary>
@@ -33,17 +44,26 @@ internal sealed class PowerCutFile(string fullPath)
     /// <summary>Undoes all that is not synced; or, when asked to choose, keeps some of it.</summary>
     public void LosePower(Random? keep)
     {
-        if (_changes.Count == 0 || !File.Exists(_path)) return;
+        if (_changes.Count == 0 || !File.Exists(_path))
+            return;
         if (keep is not null && _changes.Exists(static c => c.IsResize))
         {
             // Sectors of a file that shrank and grew have no places to choose by: all or nothing.
-            if (keep.Next(2) == 0) return;
+            if (keep.Next(2) == 0)
+                return;
             keep = null;
         }
 
-        using var file = new FileStream(_path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        using var file = new FileStream(
+            _path,
+            FileMode.Open,
+            FileAccess.ReadWrite,
+            FileShare.ReadWrite | FileShare.Delete
+        );
         var synced = _changes[0].OldLength;
-        var kept = keep is null ? null : Sectors().Where(_ => keep.Next(2) == 0).Select(s => (Sector: s, Bytes: ReadSector(file, s))).ToList();
+        var kept = keep is null
+            ? null
+            : Sectors().Where(_ => keep.Next(2) == 0).Select(s => (Sector: s, Bytes: ReadSector(file, s))).ToList();
         for (var i = _changes.Count - 1; i >= 0; i--)
         {
             var change = _changes[i];
@@ -63,7 +83,8 @@ internal sealed class PowerCutFile(string fullPath)
 
         file.Flush(flushToDisk: false);
         _changes.Clear();
-        if (kept is null && file.Length != synced) throw new InvalidOperationException($"{_path} could not be brought back to {synced} bytes.");
+        if (kept is null && file.Length != synced)
+            throw new InvalidOperationException($"{_path} could not be brought back to {synced} bytes.");
     }
 
     private SortedSet<long> Sectors()
@@ -71,7 +92,12 @@ internal sealed class PowerCutFile(string fullPath)
         var sectors = new SortedSet<long>();
         foreach (var change in _changes)
         {
-            for (var sector = change.Position / SectorBytes; sector * SectorBytes < change.Position + change.Count; sector++) sectors.Add(sector);
+            for (
+                var sector = change.Position / SectorBytes;
+                sector * SectorBytes < change.Position + change.Count;
+                sector++
+            )
+                sectors.Add(sector);
         }
 
         return sectors;
@@ -86,7 +112,8 @@ internal sealed class PowerCutFile(string fullPath)
 
     private static byte[] OldBytes(IDiskFile file, long position, long count)
     {
-        if (count <= 0) return [];
+        if (count <= 0)
+            return [];
         var bytes = new byte[count];
         return bytes[..file.Read(bytes, position)];
     }

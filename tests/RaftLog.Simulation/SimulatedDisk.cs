@@ -3,14 +3,15 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// A disk in memory that keeps what was written apart from what a power cut would leave, and goes wrong on request. The same seed
-/// and the same calls give the same outcome.
+/// A disk in memory that keeps what was written apart from what a power cut would leave, and goes wrong on request. The
+/// same seed and the same calls give the same outcome.
 /// </summary>
 /// <remarks>
-/// What a power cut may do: drop any written 512-byte sector that no <see cref="IDiskFile.SyncData"/> covered, or keep it and drop an
-/// earlier one; tear a sector; leave a file at any length it has had or was growing through since its last sync; forget
-/// creations, renames and deletions that no <see cref="SyncDirectory"/> covered, each by itself (a rename stays whole, and changes
-/// of one name stay in order). It never takes what was synced. Calls are serialised by one lock.
+/// What a power cut may do: drop any written 512-byte sector that no <see cref="IDiskFile.SyncData"/> covered, or keep
+/// it and drop an earlier one; tear a sector; leave a file at any length it has had or was growing through since its
+/// last sync; forget creations, renames and deletions that no <see cref="SyncDirectory"/> covered, each by itself (a
+/// rename stays whole, and changes of one name stay in order). It never takes what was synced. Calls are serialised by
+/// one lock.
 /// </remarks>
 public sealed class SimulatedDisk : IDisk
 {
@@ -26,16 +27,17 @@ public sealed class SimulatedDisk : IDisk
     private long _madeAt;
 
     public SimulatedDisk(ulong seed)
-        : this(new DeterministicRandom(seed), new SimulatedTree())
-    {
-    }
+        : this(new DeterministicRandom(seed), new SimulatedTree()) { }
 
     private SimulatedDisk(DeterministicRandom random, SimulatedTree tree) => (_random, _tree) = (random, tree);
 
     /// <summary>What has gone wrong so far.</summary>
     public FaultCounters Counters { get; private set; } = new();
 
-    /// <summary>Bytes all files may hold together; null when there is no limit. Lower it to fill the disk, raise it to free space.</summary>
+    /// <summary>
+    /// Bytes all files may hold together; null when there is no limit. Lower it to fill the disk, raise it to free
+    /// space.
+    /// </summary>
     public long? CapacityBytes { get; set; }
 
     /// <summary>Bytes the files hold together.</summary>
@@ -43,46 +45,64 @@ public sealed class SimulatedDisk : IDisk
     {
         get
         {
-            lock (_gate) return _tree.Files().Sum(file => file.Current.Length);
+            lock (_gate)
+                return _tree.Files().Sum(file => file.Current.Length);
         }
     }
 
-    /// <summary>While true every operation fails: the machine is off, and what still runs of the process has no disk.</summary>
+    /// <summary>
+    /// While true every operation fails: the machine is off, and what still runs of the process has no disk.
+    /// </summary>
     public bool IsDown { get; set; }
 
-    /// <summary>Called before each operation that changes anything, with its path; from there <see cref="Clone"/> sees the state before.</summary>
+    /// <summary>
+    /// Called before each operation that changes anything, with its path; from there <see cref="Clone"/> sees the state
+    /// before.
+    /// </summary>
     public Action<DiskOperation, string>? BeforeChange { get; set; }
 
     /// <summary>Adds a rule. Rules are asked in the order they were added.</summary>
     public void Inject(SimulatedFault fault)
     {
-        lock (_gate) _faults.Add(new ActiveFault(fault));
+        lock (_gate)
+            _faults.Add(new ActiveFault(fault));
     }
 
     /// <summary>Drops all rules.</summary>
     public void HealFaults()
     {
-        lock (_gate) _faults.Clear();
+        lock (_gate)
+            _faults.Clear();
     }
 
-    /// <summary>The machine, or only the process, goes down and comes back. All open files and locks are gone.</summary>
+    /// <summary>
+    /// The machine, or only the process, goes down and comes back. All open files and locks are gone.
+    /// </summary>
     public void Crash(CrashMode mode)
     {
         lock (_gate)
         {
             switch (mode)
             {
-                case CrashMode.KeepingAll: GoDown(); break;
-                case CrashMode.LosingAllUnsynced: LosePower(new UniformChoice(keep: false)); break;
-                case CrashMode.Random: LosePower(new RandomChoice(_random)); break;
-                default: throw new ArgumentOutOfRangeException(nameof(mode));
+                case CrashMode.KeepingAll:
+                    GoDown();
+                    break;
+                case CrashMode.LosingAllUnsynced:
+                    LosePower(new UniformChoice(keep: false));
+                    break;
+                case CrashMode.Random:
+                    LosePower(new RandomChoice(_random));
+                    break;
+                default:
+                    throw new ArgumentOutOfRangeException(nameof(mode));
             }
         }
     }
 
     /// <summary>
-    /// The states a power cut at this moment can leave: all of them when there are at most <paramref name="statesMax"/>, otherwise
-    /// the two extremes and a random sample. Each is a disk of its own, without the faults of this one.
+    /// The states a power cut at this moment can leave: all of them when there are at most
+    /// <paramref name="statesMax"/>, otherwise the two extremes and a random sample. Each is a disk of its own, without
+    /// the faults of this one.
     /// </summary>
     public IEnumerable<SimulatedDisk> EnumerateCrashStates(int statesMax)
     {
@@ -100,11 +120,16 @@ public sealed class SimulatedDisk : IDisk
         yield return Crashed(new UniformChoice(keep: false));
         yield return Crashed(new UniformChoice(keep: true));
         DeterministicRandom random;
-        lock (_gate) random = _random.Fork();
-        for (var i = 2; i < statesMax; i++) yield return Crashed(new RandomChoice(random));
+        lock (_gate)
+            random = _random.Fork();
+        for (var i = 2; i < statesMax; i++)
+            yield return Crashed(new RandomChoice(random));
     }
 
-    /// <summary>A copy with all that is pending, but without open files, locks, faults and hook: a snapshot, which nobody can tell from the disk itself.</summary>
+    /// <summary>
+    /// A copy with all that is pending, but without open files, locks, faults and hook: a snapshot, which nobody can
+    /// tell from the disk itself.
+    /// </summary>
     public SimulatedDisk Clone()
     {
         lock (_gate)
@@ -119,7 +144,9 @@ public sealed class SimulatedDisk : IDisk
         }
     }
 
-    /// <summary>As <see cref="Clone"/>, but made file by file, as by a backup: each is another file, which was made later.</summary>
+    /// <summary>
+    /// As <see cref="Clone"/>, but made file by file, as by a backup: each is another file, which was made later.
+    /// </summary>
     public SimulatedDisk Copy()
     {
         var copy = Clone();
@@ -137,18 +164,23 @@ public sealed class SimulatedDisk : IDisk
         }
     }
 
-    /// <summary>Zeroes the 512-byte sector of number <paramref name="sector"/>, on the medium and in the page cache.</summary>
+    /// <summary>
+    /// Zeroes the 512-byte sector of number <paramref name="sector"/>, on the medium and in the page cache.
+    /// </summary>
     public void ZeroSector(string path, long sector)
     {
         lock (_gate)
         {
             var file = RequireFile(path);
-            for (var i = 0; i < SimulatedFile.SectorBytes; i++) file.Corrupt((sector * SimulatedFile.SectorBytes) + i, _ => 0);
+            for (var i = 0; i < SimulatedFile.SectorBytes; i++)
+                file.Corrupt((sector * SimulatedFile.SectorBytes) + i, _ => 0);
             Counters.ZeroedSectors++;
         }
     }
 
-    /// <summary>Makes the 512-byte sector number <paramref name="sector"/> unreadable until it is written again.</summary>
+    /// <summary>
+    /// Makes the 512-byte sector number <paramref name="sector"/> unreadable until it is written again.
+    /// </summary>
     public void LoseSector(string path, long sector)
     {
         lock (_gate)
@@ -164,7 +196,8 @@ public sealed class SimulatedDisk : IDisk
         lock (_gate)
         {
             var unreadable = _tree.Files().Where(static file => file.BadSectors.Count > 0).ToList();
-            foreach (var file in unreadable) file.BadSectors.Clear();
+            foreach (var file in unreadable)
+                file.BadSectors.Clear();
             return unreadable.Count > 0;
         }
     }
@@ -177,11 +210,14 @@ public sealed class SimulatedDisk : IDisk
         {
             Strike(DiskOperation.Open, path);
             var node = _tree.Find(path);
-            if (node is SimulatedDirectory) throw Refused(path, "is a folder");
-            if (node is not null && mode == DiskOpenMode.CreateNew) throw Refused(path, "already exists");
+            if (node is SimulatedDirectory)
+                throw Refused(path, "is a folder");
+            if (node is not null && mode == DiskOpenMode.CreateNew)
+                throw Refused(path, "already exists");
             if (node is null)
             {
-                if (mode is DiskOpenMode.Read or DiskOpenMode.ReadWrite) throw Refused(path, "no such file");
+                if (mode is DiskOpenMode.Read or DiskOpenMode.ReadWrite)
+                    throw Refused(path, "no such file");
                 _tree.ParentOf(path);
                 BeforeChange?.Invoke(DiskOperation.Open, path);
                 _tree.Link(path, node = new SimulatedFile { Number = ++_filesMade });
@@ -195,7 +231,8 @@ public sealed class SimulatedDisk : IDisk
     public bool FileExists(string path)
     {
         DiskPath.Check(path);
-        lock (_gate) return _tree.Find(path) is SimulatedFile;
+        lock (_gate)
+            return _tree.Find(path) is SimulatedFile;
     }
 
     /// <inheritdoc/>
@@ -210,8 +247,10 @@ public sealed class SimulatedDisk : IDisk
         DiskPath.CheckDirectory(directory);
         lock (_gate)
         {
-            if (directory.Length == 0 || _tree.Find(directory) is SimulatedDirectory) return;
-            if (_tree.Find(directory) is not null) throw Refused(directory, "is a file");
+            if (directory.Length == 0 || _tree.Find(directory) is SimulatedDirectory)
+                return;
+            if (_tree.Find(directory) is not null)
+                throw Refused(directory, "is a file");
             CreateDirectory(DiskPath.DirectoryOf(directory));
             Begin(DiskOperation.CreateDirectory, directory);
             _tree.Link(directory, new SimulatedDirectory());
@@ -236,7 +275,8 @@ public sealed class SimulatedDisk : IDisk
         DiskPath.Check(path);
         lock (_gate)
         {
-            if (_tree.Find(path) is not SimulatedFile) return;
+            if (_tree.Find(path) is not SimulatedFile)
+                return;
             Begin(DiskOperation.Delete, path);
             _tree.Unlink(path);
         }
@@ -248,7 +288,8 @@ public sealed class SimulatedDisk : IDisk
         DiskPath.Check(directory);
         lock (_gate)
         {
-            if (_tree.Find(directory) is not SimulatedDirectory) return;
+            if (_tree.Find(directory) is not SimulatedDirectory)
+                return;
             Begin(DiskOperation.Delete, directory);
             _tree.DeleteDirectory(directory);
         }
@@ -260,7 +301,8 @@ public sealed class SimulatedDisk : IDisk
         DiskPath.CheckDirectory(directory);
         lock (_gate)
         {
-            if (_tree.Find(directory) is not SimulatedDirectory node) throw Refused(directory, "no such folder");
+            if (_tree.Find(directory) is not SimulatedDirectory node)
+                throw Refused(directory, "no such folder");
             Begin(DiskOperation.SyncDirectory, directory);
             _tree.Sync(node);
         }
@@ -269,22 +311,23 @@ public sealed class SimulatedDisk : IDisk
     /// <inheritdoc/>
     public IDisposable? TryLock(string path)
     {
-        using (Open(path, DiskOpenMode.OpenOrCreate))
-        {
-        }
+        using (Open(path, DiskOpenMode.OpenOrCreate)) { }
 
-        lock (_gate) return _locks.Add(path) ? new HeldLock(this, path, _incarnation) : null;
+        lock (_gate)
+            return _locks.Add(path) ? new HeldLock(this, path, _incarnation) : null;
     }
 
     /// <inheritdoc/>
     public FileIdentity? Identify(string path)
     {
         DiskPath.Check(path);
-        lock (_gate) return _tree.Find(path) is SimulatedFile file ? new FileIdentity(file.Number, _madeAt) : null;
+        lock (_gate)
+            return _tree.Find(path) is SimulatedFile file ? new FileIdentity(file.Number, _madeAt) : null;
     }
 
     /// <inheritdoc/>
-    public DiskSpace GetSpace() => CapacityBytes is { } capacity ? new(Math.Max(0, capacity - UsedBytes), capacity) : Roomy;
+    public DiskSpace GetSpace() =>
+        CapacityBytes is { } capacity ? new(Math.Max(0, capacity - UsedBytes), capacity) : Roomy;
 
     internal int Read(SimulatedDiskFile handle, Span<byte> buffer, long position)
     {
@@ -292,7 +335,8 @@ public sealed class SimulatedDisk : IDisk
         {
             RequireAlive(handle);
             Strike(DiskOperation.Read, handle.Path);
-            if (!handle.File.IsReadable(position, buffer.Length)) throw new DiskException(DiskFailure.Io, handle.Path, "a sector cannot be read");
+            if (!handle.File.IsReadable(position, buffer.Length))
+                throw new DiskException(DiskFailure.Io, handle.Path, "a sector cannot be read");
             return handle.File.Current.Read(buffer, position);
         }
     }
@@ -306,7 +350,8 @@ public sealed class SimulatedDisk : IDisk
             var room = RoomFor(handle, position + bytes.Length);
             var fits = (int)Math.Clamp(room - position, 0, bytes.Length);
             handle.File.Write(bytes[..fits], position);
-            if (fits < bytes.Length) throw Full(handle);
+            if (fits < bytes.Length)
+                throw Full(handle);
         }
     }
 
@@ -316,7 +361,8 @@ public sealed class SimulatedDisk : IDisk
         {
             RequireAlive(handle);
             Begin(DiskOperation.SetLength, handle.Path);
-            if (RoomFor(handle, length) < length) throw Full(handle);
+            if (RoomFor(handle, length) < length)
+                throw Full(handle);
             handle.File.SetLength(length);
         }
     }
@@ -377,7 +423,8 @@ public sealed class SimulatedDisk : IDisk
     private void RequireAlive(SimulatedDiskFile handle)
     {
         ObjectDisposedException.ThrowIf(handle.IsDisposed, handle);
-        if (handle.Incarnation != _incarnation) throw new DiskException(DiskFailure.Io, handle.Path, "opened before the crash");
+        if (handle.Incarnation != _incarnation)
+            throw new DiskException(DiskFailure.Io, handle.Path, "opened before the crash");
     }
 
     private SimulatedFile RequireFile(string path) =>
@@ -388,7 +435,8 @@ public sealed class SimulatedDisk : IDisk
         DiskPath.CheckDirectory(directory);
         lock (_gate)
         {
-            if (_tree.Find(directory) is not SimulatedDirectory node) return [];
+            if (_tree.Find(directory) is not SimulatedDirectory node)
+                return [];
             return [.. node.Entries.Where(entry => entry.Value is TNode).Select(entry => entry.Key)];
         }
     }
@@ -401,17 +449,20 @@ public sealed class SimulatedDisk : IDisk
 
     private void Strike(DiskOperation operation, string path)
     {
-        if (Struck(operation, path) is not { } fault) return;
+        if (Struck(operation, path) is not { } fault)
+            return;
         Counters.FailedOperations++;
         throw new DiskException(fault.Failure, path, $"injected fault: {operation} failed");
     }
 
     private SimulatedFault? Struck(DiskOperation operation, string path)
     {
-        if (IsDown) throw new DiskException(DiskFailure.Io, path, "the machine is off");
+        if (IsDown)
+            throw new DiskException(DiskFailure.Io, path, "the machine is off");
         foreach (var fault in _faults)
         {
-            if (fault.Strikes(operation, path, _random)) return fault.Rule;
+            if (fault.Strikes(operation, path, _random))
+                return fault.Rule;
         }
 
         return null;
@@ -421,7 +472,8 @@ public sealed class SimulatedDisk : IDisk
     private long RoomFor(SimulatedDiskFile handle, long wanted)
     {
         var length = handle.File.Current.Length;
-        if (CapacityBytes is not { } capacity || wanted <= length) return long.MaxValue;
+        if (CapacityBytes is not { } capacity || wanted <= length)
+            return long.MaxValue;
         return length + Math.Max(0, capacity - UsedBytes);
     }
 
@@ -440,11 +492,15 @@ public sealed class SimulatedDisk : IDisk
 
         public bool Strikes(DiskOperation operation, string path, DeterministicRandom random)
         {
-            if (operation != rule.Operation || !path.Contains(rule.PathContains, StringComparison.Ordinal)) return false;
-            if (_times == 0 || !(rule.Probability >= 1 || random.Chance(rule.Probability))) return false;
-            if (_skip-- > 0) return false;
+            if (operation != rule.Operation || !path.Contains(rule.PathContains, StringComparison.Ordinal))
+                return false;
+            if (_times == 0 || !(rule.Probability >= 1 || random.Chance(rule.Probability)))
+                return false;
+            if (_skip-- > 0)
+                return false;
             _skip = 0;
-            if (_times != int.MaxValue) _times--;
+            if (_times != int.MaxValue)
+                _times--;
             return true;
         }
     }
@@ -457,7 +513,8 @@ public sealed class SimulatedDisk : IDisk
         {
             lock (disk._gate)
             {
-                if (!_released && disk._incarnation == incarnation) disk._locks.Remove(path);
+                if (!_released && disk._incarnation == incarnation)
+                    disk._locks.Remove(path);
                 _released = true;
             }
         }

@@ -3,8 +3,13 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Simulation;
 
 /// <summary>An open file of a <see cref="SimulatedDisk"/>; it dies with the incarnation that opened it.</summary>
-internal sealed class SimulatedDiskFile(SimulatedDisk disk, SimulatedFile file, string path, bool writable, int incarnation)
-    : IDiskFile
+internal sealed class SimulatedDiskFile(
+    SimulatedDisk disk,
+    SimulatedFile file,
+    string path,
+    bool writable,
+    int incarnation
+) : IDiskFile
 {
     public SimulatedFile File => file;
 
@@ -50,6 +55,7 @@ internal sealed class SimulatedDiskFile(SimulatedDisk disk, SimulatedFile file, 
 
     private void RequireWritable()
     {
-        if (!writable) throw new DiskException(DiskFailure.Access, path, "opened for reading only");
+        if (!writable)
+            throw new DiskException(DiskFailure.Access, path, "opened for reading only");
     }
 }

@@ -26,7 +26,9 @@ public sealed record SimulatedFault(DiskOperation Operation, string PathContains
     /// <summary>What the caller is told.</summary>
     public DiskFailure Failure { get; init; } = DiskFailure.Io;
 
-    /// <summary>The chance that a matching operation is struck; those spared do not count towards <see cref="Times"/>.</summary>
+    /// <summary>
+    /// The chance that a matching operation is struck; those spared do not count towards <see cref="Times"/>.
+    /// </summary>
     public double Probability { get; init; } = 1;
 
     /// <summary>For <see cref="DiskOperation.SyncData"/>: success is reported and nothing is made durable.</summary>

@@ -17,7 +17,9 @@ internal sealed class SimulatedDirectory : SimulatedNode
 /// <param name="LengthAfter">The file's length after the change.</param>
 internal sealed record FileChange(byte[]? Bytes, long Position, long LengthAfter);
 
-/// <summary>A file: its bytes as programs see them, as the disk holds them, and the changes in between, oldest first.</summary>
+/// <summary>
+/// A file: its bytes as programs see them, as the disk holds them, and the changes in between, oldest first.
+/// </summary>
 internal sealed class SimulatedFile : SimulatedNode
 {
     public const int SectorBytes = 512;
@@ -35,16 +37,30 @@ internal sealed class SimulatedFile : SimulatedNode
     public HashSet<long> BadSectors { get; private init; } = [];
 
     public SimulatedFile Clone() =>
-        new() { Number = Number, Current = Current.Clone(), Durable = Durable.Clone(), Pending = [.. Pending], BadSectors = [.. BadSectors] };
+        new()
+        {
+            Number = Number,
+            Current = Current.Clone(),
+            Durable = Durable.Clone(),
+            Pending = [.. Pending],
+            BadSectors = [.. BadSectors],
+        };
 
     public bool IsReadable(long position, int length) =>
-        BadSectors.Count == 0 || !BadSectors.Any(sector => sector * SectorBytes < position + length && (sector + 1) * SectorBytes > position);
+        BadSectors.Count == 0
+        || !BadSectors.Any(sector => sector * SectorBytes < position + length && (sector + 1) * SectorBytes > position);
 
     public void Write(ReadOnlySpan<byte> bytes, long position)
     {
-        if (bytes.IsEmpty) return;
+        if (bytes.IsEmpty)
+            return;
         Current.Put(bytes, position);
-        for (var sector = position / SectorBytes; BadSectors.Count > 0 && sector * SectorBytes < position + bytes.Length; sector++) BadSectors.Remove(sector);
+        for (
+            var sector = position / SectorBytes;
+            BadSectors.Count > 0 && sector * SectorBytes < position + bytes.Length;
+            sector++
+        )
+            BadSectors.Remove(sector);
         Current.GrowTo(position + bytes.Length);
         Pending.Add(new FileChange(bytes.ToArray(), position, Current.Length));
     }
@@ -58,12 +74,14 @@ internal sealed class SimulatedFile : SimulatedNode
     /// <summary>Everything pending reaches the disk.</summary>
     public void Sync()
     {
-        foreach (var change in Pending) Apply(Durable, change);
+        foreach (var change in Pending)
+            Apply(Durable, change);
         Pending.Clear();
     }
 
     /// <summary>
-    /// The sync fails: some of what was pending may have reached the disk, the rest never will, though programs still see it.
+    /// The sync fails: some of what was pending may have reached the disk, the rest never will, though programs still
+    /// see it.
     /// </summary>
     public void FailSync(CrashChoice choice, FaultCounters counters)
     {
@@ -80,8 +98,8 @@ internal sealed class SimulatedFile : SimulatedNode
     }
 
     /// <summary>
-    /// One legal state of the file after a power cut. Length changes survive in their order, as file systems journal them; written
-    /// sectors in any combination, whether or not the length that covers them did; a sector may be torn.
+    /// One legal state of the file after a power cut. Length changes survive in their order, as file systems journal
+    /// them; written sectors in any combination, whether or not the length that covers them did; a sector may be torn.
     /// </summary>
     private SparseImage Survivor(CrashChoice choice, FaultCounters counters)
     {
@@ -93,8 +111,10 @@ internal sealed class SimulatedFile : SimulatedNode
         for (var i = 0; i < Pending.Count; i++)
         {
             var change = Pending[i];
-            if (change.Bytes is not null) PutSurvivingSectors(image, change, choice, counters);
-            else if (i <= lastKept) image.SetLength(change.LengthAfter);
+            if (change.Bytes is not null)
+                PutSurvivingSectors(image, change, choice, counters);
+            else if (i <= lastKept)
+                image.SetLength(change.LengthAfter);
         }
 
         image.SetLength(length);
@@ -108,8 +128,10 @@ internal sealed class SimulatedFile : SimulatedNode
         var length = Durable.Length;
         for (var i = 0; i < Pending.Count; i++)
         {
-            // A length set again counts too: cutting to the length the disk has never forgotten must still drop what lies beyond.
-            if (Pending[i].LengthAfter != length || Pending[i].Bytes is null) changes.Add(i);
+            // A length set again counts too: cutting to the length the disk has never forgotten must still drop what
+            // lies beyond.
+            if (Pending[i].LengthAfter != length || Pending[i].Bytes is null)
+                changes.Add(i);
             length = Pending[i].LengthAfter;
         }
 
@@ -118,24 +140,34 @@ internal sealed class SimulatedFile : SimulatedNode
 
     private long SurvivingLength(CrashChoice choice, List<int> lengths, int kept)
     {
-        if (kept == 0) return Durable.Length;
+        if (kept == 0)
+            return Durable.Length;
         var after = Pending[lengths[kept - 1]].LengthAfter;
         var before = kept == 1 ? Durable.Length : Pending[lengths[kept - 2]].LengthAfter;
 
         // A file grows on disk as its pages are written back, so any length in between can be found.
-        return after > before && Pending[lengths[kept - 1]].Bytes is not null ? choice.LengthBetween(before, after) : after;
+        return after > before && Pending[lengths[kept - 1]].Bytes is not null
+            ? choice.LengthBetween(before, after)
+            : after;
     }
 
-    private static void PutSurvivingSectors(SparseImage image, FileChange change, CrashChoice choice, FaultCounters counters)
+    private static void PutSurvivingSectors(
+        SparseImage image,
+        FileChange change,
+        CrashChoice choice,
+        FaultCounters counters
+    )
     {
         var bytes = change.Bytes.AsSpan();
-        for (var done = 0; done < bytes.Length;)
+        for (var done = 0; done < bytes.Length; )
         {
             var position = change.Position + done;
             var count = (int)Math.Min(bytes.Length - done, SectorBytes - (position % SectorBytes));
             var survived = choice.SectorBytesKept(count);
-            if (survived == 0) counters.LostSectors++;
-            else if (survived < count) counters.TornSectors++;
+            if (survived == 0)
+                counters.LostSectors++;
+            else if (survived < count)
+                counters.TornSectors++;
             image.Put(bytes.Slice(done, survived), position);
             done += count;
         }
@@ -159,7 +191,8 @@ internal sealed class SimulatedFile : SimulatedNode
         Span<byte> one = stackalloc byte[1];
         foreach (var image in (SparseImage[])[Current, Durable])
         {
-            if (image.Read(one, position) == 0) continue;
+            if (image.Read(one, position) == 0)
+                continue;
             one[0] = corruption(one[0]);
             image.Put(one, position);
         }

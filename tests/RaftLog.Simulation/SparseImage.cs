@@ -1,8 +1,8 @@
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// The bytes of a file as some layer sees them, in pages that clones share until one of them writes. Bytes never written, and
-/// bytes beyond <see cref="Length"/>, are zeros.
+/// The bytes of a file as some layer sees them, in pages that clones share until one of them writes. Bytes never
+/// written, and bytes beyond <see cref="Length"/>, are zeros.
 /// </summary>
 internal sealed class SparseImage
 {
@@ -16,29 +16,38 @@ internal sealed class SparseImage
     public SparseImage Clone()
     {
         Array.Clear(_owned);
-        return new SparseImage { _pages = (byte[]?[])_pages.Clone(), _owned = new bool[_pages.Length], Length = Length };
+        return new SparseImage
+        {
+            _pages = (byte[]?[])_pages.Clone(),
+            _owned = new bool[_pages.Length],
+            Length = Length,
+        };
     }
 
     public int Read(Span<byte> buffer, long position)
     {
         var count = (int)Math.Clamp(Length - position, 0, buffer.Length);
-        for (var done = 0; done < count;)
+        for (var done = 0; done < count; )
         {
             var page = (int)((position + done) / PageBytes);
             var within = (int)((position + done) % PageBytes);
             var piece = buffer[done..Math.Min(count, done + PageBytes - within)];
-            if (page < _pages.Length && _pages[page] is { } bytes) bytes.AsSpan(within, piece.Length).CopyTo(piece);
-            else piece.Clear();
+            if (page < _pages.Length && _pages[page] is { } bytes)
+                bytes.AsSpan(within, piece.Length).CopyTo(piece);
+            else
+                piece.Clear();
             done += piece.Length;
         }
 
         return count;
     }
 
-    /// <summary>Writes without touching <see cref="Length"/>: what a sector holds and how long the file is are separate matters.</summary>
+    /// <summary>
+    /// Writes without touching <see cref="Length"/>: what a sector holds and how long the file is are separate matters.
+    /// </summary>
     public void Put(ReadOnlySpan<byte> bytes, long position)
     {
-        for (var done = 0; done < bytes.Length;)
+        for (var done = 0; done < bytes.Length; )
         {
             var page = (int)((position + done) / PageBytes);
             var within = (int)((position + done) % PageBytes);
@@ -53,7 +62,8 @@ internal sealed class SparseImage
     {
         Length = length;
         var firstUnused = (int)((length + PageBytes - 1) / PageBytes);
-        for (var page = firstUnused; page < _pages.Length; page++) _pages[page] = null;
+        for (var page = firstUnused; page < _pages.Length; page++)
+            _pages[page] = null;
         var within = (int)(length % PageBytes);
         if (within > 0 && firstUnused - 1 < _pages.Length && _pages[firstUnused - 1] is not null)
         {
@@ -72,7 +82,8 @@ internal sealed class SparseImage
             Array.Resize(ref _owned, size);
         }
 
-        if (_pages[page] is { } existing && _owned[page]) return existing;
+        if (_pages[page] is { } existing && _owned[page])
+            return existing;
         var fresh = (byte[]?)_pages[page]?.Clone() ?? new byte[PageBytes];
         _pages[page] = fresh;
         _owned[page] = true;

@@ -38,18 +38,43 @@ internal sealed record Arguments
             var value = i + 1 < args.Count ? args[i + 1] : "";
             switch (args[i])
             {
-                case "--seeds" when value.Split("..") is [var from, var to]: parsed = parsed with { First = Seed(from), Last = Seed(to) }; break;
-                case "--seed": parsed = parsed with { First = Seed(value), Last = Seed(value) }; break;
-                case "--events": parsed = parsed with { Events = (long)Seed(value) }; break;
-                case "--states": parsed = parsed with { States = (long)Seed(value) }; break;
-                case "--threads": parsed = parsed with { Threads = (int)Seed(value) }; break;
-                case "--bug": parsed = parsed with { Bug = value }; break;
-                case "--draw": parsed = parsed with { Draw = value }; break;
-                case "--count": parsed = parsed with { Count = (int)Seed(value) }; break;
-                case "--times": parsed = parsed with { Times = (int)Seed(value) }; break;
-                case "--trace": parsed = parsed with { Trace = true, Threads = 1 }; continue;
-                case "--all": parsed = parsed with { All = true }; continue;
-                default: throw new UsageException($"{args[i]}: unknown, or without its value. usage: [ci [--draw TEXT] [--states N] [--count N] | scope [--states N] | elections [--states N] | bugbank [--all | --bug NAME | --draw TEXT --count N] [--times N]] [--seeds A..B | --seed S] [--events N] [--threads N] [--trace]");
+                case "--seeds" when value.Split("..") is [var from, var to]:
+                    parsed = parsed with { First = Seed(from), Last = Seed(to) };
+                    break;
+                case "--seed":
+                    parsed = parsed with { First = Seed(value), Last = Seed(value) };
+                    break;
+                case "--events":
+                    parsed = parsed with { Events = (long)Seed(value) };
+                    break;
+                case "--states":
+                    parsed = parsed with { States = (long)Seed(value) };
+                    break;
+                case "--threads":
+                    parsed = parsed with { Threads = (int)Seed(value) };
+                    break;
+                case "--bug":
+                    parsed = parsed with { Bug = value };
+                    break;
+                case "--draw":
+                    parsed = parsed with { Draw = value };
+                    break;
+                case "--count":
+                    parsed = parsed with { Count = (int)Seed(value) };
+                    break;
+                case "--times":
+                    parsed = parsed with { Times = (int)Seed(value) };
+                    break;
+                case "--trace":
+                    parsed = parsed with { Trace = true, Threads = 1 };
+                    continue;
+                case "--all":
+                    parsed = parsed with { All = true };
+                    continue;
+                default:
+                    throw new UsageException(
+                        $"{args[i]}: unknown, or without its value. usage: [ci [--draw TEXT] [--states N] [--count N] | scope [--states N] | elections [--states N] | bugbank [--all | --bug NAME | --draw TEXT --count N] [--times N]] [--seeds A..B | --seed S] [--events N] [--threads N] [--trace]"
+                    );
             }
 
             i++;
@@ -59,7 +84,9 @@ internal sealed record Arguments
     }
 
     private static ulong Seed(string text) =>
-        ulong.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : throw new UsageException($"'{text}' is not a whole number");
+        ulong.TryParse(text, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new UsageException($"'{text}' is not a whole number");
 }
 
 /// <summary>An invalid command line. The message is shown to the user.</summary>

@@ -8,37 +8,43 @@ internal static class BrokerSettings
 {
     internal const int TickMs = 50;
 
-    internal static ReplicationOptions Replication(Swarm swarm) => swarm.Compaction?.Apply(Options(swarm)) ?? Options(swarm);
+    internal static ReplicationOptions Replication(Swarm swarm) =>
+        swarm.Compaction?.Apply(Options(swarm)) ?? Options(swarm);
 
-    internal static PartitionSettings Partition(Swarm swarm, int group) => swarm.Compaction?.Apply(Settings(swarm, group)) ?? Settings(swarm, group);
+    internal static PartitionSettings Partition(Swarm swarm, int group) =>
+        swarm.Compaction?.Apply(Settings(swarm, group)) ?? Settings(swarm, group);
 
-    private static ReplicationOptions Options(Swarm swarm) => new()
-    {
-        CheckpointInterval = TimeSpan.FromSeconds(1),
-        ClosesInParallel = false,
-        DrainRoundsMax = int.MaxValue,
-        TickInterval = TimeSpan.FromMilliseconds(TickMs),
-        FreeDiskBytesMin = 0,
-        MaintenanceInterval = TimeSpan.FromSeconds(2),
-        QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
-        StateIntervalBytes = swarm.StateIntervalBytes,
-
-        // Retries after a jump of the clock by years are still retries; what Kafka calls producer.id.expiration.ms is not the point here.
-        ProducerExpiration = TimeSpan.FromDays(200_000),
-        TuneRaft = options => options with
+    private static ReplicationOptions Options(Swarm swarm) =>
+        new()
         {
-            MaxInflightMessages = swarm.MaxInflight,
-            MaxAppendBytes = swarm.MaxAppendBytes,
-            SnapshotChunkBytes = swarm.ChunkBytes,
-        },
-    };
+            CheckpointInterval = TimeSpan.FromSeconds(1),
+            ClosesInParallel = false,
+            DrainRoundsMax = int.MaxValue,
+            TickInterval = TimeSpan.FromMilliseconds(TickMs),
+            FreeDiskBytesMin = 0,
+            MaintenanceInterval = TimeSpan.FromSeconds(2),
+            QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
+            StateIntervalBytes = swarm.StateIntervalBytes,
 
-    private static PartitionSettings Settings(Swarm swarm, int group) => new()
-    {
-        SegmentBytes = swarm.SegmentBytes,
-        IndexIntervalBytes = 512,
-        MinInSyncReplicas = swarm.MinInSync,
-        SyncsBeforeAck = !swarm.MemoryGroups[group],
-        RetentionMs = 365L * 24 * 3600 * 1000,
-    };
+            // Retries after a jump of the clock by years are still retries; what Kafka calls producer.id.expiration.ms
+            // is not the point here.
+            ProducerExpiration = TimeSpan.FromDays(200_000),
+            TuneRaft = options =>
+                options with
+                {
+                    MaxInflightMessages = swarm.MaxInflight,
+                    MaxAppendBytes = swarm.MaxAppendBytes,
+                    SnapshotChunkBytes = swarm.ChunkBytes,
+                },
+        };
+
+    private static PartitionSettings Settings(Swarm swarm, int group) =>
+        new()
+        {
+            SegmentBytes = swarm.SegmentBytes,
+            IndexIntervalBytes = 512,
+            MinInSyncReplicas = swarm.MinInSync,
+            SyncsBeforeAck = !swarm.MemoryGroups[group],
+            RetentionMs = 365L * 24 * 3600 * 1000,
+        };
 }

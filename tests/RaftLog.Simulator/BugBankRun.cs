@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// Sets one bug of the bank at a time and runs the common swarm until a claim is broken. That takes the second set of assemblies, in which bugs
-/// can be set; the first starts it.
+/// Sets one bug of the bank at a time and runs the common swarm until a claim is broken. That takes the second set of
+/// assemblies, in which bugs can be set; the first starts it.
 /// </summary>
 internal static class BugBankRun
 {
@@ -11,10 +11,16 @@ internal static class BugBankRun
 #else
     internal static int Run(string[] args)
     {
-        var configuration = Path.GetFileName(Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory)))!;
+        var configuration = Path.GetFileName(
+            Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory))
+        )!;
         var program = OperatingSystem.IsWindows() ? "RaftLog.Simulator.exe" : "RaftLog.Simulator";
-        var path = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "..", "..", "bugbank", configuration, program));
-        using var process = System.Diagnostics.Process.Start(new System.Diagnostics.ProcessStartInfo(path, ["bugbank", .. args]));
+        var path = Path.GetFullPath(
+            Path.Combine(AppContext.BaseDirectory, "..", "..", "bugbank", configuration, program)
+        );
+        using var process = System.Diagnostics.Process.Start(
+            new System.Diagnostics.ProcessStartInfo(path, ["bugbank", .. args])
+        );
         process!.WaitForExit();
         return process.ExitCode;
     }

@@ -6,11 +6,23 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Simulator;
 
-/// <summary>Producers, readers and operators. What they ask of a node it does when it gets to it: a paused one later, one that is down never.</summary>
+/// <summary>
+/// Producers, readers and operators. What they ask of a node it does when it gets to it: a paused one later, one that
+/// is down never.
+/// </summary>
 internal sealed class Clients(
-    World world, Swarm swarm, IReadOnlyList<Node> nodes, IReadOnlyList<Node> machines, IReadOnlyList<RaftGroupId> groups, Invariants invariants, LostMembers lost)
+    World world,
+    Swarm swarm,
+    IReadOnlyList<Node> nodes,
+    IReadOnlyList<Node> machines,
+    IReadOnlyList<RaftGroupId> groups,
+    Invariants invariants,
+    LostMembers lost
+)
 {
-    /// <summary>About when a run begins. Records and markers are stamped from here on, whatever the clocks of the nodes do.</summary>
+    /// <summary>
+    /// About when a run begins. Records and markers are stamped from here on, whatever the clocks of the nodes do.
+    /// </summary>
     internal const long FirstTimestampMs = 1_767_225_600_000;
 
     private const long RetryAfterMs = 1500;
@@ -19,7 +31,10 @@ internal sealed class Clients(
     private readonly List<(int Group, bool OfFollower, Offset AtLeast, Task<Offset?> Answer)> _reads = [];
     private readonly Offset[] _acknowledgedEnd = new Offset[groups.Count];
     private readonly bool[] _hasLost = new bool[groups.Count];
-    private readonly Producer[] _producers = [.. Enumerable.Range(0, groups.Count * 2).Select(i => new Producer(i / 2, i % 2 == 0 ? 1000 + i : -1))];
+    private readonly Producer[] _producers =
+    [
+        .. Enumerable.Range(0, groups.Count * 2).Select(i => new Producer(i / 2, i % 2 == 0 ? 1000 + i : -1)),
+    ];
     private long _nextProducerId = 100_000;
     private int _values;
 
@@ -28,7 +43,8 @@ internal sealed class Clients(
         var sum = 0L;
         foreach (var producer in _producers)
         {
-            if (producer.Group == group) sum += producer.Acknowledged;
+            if (producer.Group == group)
+                sum += producer.Acknowledged;
         }
 
         return sum;
@@ -41,12 +57,18 @@ internal sealed class Clients(
         var node = nodes[world.Random.Next(nodes.Count)];
         CheckReads();
         var leader = SomeLeader(group);
-        if (choice < 70) Produce(_producers[world.Random.Next(_producers.Length)]);
-        else if (choice < 80) ConfirmLater(world.Random.Chance(0.5) && leader is not null ? leader : node, group);
-        else if (choice < 87 && leader is not null) On(leader, () => ReadByLease(leader, group));
-        else if (choice < 91) On(node, () => Consume(node, group));
-        else if (choice < 94 && swarm.Trims && leader is not null) On(leader, () => Trim(leader.Partitions[group]));
-        else if (leader is not null && !swarm.IsOutage) On(leader, () => ReplaceLost(leader, group));
+        if (choice < 70)
+            Produce(_producers[world.Random.Next(_producers.Length)]);
+        else if (choice < 80)
+            ConfirmLater(world.Random.Chance(0.5) && leader is not null ? leader : node, group);
+        else if (choice < 87 && leader is not null)
+            On(leader, () => ReadByLease(leader, group));
+        else if (choice < 91)
+            On(node, () => Consume(node, group));
+        else if (choice < 94 && swarm.Trims && leader is not null)
+            On(leader, () => Trim(leader.Partitions[group]));
+        else if (leader is not null && !swarm.IsOutage)
+            On(leader, () => ReplaceLost(leader, group));
     }
 
     /// <summary>What was answered during an event is checked after it, against what the same event committed.</summary>
@@ -55,7 +77,10 @@ internal sealed class Clients(
         foreach (var (group, offset, crc) in _acknowledged)
         {
             if (!invariants.Committed[group].Acknowledge(offset, crc, out var index))
-                throw new ViolationException("AcknowledgedWritesSurvive", $"{group} acknowledged a batch at {offset} that is not committed there");
+                throw new ViolationException(
+                    "AcknowledgedWritesSurvive",
+                    $"{group} acknowledged a batch at {offset} that is not committed there"
+                );
             invariants.AcknowledgedOnEnough(group.Partition, index, offset);
         }
 
@@ -67,22 +92,29 @@ internal sealed class Clients(
         Node? found = null;
         foreach (var node in nodes)
         {
-            if (!node.IsUp || !node.Partitions[group].Replica.Node.IsLeader) continue;
-            if (found is null || node.Partitions[group].Replica.Node.Term > found.Partitions[group].Replica.Node.Term) found = node;
+            if (!node.IsUp || !node.Partitions[group].Replica.Node.IsLeader)
+                continue;
+            if (found is null || node.Partitions[group].Replica.Node.Term > found.Partitions[group].Replica.Node.Term)
+                found = node;
         }
 
         return found;
     }
 
-    /// <summary>Picks the leader half of the time, otherwise any node that considers itself the leader, as a client with stale metadata would.</summary>
+    /// <summary>
+    /// Picks the leader half of the time, otherwise any node that considers itself the leader, as a client with stale
+    /// metadata would.
+    /// </summary>
     internal Node? SomeLeader(int group)
     {
-        if (world.Random.Chance(0.5)) return Leader(group);
+        if (world.Random.Chance(0.5))
+            return Leader(group);
         var found = (Node?)null;
         var believers = 0;
         foreach (var node in nodes)
         {
-            if (node.IsUp && node.Partitions[group].Replica.Node.IsLeader && world.Random.Next(++believers) == 0) found = node;
+            if (node.IsUp && node.Partitions[group].Replica.Node.IsLeader && world.Random.Next(++believers) == 0)
+                found = node;
         }
 
         return found;
@@ -93,11 +125,14 @@ internal sealed class Clients(
     {
         foreach (var producer in _producers)
         {
-            if (AcknowledgementsOf(producer.Group) <= acknowledged[producer.Group]) Produce(producer);
+            if (AcknowledgementsOf(producer.Group) <= acknowledged[producer.Group])
+                Produce(producer);
         }
     }
 
-    /// <summary>The group said that acknowledged entries may be gone: what ends at or before <paramref name="end"/> still holds.</summary>
+    /// <summary>
+    /// The group said that acknowledged entries may be gone: what ends at or before <paramref name="end"/> still holds.
+    /// </summary>
     internal void WereTold(int group, Offset end)
     {
         _acknowledgedEnd[group] = Offset.Min(_acknowledgedEnd[group], end);
@@ -106,7 +141,8 @@ internal sealed class Clients(
         _acknowledged.RemoveAll(response => response.Group == groups[group]);
         foreach (var producer in _producers)
         {
-            if (producer.Group == group) producer.BeginAnew(_nextProducerId++);
+            if (producer.Group == group)
+                producer.BeginAnew(_nextProducerId++);
         }
     }
 
@@ -114,7 +150,8 @@ internal sealed class Clients(
     {
         var group = world.Random.Next(groups.Count);
         var target = machines[world.Random.Next(machines.Count)];
-        if (SomeLeader(group) is not { } leader) return false;
+        if (SomeLeader(group) is not { } leader)
+            return false;
         On(leader, () => leader.Partitions[group].TransferLeadershipAsync(new NodeId(target.Id)));
         return true;
     }
@@ -122,26 +159,34 @@ internal sealed class Clients(
     internal bool ChangeMembers()
     {
         var group = world.Random.Next(groups.Count);
-        if (SomeLeader(group) is not { } leader) return false;
+        if (SomeLeader(group) is not { } leader)
+            return false;
         On(leader, () =>
         {
-            if (ChangeOf(leader.Partitions[group].Replica.Node.Configuration, group) is { } change) Change(leader, group, change);
+            if (ChangeOf(leader.Partitions[group].Replica.Node.Configuration, group) is { } change)
+                Change(leader, group, change);
         });
         return true;
     }
 
-    private void On(Node node, Action action) => world.AtAnyIncarnation(node, World.Ms(world.Random.Next(100) / 100.0), () =>
-    {
-        if (node.IsUp && !node.IsDying) action();
-    });
+    private void On(Node node, Action action) =>
+        world.AtAnyIncarnation(node, World.Ms(world.Random.Next(100) / 100.0), () =>
+        {
+            if (node.IsUp && !node.IsDying)
+                action();
+        });
 
     private void Produce(Producer producer)
     {
-        if (producer.IsWaiting && world.Now - producer.SentAt < World.Ms(RetryAfterMs)) return;
-        if (producer.IsWaiting) world.Statistics.Sometimes("produce retried");
+        if (producer.IsWaiting && world.Now - producer.SentAt < World.Ms(RetryAfterMs))
+            return;
+        if (producer.IsWaiting)
+            world.Statistics.Sometimes("produce retried");
         var node = world.Random.Chance(0.05) ? nodes[world.Random.Next(nodes.Count)] : SomeLeader(producer.Group);
-        if (node is null || !node.IsUp) return;
-        if (!producer.IsWaiting || !producer.IsIdempotent) producer.Value = _values++;
+        if (node is null || !node.IsUp)
+            return;
+        if (!producer.IsWaiting || !producer.IsIdempotent)
+            producer.Value = _values++;
         producer.IsWaiting = true;
         producer.SentAt = world.Now;
         var batch = Build(producer);
@@ -150,27 +195,33 @@ internal sealed class Clients(
         world.Note("produce", producer.Group, producer.Id, producer.Sequence, crc);
         world.AtAnyIncarnation(node, World.Ms(world.Random.Next(100) / 100.0), () =>
         {
-            if (node.IsUp && !node.IsDying) node.Partitions[producer.Group].Produce(batch, AckLevel.Quorum, observer, 0);
-            else batch.Payload.Release();
+            if (node.IsUp && !node.IsDying)
+                node.Partitions[producer.Group].Produce(batch, AckLevel.Quorum, observer, 0);
+            else
+                batch.Payload.Release();
         });
     }
 
     private ProducedBatch Build(Producer producer)
     {
         var records = 1 + (producer.Value % 3);
-        var builder = new RecordBatchBuilder(new RecordBatchOptions
-        {
-            ProducerId = producer.Id,
-            ProducerEpoch = (short)(producer.IsIdempotent ? 0 : -1),
-            BaseSequence = producer.IsIdempotent ? producer.Sequence : -1,
-        });
+        var builder = new RecordBatchBuilder(
+            new RecordBatchOptions
+            {
+                ProducerId = producer.Id,
+                ProducerEpoch = (short)(producer.IsIdempotent ? 0 : -1),
+                BaseSequence = producer.IsIdempotent ? producer.Sequence : -1,
+            }
+        );
         Span<byte> value = stackalloc byte[20 + (producer.Value * 37 % 200)];
         value.Clear();
         BinaryPrimitives.WriteInt32LittleEndian(value, producer.Value);
         for (var i = 0; i < records; i++)
         {
-            if (swarm.Compaction is { } compaction) compaction.Append(builder, FirstTimestampMs + producer.Value, value);
-            else builder.Append(FirstTimestampMs + producer.Value, default, value);
+            if (swarm.Compaction is { } compaction)
+                compaction.Append(builder, FirstTimestampMs + producer.Value, value);
+            else
+                builder.Append(FirstTimestampMs + producer.Value, default, value);
         }
 
         producer.Records = records;
@@ -186,7 +237,8 @@ internal sealed class Clients(
 
     private void Answered(Node node, Producer producer, long id, int value, uint crc, in ProduceOutcome outcome)
     {
-        if (node.IsDying) return;
+        if (node.IsDying)
+            return;
         world.Note("answer", producer.Group, (long)outcome.Status, outcome.BaseOffset.Value, crc);
         var isCurrent = id == producer.Id && value == producer.Value && producer.IsWaiting;
 
@@ -196,13 +248,19 @@ internal sealed class Clients(
             return;
         }
 
-        // Not even a leader that was deposed and does not know it: a refusal that clients take for final is confirmed first.
+        // Not even a leader that was deposed and does not know it: a refusal that clients take for final is confirmed
+        // first.
         if (outcome.Status == ProduceStatus.OutOfOrderSequence && producer.IsIdempotent && isCurrent)
-            throw new ViolationException("RetriesAreInOrder", $"producer {producer.Id} of group {producer.Group} at sequence {producer.Sequence} was refused");
+            throw new ViolationException(
+                "RetriesAreInOrder",
+                $"producer {producer.Id} of group {producer.Group} at sequence {producer.Sequence} was refused"
+            );
         if (outcome.Status != ProduceStatus.Ok)
         {
-            if (outcome.Status == ProduceStatus.NotEnoughReplicas) world.Statistics.Sometimes("too few replicas");
-            if (outcome.Status == ProduceStatus.NotLeader) world.Statistics.Sometimes("produce refused by a follower");
+            if (outcome.Status == ProduceStatus.NotEnoughReplicas)
+                world.Statistics.Sometimes("too few replicas");
+            if (outcome.Status == ProduceStatus.NotLeader)
+                world.Statistics.Sometimes("produce refused by a follower");
             producer.SentAt = Math.Min(producer.SentAt, world.Now - World.Ms(RetryAfterMs - 20));
             return;
         }
@@ -216,7 +274,10 @@ internal sealed class Clients(
             return;
         }
 
-        _acknowledgedEnd[producer.Group] = Offset.Max(_acknowledgedEnd[producer.Group], outcome.BaseOffset + producer.Records);
+        _acknowledgedEnd[producer.Group] = Offset.Max(
+            _acknowledgedEnd[producer.Group],
+            outcome.BaseOffset + producer.Records
+        );
         producer.IsWaiting = false;
         producer.Sequence += producer.Records;
         producer.Acknowledged++;
@@ -229,7 +290,14 @@ internal sealed class Clients(
         On(node, () =>
         {
             var partition = node.Partitions[group];
-            _reads.Add((group, !partition.Replica.Node.IsLeader, Offset.Min(atLeast, _acknowledgedEnd[group]), partition.ConfirmReadAsync()));
+            _reads.Add(
+                (
+                    group,
+                    !partition.Replica.Node.IsLeader,
+                    Offset.Min(atLeast, _acknowledgedEnd[group]),
+                    partition.ConfirmReadAsync()
+                )
+            );
         });
     }
 
@@ -238,25 +306,38 @@ internal sealed class Clients(
         for (var i = _reads.Count - 1; i >= 0; i--)
         {
             var (group, ofFollower, atLeast, response) = _reads[i];
-            if (!response.IsCompleted) continue;
+            if (!response.IsCompleted)
+                continue;
             _reads[i] = _reads[^1];
             _reads.RemoveAt(_reads.Count - 1);
-            world.Statistics.Sometimes(response.Result is null ? "read failed" : ofFollower ? "read confirmed by a follower" : "read confirmed");
+            world.Statistics.Sometimes(
+                response.Result is null ? "read failed"
+                : ofFollower ? "read confirmed by a follower"
+                : "read confirmed"
+            );
 
-            // A learner may hold what the voters have lost, and stops as soon as it hears of another history. Until then it answers from its own.
+            // A learner may hold what the voters have lost, and stops as soon as it hears of another history. Until
+            // then it answers from its own.
             if (response.Result is { } confirmed && confirmed < atLeast && !(ofFollower && _hasLost[group]))
-                throw new ViolationException("ConfirmedReadsAreFresh", $"{groups[group]} answers {confirmed}, {atLeast} was acknowledged before");
+                throw new ViolationException(
+                    "ConfirmedReadsAreFresh",
+                    $"{groups[group]} answers {confirmed}, {atLeast} was acknowledged before"
+                );
         }
 
         // A reader of a crashed node is never answered.
-        if (_reads.Count > 50) _reads.RemoveRange(0, 25);
+        if (_reads.Count > 50)
+            _reads.RemoveRange(0, 25);
     }
 
-    /// <summary>A leader with a lease reads locally. The read must include everything previously returned to any client.</summary>
+    /// <summary>
+    /// A leader with a lease reads locally. The read must include everything previously returned to any client.
+    /// </summary>
     private void ReadByLease(Node node, int group)
     {
         var partition = node.Partitions[group];
-        if (!partition.Replica.Node.IsLeader || partition.Status.Health > ReplicaHealth.DiskFull) return;
+        if (!partition.Replica.Node.IsLeader || partition.Status.Health > ReplicaHealth.DiskFull)
+            return;
         if (!partition.Replica.Node.TryLeaseRead(out var index, node.OverdueTicks))
         {
             world.Statistics.Sometimes("lease refused");
@@ -266,7 +347,10 @@ internal sealed class Clients(
         world.Statistics.Sometimes("lease read");
         var acknowledged = invariants.Committed[groups[group]].AcknowledgedIndex;
         if (index < acknowledged)
-            throw new ViolationException("LeaseReadsAreFresh", $"node {node.Id} {groups[group]} reads at {index} by its lease, {acknowledged} was acknowledged before");
+            throw new ViolationException(
+                "LeaseReadsAreFresh",
+                $"node {node.Id} {groups[group]} reads at {index} by its lease, {acknowledged} was acknowledged before"
+            );
     }
 
     /// <summary>A consumer anywhere sees what is committed, in its place, or an error.</summary>
@@ -275,22 +359,34 @@ internal sealed class Clients(
         var partition = node.Partitions[group];
         var status = partition.Status;
         var room = status.HighWatermark - status.LogStartOffset;
-        if (status.Health > ReplicaHealth.DiskFull || room <= 0) return;
+        if (status.Health > ReplicaHealth.DiskFull || room <= 0)
+            return;
         var from = status.LogStartOffset + world.Random.NextInt64(room);
         var read = partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: false);
-        if (read.Status is ReadStatus.StorageError or ReadStatus.Corrupt && node.IsCorruptionExpected[group]) world.Statistics.Sometimes("damage found by a reader");
+        if (read.Status is ReadStatus.StorageError or ReadStatus.Corrupt && node.IsCorruptionExpected[group])
+            world.Statistics.Sometimes("damage found by a reader");
         using var batches = read.Batches;
         if (read.Status is ReadStatus.Ok or ReadStatus.NotInMemory && !(batches?.EndOffset > from))
-            throw new ViolationException("ConsumersNeverStall", $"node {node.Id} {groups[group]} has nothing for a consumer at {from}, below {status.HighWatermark}");
-        if (batches is null) return;
+            throw new ViolationException(
+                "ConsumersNeverStall",
+                $"node {node.Id} {groups[group]} has nothing for a consumer at {from}, below {status.HighWatermark}"
+            );
+        if (batches is null)
+            return;
         var committed = invariants.Committed[groups[group]];
         world.Statistics.Sometimes("consumer read");
         foreach (var memory in batches.Batches)
         {
             var batch = memory.Span;
             var offset = new Offset(BinaryPrimitives.ReadInt64BigEndian(batch));
-            if (!committed.Holds(offset, BinaryPrimitives.ReadUInt32BigEndian(batch[17..])) && committed.Compaction?.IsRestOfCommitted(batch) != true)
-                throw new ViolationException("ConsumersSeeWhatIsCommitted", $"node {node.Id} {groups[group]} serves a batch at {offset} that is not committed there");
+            if (
+                !committed.Holds(offset, BinaryPrimitives.ReadUInt32BigEndian(batch[17..]))
+                && committed.Compaction?.IsRestOfCommitted(batch) != true
+            )
+                throw new ViolationException(
+                    "ConsumersSeeWhatIsCommitted",
+                    $"node {node.Id} {groups[group]} serves a batch at {offset} that is not committed there"
+                );
         }
     }
 
@@ -298,19 +394,25 @@ internal sealed class Clients(
     {
         var status = partition.Status;
         var room = status.HighWatermark - status.LogStartOffset;
-        if (room <= 0) return;
-        var target = world.Random.Chance(0.3) ? status.HighWatermark : status.LogStartOffset + 1 + world.Random.NextInt64(room);
+        if (room <= 0)
+            return;
+        var target = world.Random.Chance(0.3)
+            ? status.HighWatermark
+            : status.LogStartOffset + 1 + world.Random.NextInt64(room);
         invariants.Committed[partition.Id].TrimAskedFor(target);
         partition.TrimAsync(target);
     }
 
-    /// <summary>An operator takes members out whose replica was lost; the new replica of that node comes in as any other.</summary>
+    /// <summary>
+    /// An operator takes members out whose replica was lost; the new replica of that node comes in as any other.
+    /// </summary>
     private void ReplaceLost(Node leader, int group)
     {
         var configuration = leader.Partitions[group].Replica.Node.Configuration;
         foreach (var member in configuration.AllMembers())
         {
-            if (!lost.IsLost(group, member) || (configuration.Voters.Count == 1 && configuration.IsVoter(member))) continue;
+            if (!lost.IsLost(group, member) || (configuration.Voters.Count == 1 && configuration.IsVoter(member)))
+                continue;
             world.Statistics.Sometimes("lost member replaced");
             Change(leader, group, new RaftConfigurationChange { Remove = [member.Node] });
             return;
@@ -328,7 +430,10 @@ internal sealed class Clients(
     private void Change(Node leader, int group, RaftConfigurationChange change)
     {
         var partition = leader.Partitions[group];
-        if (change.TargetFrom(partition.Replica.Node.Configuration) is { } target && lost.LeavesMajority(group, target.Voters))
+        if (
+            change.TargetFrom(partition.Replica.Node.Configuration) is { } target
+            && lost.LeavesMajority(group, target.Voters)
+        )
             partition.ChangeConfigurationAsync(change);
     }
 
@@ -337,7 +442,8 @@ internal sealed class Clients(
         var node = nodes[world.Random.Next(nodes.Count)];
         var other = nodes[world.Random.Next(nodes.Count)];
         var member = node.Member;
-        if (lost.IsLost(group, member) || lost.IsLost(group, other.Member)) return null;
+        if (lost.IsLost(group, member) || lost.IsLost(group, other.Member))
+            return null;
         if (configuration.Learners.Contains(member))
         {
             world.Statistics.Sometimes("learner promoted");
@@ -356,9 +462,15 @@ internal sealed class Clients(
             return new RaftConfigurationChange { AddLearners = [member] };
         }
 
-        if (!configuration.Voters.Contains(member) || configuration.Voters.Count < 2) return null;
+        if (!configuration.Voters.Contains(member) || configuration.Voters.Count < 2)
+            return null;
         world.Statistics.Sometimes("voter removed");
-        if (other != node && configuration.Voters.Contains(other.Member) && configuration.Voters.Count > 3 && world.Random.Chance(0.5))
+        if (
+            other != node
+            && configuration.Voters.Contains(other.Member)
+            && configuration.Voters.Count > 3
+            && world.Random.Chance(0.5)
+        )
         {
             world.Statistics.Sometimes("two voters changed at once");
             return new RaftConfigurationChange { Remove = [member.Node, other.Member.Node] };
@@ -367,8 +479,10 @@ internal sealed class Clients(
         return new RaftConfigurationChange { Remove = [member.Node] };
     }
 
-    private sealed class Observer(Clients clients, Node node, Producer producer, long id, int value, uint crc) : IProduceObserver
+    private sealed class Observer(Clients clients, Node node, Producer producer, long id, int value, uint crc)
+        : IProduceObserver
     {
-        public void Produced(int slot, in ProduceOutcome outcome) => clients.Answered(node, producer, id, value, crc, outcome);
+        public void Produced(int slot, in ProduceOutcome outcome) =>
+            clients.Answered(node, producer, id, value, crc, outcome);
     }
 }

@@ -3,8 +3,8 @@ using RaftLog.Simulator.Outages;
 namespace RaftLog.Simulator;
 
 /// <content>
-/// The second, short run of a seed. A small cluster with a metadata group is reassigned under transient faults. Then disk faults strike any number of
-/// its machines at once, whether a majority survives or not.
+/// The second, short run of a seed. A small cluster with a metadata group is reassigned under transient faults. Then
+/// disk faults strike any number of its machines at once, whether a majority survives or not.
 /// </content>
 public sealed partial class Cluster
 {
@@ -31,7 +31,8 @@ public sealed partial class Cluster
 
     private void SubmitMetadata()
     {
-        if (_network.IsHealed) return;
+        if (_network.IsHealed)
+            return;
         _metadata!.Submit(); // an outage run has the group
         _world.At(World.Ms(1 + _world.Random.Next(600)), SubmitMetadata, counts: false);
     }

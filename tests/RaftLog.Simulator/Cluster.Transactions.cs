@@ -2,26 +2,37 @@ using RaftLog.Simulator.Transactions;
 
 namespace RaftLog.Simulator;
 
-/// <content>Once the cluster has recovered, no transaction stays open, though its producer is dead, and all that was committed can be read.</content>
+/// <content>
+/// Once the cluster has recovered, no transaction stays open, though its producer is dead, and all that was committed
+/// can be read.
+/// </content>
 public sealed partial class Cluster
 {
     private void SettleTransactions()
     {
-        if (_invariants.Transactions is not { } transactions) return;
-        if (!RunUntil(20 * ElectionTimeoutMs, () => FindUnstable(transactions) is null) && FindUnstable(transactions) is { } problem)
+        if (_invariants.Transactions is not { } transactions)
+            return;
+        if (
+            !RunUntil(20 * ElectionTimeoutMs, () => FindUnstable(transactions) is null)
+            && FindUnstable(transactions) is { } problem
+        )
             throw new ViolationException("TransactionsEnd", problem);
-        foreach (var (leader, group) in PromisedLeaders()) transactions.ReadAll(leader, group);
+        foreach (var (leader, group) in PromisedLeaders())
+            transactions.ReadAll(leader, group);
         transactions.End();
     }
 
     private string? FindUnstable(TransactionWorkload transactions) =>
-        PromisedLeaders().Select(led => transactions.FindUnstable(led.Leader, led.Group)).FirstOrDefault(static problem => problem.Length > 0);
+        PromisedLeaders()
+            .Select(led => transactions.FindUnstable(led.Leader, led.Group))
+            .FirstOrDefault(static problem => problem.Length > 0);
 
     private IEnumerable<(Node Leader, int Group)> PromisedLeaders()
     {
         for (var group = 0; group < _groups.Count; group++)
         {
-            if (!_unrecoverable.Contains(group) && _clients.Leader(group) is { } leader) yield return (leader, group);
+            if (!_unrecoverable.Contains(group) && _clients.Leader(group) is { } leader)
+                yield return (leader, group);
         }
     }
 }

@@ -6,7 +6,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator;
 
-/// <summary>A whole cluster from one seed: first anything goes wrong, then everything is healed and must come back.</summary>
+/// <summary>
+/// A whole cluster from one seed: first anything goes wrong, then everything is healed and must come back.
+/// </summary>
 public sealed partial class Cluster
 {
     private const int ElectionTimeoutMs = 600;
@@ -24,7 +26,9 @@ public sealed partial class Cluster
     private readonly List<RaftGroupId> _groups = [];
     private readonly List<Member> _voters = [];
 
-    /// <summary>The least that a leader still held when a loss was reported, for replicas that were down then.</summary>
+    /// <summary>
+    /// The least that a leader still held when a loss was reported, for replicas that were down then.
+    /// </summary>
     private readonly Dictionary<(int Node, int Group), LogIndex> _keptMeanwhile = [];
 
     /// <summary>Incarnations of nodes that a failed sync will cost their power.</summary>
@@ -54,8 +58,10 @@ public sealed partial class Cluster
 
         _nodes.AddRange(_machines.Where(machine => !machine.IsWitness));
         _voters.AddRange(_nodes.Take(_swarm.InitialVoters).Select(node => node.Member));
-        if (Witness is not null && _voters.Count % 2 == 0) _voters.Add(Witness.Member);
-        for (var i = 0; i < _swarm.Groups; i++) _groups.Add(new RaftGroupId(new Guid(i + 1, 7, 7, [7, 7, 7, 7, 7, 7, 7, 7]), i));
+        if (Witness is not null && _voters.Count % 2 == 0)
+            _voters.Add(Witness.Member);
+        for (var i = 0; i < _swarm.Groups; i++)
+            _groups.Add(new RaftGroupId(new Guid(i + 1, 7, 7, [7, 7, 7, 7, 7, 7, 7, 7]), i));
         BeginHistories();
         _formation = new OneClusterIsFormed(_nodes);
         _lost = new LostMembers(_nodes, Witness, _swarm.Groups, _voters);
@@ -64,16 +70,31 @@ public sealed partial class Cluster
         _clients = new Clients(_world, _swarm, _nodes, _machines, _groups, _invariants, _lost);
         _invariants.LossReported = LossIsReported;
         _reassignments = new Reassignments(_world, _machines, _lost);
-        _convergence = new Convergence(_swarm, _machines, _groups, _clients, _lost, _invariants, _reassignments, _unrecoverable);
+        _convergence = new Convergence(
+            _swarm,
+            _machines,
+            _groups,
+            _clients,
+            _lost,
+            _invariants,
+            _reassignments,
+            _unrecoverable
+        );
         _faults = new Faults(_world, _swarm, _network, _machines, _lost, _clients, _reassignments, Down, Stop);
-        if (isOutage) _metadata = new MetadataGroup(_world, _invariants, [.. _nodes.Take(3)]);
-        if (_swarm.Compaction is not null) _invariants.Compaction = new(_world, _lost);
-        if (_swarm.HasTransactions) _invariants.Transactions = new(_world, _swarm.Groups, _network, _nodes, _clients);
+        if (isOutage)
+            _metadata = new MetadataGroup(_world, _invariants, [.. _nodes.Take(3)]);
+        if (_swarm.Compaction is not null)
+            _invariants.Compaction = new(_world, _lost);
+        if (_swarm.HasTransactions)
+            _invariants.Transactions = new(_world, _swarm.Groups, _network, _nodes, _clients);
     }
 
     private Node? Witness => _machines[^1] is { IsWitness: true } witness ? witness : null;
 
-    /// <summary>Runs a seed until so many events have happened, then heals the cluster and waits for it to recover. Wide seeds then run an outage.</summary>
+    /// <summary>
+    /// Runs a seed until so many events have happened, then heals the cluster and waits for it to recover. Wide seeds
+    /// then run an outage.
+    /// </summary>
     public static Outcome Run(ulong seed, long events, TextWriter? trace = null)
     {
         var first = new Cluster(seed, trace, isOutage: false).Run(cluster =>
@@ -82,9 +103,11 @@ public sealed partial class Cluster
             cluster.Recover();
             cluster.SettleTransactions();
             cluster.LoseMajority();
-            if (cluster._swarm.IsWide) cluster.CorruptEveryReplica();
+            if (cluster._swarm.IsWide)
+                cluster.CorruptEveryReplica();
         });
-        if (first.Violation is not null || seed < Swarm.FirstWideSeed) return first;
+        if (first.Violation is not null || seed < Swarm.FirstWideSeed)
+            return first;
         var second = new Cluster(seed, trace, isOutage: true).Run(static cluster => cluster.RunOutage());
         second.Statistics.Add(first.Statistics);
         return second with { TraceHash = first.TraceHash ^ second.TraceHash };
@@ -107,23 +130,33 @@ public sealed partial class Cluster
         }
     }
 
-    private void CorruptEveryReplica() => new CorruptionHeals(_world, _nodes, _clients, _lost, _faults)
-        .Check(_groups.ConvertAll(group => _invariants.Committed[group]), node => Down(node, losesPower: false), RunUntil, Converge);
+    private void CorruptEveryReplica() =>
+        new CorruptionHeals(_world, _nodes, _clients, _lost, _faults).Check(
+            _groups.ConvertAll(group => _invariants.Committed[group]),
+            node => Down(node, losesPower: false),
+            RunUntil,
+            Converge
+        );
 
-    private Outcome Outcome(string? violation) => new(violation is null ? null : $"{violation} [{_swarm}]", _world.TraceHash, _world.Statistics);
+    private Outcome Outcome(string? violation) =>
+        new(violation is null ? null : $"{violation} [{_swarm}]", _world.TraceHash, _world.Statistics);
 
     private void Break(long events)
     {
         foreach (var node in _machines)
         {
-            if (node.Id > _swarm.InitialVoters && !node.IsWitness) StartLater(node, _swarm.IsOutage ? 500 : 20_000);
-            else if (_swarm.FirstStartsMs > 0) StartLater(node, _swarm.FirstStartsMs);
-            else Start(node);
+            if (node.Id > _swarm.InitialVoters && !node.IsWitness)
+                StartLater(node, _swarm.IsOutage ? 500 : 20_000);
+            else if (_swarm.FirstStartsMs > 0)
+                StartLater(node, _swarm.FirstStartsMs);
+            else
+                Start(node);
         }
 
         _world.At(World.Ms(_swarm.OperationIntervalMs), Operate, counts: false);
         _world.At(World.Ms(_swarm.FaultIntervalMs), Fault);
-        while (_world.Statistics.Events < events && _world.Now < World.Ms(BreakMaxMs)) RunNext();
+        while (_world.Statistics.Events < events && _world.Now < World.Ms(BreakMaxMs))
+            RunNext();
     }
 
     private void RunNext()
@@ -133,16 +166,20 @@ public sealed partial class Cluster
             _invariants.Check(node);
             _metadata?.Check(node);
             _clients.CheckAnswers();
-            if (node.IsDying) Bury(node);
-            else if (node.IsReadyToOpen) Open(node);
+            if (node.IsDying)
+                Bury(node);
+            else if (node.IsReadyToOpen)
+                Open(node);
             return;
         }
 
-        foreach (var each in _machines) _invariants.Check(each);
+        foreach (var each in _machines)
+            _invariants.Check(each);
         _clients.CheckAnswers();
         foreach (var each in _machines)
         {
-            if (each.IsDying) Bury(each);
+            if (each.IsDying)
+                Bury(each);
         }
     }
 
@@ -155,34 +192,43 @@ public sealed partial class Cluster
 
     private void Start(Node node)
     {
-        if (node.IsRunning || _away.Contains(node)) return;
+        if (node.IsRunning || _away.Contains(node))
+            return;
         if (node.IsBeingRestored(_nodes))
         {
             StartLater(node, 500);
             return;
         }
 
-        if (node.RolledBackAt is not null) _invariants.Grants.RolledBack(node);
-        if (!node.TryStart()) StartAgain(node);
-        else if (node.IsReadyToOpen) Open(node);
+        if (node.RolledBackAt is not null)
+            _invariants.Grants.RolledBack(node);
+        if (!node.TryStart())
+            StartAgain(node);
+        else if (node.IsReadyToOpen)
+            Open(node);
     }
 
     /// <summary>The node knows its cluster, or its disk failed on the way there.</summary>
     private void Open(Node node)
     {
-        if (node.Forming?.Formation is { } formation) Joined(node, formation);
+        if (node.Forming?.Formation is { } formation)
+            Joined(node, formation);
         if (node.TryOpen(_groups, _voters, group => _invariants.Committed[group], _metadata))
         {
             for (var group = 0; group < _groups.Count; group++)
             {
-                if (_keptMeanwhile.Remove((node.Id, group), out var kept)) GiveUpIfAhead(node, group, kept);
+                if (_keptMeanwhile.Remove((node.Id, group), out var kept))
+                    GiveUpIfAhead(node, group, kept);
             }
 
             GoOnFrom(node);
             _reassignments.Opened(node);
-            if (node.Incarnation != 1) return;
-            if (node.Id > _swarm.InitialVoters && !node.IsWitness) _world.Statistics.Sometimes("replica created late");
-            else if (_swarm.FirstStartsMs > 0) _world.Statistics.Sometimes("group created one by one");
+            if (node.Incarnation != 1)
+                return;
+            if (node.Id > _swarm.InitialVoters && !node.IsWitness)
+                _world.Statistics.Sometimes("replica created late");
+            else if (_swarm.FirstStartsMs > 0)
+                _world.Statistics.Sometimes("group created one by one");
             return;
         }
 
@@ -191,18 +237,22 @@ public sealed partial class Cluster
 
     private void StartAgain(Node node)
     {
-        if (node.IsDying) _world.Statistics.Sometimes("crash while starting");
+        if (node.IsDying)
+            _world.Statistics.Sometimes("crash while starting");
         node.Crash(losesPower: false);
         StartLater(node, 500);
     }
 
     /// <summary>
-    /// The first to know its cluster says who votes in it: of seeds that were wiped on the way, the new copy, or the old one that is lost.
+    /// The first to know its cluster says who votes in it: of seeds that were wiped on the way, the new copy, or the
+    /// old one that is lost.
     /// </summary>
     private void Joined(Node node, Formation formation)
     {
-        if (node.WasWiped && !formation.IsVoter(node.Member.Node, node.Member.ReplicaUuid)) _world.Statistics.Sometimes("wiped node joined as a stranger");
-        if (!_formation.Formed(node, formation)) return;
+        if (node.WasWiped && !formation.IsVoter(node.Member.Node, node.Member.ReplicaUuid))
+            _world.Statistics.Sometimes("wiped node joined as a stranger");
+        if (!_formation.Formed(node, formation))
+            return;
         _world.Note("formed", node.Id, formation.Voters.Length, 0, 0);
         _world.Statistics.Sometimes(node.Incarnation > 1 ? "cluster formed after a restart" : "cluster formed");
         _voters.Clear();
@@ -223,32 +273,44 @@ public sealed partial class Cluster
         }
     }
 
-    private void StartLater(Node node, int withinMs) => _world.At(World.Ms(10 + _world.Random.Next(withinMs)), () => Start(node));
+    private void StartLater(Node node, int withinMs) =>
+        _world.At(World.Ms(10 + _world.Random.Next(withinMs)), () => Start(node));
 
     /// <summary>Sooner or later the power goes: before the host opens a failed replica anew, or after.</summary>
     private void RestartLater(Node node)
     {
         var incarnation = node.Incarnation;
-        if (!_failed.Add((node.Id, incarnation))) return;
+        if (!_failed.Add((node.Id, incarnation)))
+            return;
         _world.At(World.Ms(200 + _world.Random.Next(8000)), () =>
         {
-            if (node.Incarnation == incarnation && node.IsUp && !_network.IsHealed) Down(node, losesPower: true);
+            if (node.Incarnation == incarnation && node.IsUp && !_network.IsHealed)
+                Down(node, losesPower: true);
         });
     }
 
-    /// <summary>A crash may still bring the refill back that has just ended, as long as its end is not on record.</summary>
-    private void CountAgainOnceDurable(Node node, int group) => _world.At(node, World.Ms(300), () =>
-    {
-        if (!node.IsRefillExpected[group]) return;
-        if (node.IsRefillOnRecord(group))
-        {
-            CountAgainOnceDurable(node, group);
-            return;
-        }
+    /// <summary>
+    /// A crash may still bring the refill back that has just ended, as long as its end is not on record.
+    /// </summary>
+    private void CountAgainOnceDurable(Node node, int group) =>
+        _world.At(
+            node,
+            World.Ms(300),
+            () =>
+            {
+                if (!node.IsRefillExpected[group])
+                    return;
+                if (node.IsRefillOnRecord(group))
+                {
+                    CountAgainOnceDurable(node, group);
+                    return;
+                }
 
-        node.IsCorruptionExpected[group] = node.IsRefillExpected[group] = false;
-        _lost.Refilled(node, group);
-    }, counts: false);
+                node.IsCorruptionExpected[group] = node.IsRefillExpected[group] = false;
+                _lost.Refilled(node, group);
+            },
+            counts: false
+        );
 
     private void LossIsReported(int group, Offset end, LogIndex kept)
     {
@@ -256,40 +318,51 @@ public sealed partial class Cluster
         _invariants.Transactions?.GiveUp(group);
         foreach (var node in _nodes)
         {
-            if (node.IsUp) GiveUpIfAhead(node, group, kept);
-            else _keptMeanwhile[(node.Id, group)] = LogIndex.Min(kept, _keptMeanwhile.GetValueOrDefault((node.Id, group), kept));
+            if (node.IsUp)
+                GiveUpIfAhead(node, group, kept);
+            else
+                _keptMeanwhile[(node.Id, group)] = LogIndex.Min(
+                    kept,
+                    _keptMeanwhile.GetValueOrDefault((node.Id, group), kept)
+                );
         }
     }
 
     /// <summary>
-    /// A replica that committed more than the leader still holds (only a learner can) is excluded permanently and needs a new disk. After a restart,
-    /// a replica knows only that the entries before its log start were committed.
+    /// A replica that committed more than the leader still holds (only a learner can) is excluded permanently and needs
+    /// a new disk. After a restart, a replica knows only that the entries before its log start were committed.
     /// </summary>
     private void GiveUpIfAhead(Node node, int group, LogIndex kept)
     {
-        if (node.Partitions[group].Replica.CommitIndex > kept) GiveUp(node, group);
+        if (node.Partitions[group].Replica.CommitIndex > kept)
+            GiveUp(node, group);
     }
 
     private void GiveUp(Node node, int group)
     {
         node.IsCorruptionExpected[group] = true;
-        if (_swarm.IsOutage) node.IsRefillExpected[group] = false;
+        if (_swarm.IsOutage)
+            node.IsRefillExpected[group] = false;
         _lost.Lose(node, group);
     }
 
     private void Operate()
     {
-        if (_network.IsHealed) return;
+        if (_network.IsHealed)
+            return;
         _clients.Act();
 
         // Now and then nobody wants anything for a while, and groups fall asleep.
-        var pause = _world.Random.Chance(0.004) ? 500 + _world.Random.Next(5000) : 1 + _world.Random.Next(_swarm.OperationIntervalMs * 2);
+        var pause = _world.Random.Chance(0.004)
+            ? 500 + _world.Random.Next(5000)
+            : 1 + _world.Random.Next(_swarm.OperationIntervalMs * 2);
         _world.At(World.Ms(pause), Operate, counts: false);
     }
 
     private void Fault()
     {
-        if (_network.IsHealed) return;
+        if (_network.IsHealed)
+            return;
         _faults.Strike();
         _world.At(World.Ms(1 + _world.Random.Next(_swarm.FaultIntervalMs * 2)), Fault);
     }
@@ -310,24 +383,40 @@ public sealed partial class Cluster
         return true;
     }
 
-    /// <summary>Everything works from now on: within 20 election timeouts there are leaders, commits, and equal replicas.</summary>
+    /// <summary>
+    /// Everything works from now on: within 20 election timeouts there are leaders, commits, and equal replicas.
+    /// </summary>
     private void Recover()
     {
-        // What is still on its way belongs to the time before: a late TimeoutNow, say, deposes a leader as it should, and the election takes a moment.
-        var settled = Math.Max(Math.Max(_network.LastArrival, _world.LastDeferral), _machines.Max(node => node.PausedUntil)) + World.Ms(ElectionTimeoutMs);
+        // What is still on its way belongs to the time before: a late TimeoutNow, say, deposes a leader as it should,
+        // and the election takes a moment.
+        var settled =
+            Math.Max(Math.Max(_network.LastArrival, _world.LastDeferral), _machines.Max(node => node.PausedUntil))
+            + World.Ms(ElectionTimeoutMs);
         _network.Heal();
         _invariants.Transactions?.KillProducers();
-        foreach (var node in _machines) Heal(node);
-        if (Converge(settled) is { } problem && (!ElectUncleanly() || (problem = Converge(settled)) is not null)) throw new ViolationException("ClusterRecovers", problem);
+        foreach (var node in _machines)
+            Heal(node);
+        if (Converge(settled) is { } problem && (!ElectUncleanly() || (problem = Converge(settled)) is not null))
+            throw new ViolationException("ClusterRecovers", problem);
 
         // One whose log is damaged hands over as soon as another keeps up.
-        bool MayHandOver(int group) => _clients.Leader(group) is { } leader && (leader.IsCorruptionExpected[group] || _invariants.MayHaveLostTrim(leader, group));
+        bool MayHandOver(int group) =>
+            _clients.Leader(group) is { } leader
+            && (leader.IsCorruptionExpected[group] || _invariants.MayHaveLostTrim(leader, group));
         var leaders = _groups.Select((_, group) => MayHandOver(group) ? "" : _convergence.LeaderOf(group)).ToList();
         RunUntil(5 * ElectionTimeoutMs, () => false);
         for (var group = 0; group < _groups.Count; group++)
         {
-            if (leaders[group] != _convergence.LeaderOf(group) && leaders[group].Length > 0 && _convergence.LeaderOf(group).Length > 0)
-                throw new ViolationException("StableLeadersStay", $"group {group} led by {leaders[group]}, and with nothing wrong by {_convergence.LeaderOf(group)}");
+            if (
+                leaders[group] != _convergence.LeaderOf(group)
+                && leaders[group].Length > 0
+                && _convergence.LeaderOf(group).Length > 0
+            )
+                throw new ViolationException(
+                    "StableLeadersStay",
+                    $"group {group} led by {leaders[group]}, and with nothing wrong by {_convergence.LeaderOf(group)}"
+                );
         }
     }
 
@@ -340,8 +429,10 @@ public sealed partial class Cluster
         return RunUntil(20 * ElectionTimeoutMs, () =>
         {
             problem = _convergence.Difference(acknowledged);
-            if (problem.Length > 0) _clients.ProduceUntilAcknowledged(acknowledged);
-            else problem = _metadata?.Difference(command) ?? "";
+            if (problem.Length > 0)
+                _clients.ProduceUntilAcknowledged(acknowledged);
+            else
+                problem = _metadata?.Difference(command) ?? "";
             return problem.Length == 0 && _world.Now > settled;
         }) ? null : problem;
     }
@@ -353,9 +444,11 @@ public sealed partial class Cluster
         while (_world.Now < deadline)
         {
             RunNext();
-            if (_world.Now < next) continue;
+            if (_world.Now < next)
+                continue;
             next = _world.Now + World.Ms(100);
-            if (isReached()) return true;
+            if (isReached())
+                return true;
         }
 
         return false;
@@ -368,7 +461,8 @@ public sealed partial class Cluster
         node.Disk.CapacityBytes = null;
         node.Disk.HealFaults();
         node.Disk.BeforeChange = null;
-        if (node.IsUp && node.Replicas.Any(replica => replica.Health == ReplicaHealth.Failed)) node.Crash(losesPower: true);
+        if (node.IsUp && node.Replicas.Any(replica => replica.Health == ReplicaHealth.Failed))
+            node.Crash(losesPower: true);
         Start(node);
     }
 }

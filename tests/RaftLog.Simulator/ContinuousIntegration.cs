@@ -6,8 +6,8 @@ using RaftLog.Simulator.Scope;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// The simulator's checks for CI: regression seeds, many other seeds, replays, the exhaustive searches and a sample of the bug bank. The arguments alone decide what runs, so
-/// a slow machine takes longer and reaches the same verdict.
+/// The simulator's checks for CI: regression seeds, many other seeds, replays, the exhaustive searches and a sample of
+/// the bug bank. The arguments alone decide what runs, so a slow machine takes longer and reaches the same verdict.
 /// </summary>
 internal sealed class ContinuousIntegration
 {
@@ -44,14 +44,23 @@ internal sealed class ContinuousIntegration
 
     /// <summary>The first seed, derived from the text of <c>--draw</c>.</summary>
     private static ulong Seed(string draw) =>
-        draw.Length == 0 ? Swarm.FirstWideSeed : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(draw))) * 1_000_000UL;
+        draw.Length == 0
+            ? Swarm.FirstWideSeed
+            : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(draw))) * 1_000_000UL;
 
     private void RepeatRegressionSeeds()
     {
-        var failures = RegressionSeeds.All.Select(static run => (run.Seed, run.Events, Outcome: Cluster.Run(run.Seed, run.Events)))
-            .Where(static run => run.Outcome.Violation is not null).ToList();
-        foreach (var (seed, events, outcome) in failures) SeedRun.PrintFailure(seed, events, outcome);
-        Check("regression seeds", failures.Count == 0, $"{RegressionSeeds.All.Count} seeds, {failures.Count} violations");
+        var failures = RegressionSeeds
+            .All.Select(static run => (run.Seed, run.Events, Outcome: Cluster.Run(run.Seed, run.Events)))
+            .Where(static run => run.Outcome.Violation is not null)
+            .ToList();
+        foreach (var (seed, events, outcome) in failures)
+            SeedRun.PrintFailure(seed, events, outcome);
+        Check(
+            "regression seeds",
+            failures.Count == 0,
+            $"{RegressionSeeds.All.Count} seeds, {failures.Count} violations"
+        );
     }
 
     private void Seeds(Arguments arguments, ulong first)
@@ -71,16 +80,37 @@ internal sealed class ContinuousIntegration
             next = last + 1;
         }
 
-        foreach (var (seed, outcome) in failures) SeedRun.PrintFailure(seed, EventsPerSeed, outcome);
+        foreach (var (seed, outcome) in failures)
+            SeedRun.PrintFailure(seed, EventsPerSeed, outcome);
         totals.Print(Console.Out, watch.Elapsed, Environment.CpuUsage.TotalTime - before);
-        Check("safety", failures.Count == 0, $"{totals.Events} events, {totals.Faults} faults, seeds {first}..{next - 1}, {failures.Count} violations");
+        Check(
+            "safety",
+            failures.Count == 0,
+            $"{totals.Events} events, {totals.Faults} faults, seeds {first}..{next - 1}, {failures.Count} violations"
+        );
         var converged = (long)(next - first) - failures.Count;
-        Check("liveness", converged >= LivenessSeeds, $"{converged} seeds converged within 20 election timeouts of their healing, at least {LivenessSeeds}");
-        Check("faults", totals.Faults * 200 >= totals.Events, $"{totals.Faults * 100.0 / totals.Events:F2} per 100 events, at least 0.5");
+        Check(
+            "liveness",
+            converged >= LivenessSeeds,
+            $"{converged} seeds converged within 20 election timeouts of their healing, at least {LivenessSeeds}"
+        );
+        Check(
+            "faults",
+            totals.Faults * 200 >= totals.Events,
+            $"{totals.Faults * 100.0 / totals.Events:F2} per 100 events, at least 0.5"
+        );
         var (percent, kind) = totals.RarestFault;
-        Check("fault classes", HasEveryFault(totals), $"the rarest is {kind} with {percent:F1} % of all, at least {RarestFaultPercentMin}");
+        Check(
+            "fault classes",
+            HasEveryFault(totals),
+            $"the rarest is {kind} with {percent:F1} % of all, at least {RarestFaultPercentMin}"
+        );
         var reached = Statistics.PointCount - totals.NeverReached.Count;
-        Check("sometimes", HasMostPoints(totals), $"{reached} of {Statistics.PointCount} points, at least 90 %; never: {string.Join(", ", totals.NeverReached)}");
+        Check(
+            "sometimes",
+            HasMostPoints(totals),
+            $"{reached} of {Statistics.PointCount} points, at least 90 %; never: {string.Join(", ", totals.NeverReached)}"
+        );
     }
 
     private static bool HasEveryFault(Statistics totals) => totals.RarestFault.Percent >= RarestFaultPercentMin;
@@ -96,7 +126,8 @@ internal sealed class ContinuousIntegration
             while (Interlocked.Increment(ref next) is var at && at < Replays)
             {
                 var seed = first + (ulong)at;
-                if (SeedRun.Hash(seed, 2000) == SeedRun.Hash(seed, 2000)) Interlocked.Increment(ref equal);
+                if (SeedRun.Hash(seed, 2000) == SeedRun.Hash(seed, 2000))
+                    Interlocked.Increment(ref equal);
             }
         });
         Check("replays", equal == Replays, $"{equal} of {Replays} seeds have equal traces");
@@ -107,21 +138,33 @@ internal sealed class ContinuousIntegration
         var watch = Stopwatch.StartNew();
         var outcome = SmallScope.Search(arguments.States);
         var extent = outcome.IsComplete ? "all there are" : $"complete to depth {outcome.Depth}";
-        Check("small scope", outcome.Violation is null && outcome.Commits > 0 && outcome.TwoLeaders > 0,
-            $"{outcome.States} states in {watch.Elapsed.TotalSeconds:F0} s, {extent}, {outcome.Commits} with commits; {outcome.Violation ?? "no violation"}");
+        Check(
+            "small scope",
+            outcome.Violation is null && outcome.Commits > 0 && outcome.TwoLeaders > 0,
+            $"{outcome.States} states in {watch.Elapsed.TotalSeconds:F0} s, {extent}, {outcome.Commits} with commits; {outcome.Violation ?? "no violation"}"
+        );
     }
 
     private void FindBugs(Arguments arguments)
     {
         var draw = arguments.Draw.Length == 0 ? "nothing" : arguments.Draw;
-        var exitCode = BugBankRun.Run(["--draw", draw, "--count", $"{arguments.Count}", "--threads", $"{arguments.Threads}"]);
+        var exitCode = BugBankRun.Run([
+            "--draw",
+            draw,
+            "--count",
+            $"{arguments.Count}",
+            "--threads",
+            $"{arguments.Threads}",
+        ]);
         Check("bug bank", exitCode == 0, $"{arguments.Count} bugs, drawn by {draw}");
     }
 
     private void Check(string name, bool holds, string what)
     {
-        if (holds) _passed++;
-        else _failed++;
+        if (holds)
+            _passed++;
+        else
+            _failed++;
         Console.WriteLine($"{(holds ? "ok  " : "FAIL")} {name}: {what}");
     }
 }

@@ -4,45 +4,82 @@ using RaftLog.Simulator.Outages;
 
 namespace RaftLog.Simulator;
 
-/// <summary>Reports what a healed cluster still lacks: a leader, an acknowledgement, a finished reassignment or equal replicas.</summary>
+/// <summary>
+/// Reports what a healed cluster still lacks: a leader, an acknowledgement, a finished reassignment or equal replicas.
+/// </summary>
 internal sealed class Convergence(
-    Swarm swarm, List<Node> machines, List<RaftGroupId> groups, Clients clients, LostMembers lost, Invariants invariants, Reassignments reassignments,
-    HashSet<int> unrecoverable)
+    Swarm swarm,
+    List<Node> machines,
+    List<RaftGroupId> groups,
+    Clients clients,
+    LostMembers lost,
+    Invariants invariants,
+    Reassignments reassignments,
+    HashSet<int> unrecoverable
+)
 {
     /// <summary>Empty for a group that has no log left.</summary>
-    internal string LeaderOf(int group) => unrecoverable.Contains(group) ? ""
-        : clients.Leader(group) is { } leader ? $"{leader.Id} in term {leader.Partitions[group].Replica.Node.Term}" : "nobody";
+    internal string LeaderOf(int group) =>
+        unrecoverable.Contains(group) ? ""
+        : clients.Leader(group) is { } leader ? $"{leader.Id} in term {leader.Partitions[group].Replica.Node.Term}"
+        : "nobody";
 
     internal string Difference(long[] acknowledged)
     {
-        if (machines.Find(node => !node.IsUp) is { } waiting) return $"node {waiting.Id} {(waiting.IsRunning ? "has no cluster yet" : "is down")}";
+        if (machines.Find(node => !node.IsUp) is { } waiting)
+            return $"node {waiting.Id} {(waiting.IsRunning ? "has no cluster yet" : "is down")}";
         for (var group = 0; group < groups.Count; group++)
         {
-            if (unrecoverable.Contains(group)) continue;
-            if (clients.Leader(group) is not { } leader) return Leaderless(group);
+            if (unrecoverable.Contains(group))
+                continue;
+            if (clients.Leader(group) is not { } leader)
+                return Leaderless(group);
             var led = leader.Partitions[group].Replica;
             var configuration = led.Node.Configuration;
-            if (configuration.IsJoint) return $"{groups[group]} stays in a joint phase: {configuration}";
-            if (reassignments.Unfinished(group, configuration) is { Length: > 0 } unfinished) return $"{groups[group]} {unfinished}";
+            if (configuration.IsJoint)
+                return $"{groups[group]} stays in a joint phase: {configuration}";
+            if (reassignments.Unfinished(group, configuration) is { Length: > 0 } unfinished)
+                return $"{groups[group]} {unfinished}";
 
             // One that was removed may still be elected, commits what removes it, and goes.
-            if (!configuration.IsVoter(leader.Member) || led.Health != ReplicaHealth.Healthy) return $"{groups[group]} is led by {leader.Id}, which has to hand over";
-            var sound = configuration.Voters.Count(voter => !voter.IsWitness && (!lost.IsLost(group, voter) || lost.IsDecayed(group, voter)));
-            if (Math.Min(swarm.MinInSync, configuration.SmallestVoterSet) <= sound && clients.AcknowledgementsOf(group) == acknowledged[group]) return $"{groups[group]} acknowledges nothing";
-            if (machines.Find(node => !node.IsWitness && configuration.IsVoter(node.Member) && lost.IsDecayed(group, node.Member)) is { } decayed
-                && Difference(decayed, leader, group) is { Length: > 0 } behind) return $"node {decayed.Id}, which is needed though its log decays, {groups[group]} {behind}";
+            if (!configuration.IsVoter(leader.Member) || led.Health != ReplicaHealth.Healthy)
+                return $"{groups[group]} is led by {leader.Id}, which has to hand over";
+            var sound = configuration.Voters.Count(voter =>
+                !voter.IsWitness && (!lost.IsLost(group, voter) || lost.IsDecayed(group, voter))
+            );
+            if (
+                Math.Min(swarm.MinInSync, configuration.SmallestVoterSet) <= sound
+                && clients.AcknowledgementsOf(group) == acknowledged[group]
+            )
+                return $"{groups[group]} acknowledges nothing";
+            if (
+                machines.Find(node =>
+                    !node.IsWitness && configuration.IsVoter(node.Member) && lost.IsDecayed(group, node.Member)
+                )
+                    is { } decayed
+                && Difference(decayed, leader, group) is { Length: > 0 } behind
+            )
+                return $"node {decayed.Id}, which is needed though its log decays, {groups[group]} {behind}";
 
             // Who learns from a log that decays gets as far as it reads.
             var isHeldUp = lost.IsDecayed(group, leader.Member);
-            var members = machines.FindAll(node => !node.IsWitness
-                && !lost.IsLost(group, node.Member) && (isHeldUp ? configuration.IsVoter(node.Member) : configuration.IsMember(node.Member)));
+            var members = machines.FindAll(node =>
+                !node.IsWitness
+                && !lost.IsLost(group, node.Member)
+                && (isHeldUp ? configuration.IsVoter(node.Member) : configuration.IsMember(node.Member))
+            );
             foreach (var node in members)
             {
-                if (Difference(node, leader, group) is { Length: > 0 } difference) return $"node {node.Id} {groups[group]} {difference}";
+                if (Difference(node, leader, group) is { Length: > 0 } difference)
+                    return $"node {node.Id} {groups[group]} {difference}";
             }
 
-            if (machines[^1] is { IsWitness: true } witness && configuration.IsVoter(witness.Member) && !lost.IsLost(group, witness.Member)
-                && witness.Replicas[group].CommitIndex != led.CommitIndex)
+            if (
+                machines[^1] is { IsWitness: true } witness
+                && configuration.IsVoter(witness.Member)
+                && !lost.IsLost(group, witness.Member)
+                && witness.Replicas[group].CommitIndex != led.CommitIndex
+            )
                 return $"witness {witness.Id} {groups[group]} is at {witness.Replicas[group].CommitIndex}, the leader at {led.CommitIndex}";
 
             ReplicasAreByteEqual.Check(members, group, invariants.Committed[groups[group]]);
@@ -56,35 +93,45 @@ internal sealed class Convergence(
     {
         for (var group = 0; group < groups.Count; group++)
         {
-            if (!node.IsUp || node.IsCorruptionExpected[group] || lost.IsLost(group, node.Member)) return false;
+            if (!node.IsUp || node.IsCorruptionExpected[group] || lost.IsLost(group, node.Member))
+                return false;
             var replica = node.Partitions[group].Replica;
             var configuration = replica.Node.Configuration;
-            if (replica.Health != ReplicaHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter) return false;
-            if (configuration.IsJoint || configuration.Voters.Count < 2) return false;
+            if (replica.Health != ReplicaHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter)
+                return false;
+            if (configuration.IsJoint || configuration.Voters.Count < 2)
+                return false;
         }
 
         return true;
     }
 
-    internal string Leaderless(int group) => $"{groups[group]} has no leader: {string.Join("; ", machines.Select(node => Describe(node, group)))}";
+    internal string Leaderless(int group) =>
+        $"{groups[group]} has no leader: {string.Join("; ", machines.Select(node => Describe(node, group)))}";
 
     internal string Describe(Node node, int group)
     {
-        if (!node.IsUp) return $"node {node.Id} is down";
+        if (!node.IsUp)
+            return $"node {node.Id} is down";
         var core = node.Replicas[group].Node;
-        var marks = $"{(core.IsSuspect ? " suspect" : "")}{(core.IsRefilling ? " refilling" : "")}{(lost.IsLost(group, node.Member) ? " lost" : "")}{(node.WasWiped ? " wiped" : "")}";
+        var marks =
+            $"{(core.IsSuspect ? " suspect" : "")}{(core.IsRefilling ? " refilling" : "")}{(lost.IsLost(group, node.Member) ? " lost" : "")}{(node.WasWiped ? " wiped" : "")}";
         return $"node {node.Id} {node.Replicas[group].Health} {core.Role} of term {core.Term} at {core.LastIndex} of term {node.Replicas[group].Store.LastTerm}{marks} {core.Configuration}";
     }
 
     private static string Difference(Node node, Node leader, int group)
     {
         var (own, led) = (node.Partitions[group].Replica, leader.Partitions[group].Replica);
-        if (own.Health != ReplicaHealth.Healthy) return $"is {own.Health}";
-        if (own.Node.LeaderId.Value != leader.Id) return $"follows {own.Node.LeaderId}, not {leader.Id}";
+        if (own.Health != ReplicaHealth.Healthy)
+            return $"is {own.Health}";
+        if (own.Node.LeaderId.Value != leader.Id)
+            return $"follows {own.Node.LeaderId}, not {leader.Id}";
         if (own.CommitIndex != led.CommitIndex || own.Store.LastIndex != led.Store.LastIndex)
             return $"is at {own.CommitIndex} of {own.Store.LastIndex}, the leader at {led.CommitIndex} of {led.Store.LastIndex}";
-        if (own.Store.LastTerm != led.Store.LastTerm) return $"ends in term {own.Store.LastTerm}, the leader in term {led.Store.LastTerm}";
-        if (!own.Node.Configuration.Equals(led.Node.Configuration)) return $"has {own.Node.Configuration}, the leader {led.Node.Configuration}";
+        if (own.Store.LastTerm != led.Store.LastTerm)
+            return $"ends in term {own.Store.LastTerm}, the leader in term {led.Store.LastTerm}";
+        if (!own.Node.Configuration.Equals(led.Node.Configuration))
+            return $"has {own.Node.Configuration}, the leader {led.Node.Configuration}";
         return "";
     }
 }

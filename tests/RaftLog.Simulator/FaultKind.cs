@@ -1,6 +1,8 @@
 namespace RaftLog.Simulator;
 
-/// <summary>The classes of faults. Each seed has some of them; a fault is one cause, however many messages or writes it costs.</summary>
+/// <summary>
+/// The classes of faults. Each seed has some of them; a fault is one cause, however many messages or writes it costs.
+/// </summary>
 internal enum FaultKind
 {
     Loss,

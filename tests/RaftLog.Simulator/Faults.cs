@@ -7,19 +7,30 @@ namespace RaftLog.Simulator;
 
 /// <summary>Inflicts the faults of a seed, each class as often as any other.</summary>
 internal sealed class Faults(
-    World world, Swarm swarm, Network network, IReadOnlyList<Node> nodes, LostMembers lost, Clients clients, Reassignments reassignments,
-    Action<Node, bool> goDown, Func<Node, bool> stop)
+    World world,
+    Swarm swarm,
+    Network network,
+    IReadOnlyList<Node> nodes,
+    LostMembers lost,
+    Clients clients,
+    Reassignments reassignments,
+    Action<Node, bool> goDown,
+    Func<Node, bool> stop
+)
 {
     private const int KindsTried = 6;
     private static readonly double[] Rates = [0.05, 0.2, 0.5, 0.9];
 
     internal void Strike()
     {
-        if (swarm.Faults.Length == 0) return;
-        if (!swarm.IsOutage && world.Random.Chance(0.5)) ReplaceDisk();
+        if (swarm.Faults.Length == 0)
+            return;
+        if (!swarm.IsOutage && world.Random.Chance(0.5))
+            ReplaceDisk();
         for (var tries = 0; tries < KindsTried; tries++)
         {
-            if (StrikeSomewhere(swarm.Faults[world.Random.Next(swarm.Faults.Length)])) return;
+            if (StrikeSomewhere(swarm.Faults[world.Random.Next(swarm.Faults.Length)]))
+                return;
         }
     }
 
@@ -27,7 +38,8 @@ internal sealed class Faults(
     {
         // Leaders have the most to lose.
         var node = nodes[world.Random.Next(nodes.Count)];
-        if (world.Random.Chance(0.4) && clients.Leader(world.Random.Next(swarm.Groups)) is { } leader) node = leader;
+        if (world.Random.Chance(0.4) && clients.Leader(world.Random.Next(swarm.Groups)) is { } leader)
+            node = leader;
         for (var tries = nodes.Count; tries > 0; tries--)
         {
             if (Strike(kind, node))
@@ -52,44 +64,66 @@ internal sealed class Faults(
             case FaultKind.Loss or FaultKind.Duplication or FaultKind.LongDelays or FaultKind.Reordering:
                 network.Turn(kind, Rates[world.Random.Next(Rates.Length)], World.Ms(50 + world.Random.Next(3000)));
                 return true;
-            case FaultKind.OneWayCut: return Cut(node);
-            case FaultKind.Partition: return Split(node);
-            case FaultKind.Pause: return Pause(node);
-            case FaultKind.Stop: return node.IsUp && stop(node);
-            case FaultKind.Kill: return Fall(node, losesPower: false);
-            case FaultKind.PowerCut: return Fall(node, losesPower: true);
-            case FaultKind.PowerCutOfAll: return FallTogether();
-            case FaultKind.CrashInFlush: return CrashInFlush(node);
-            case FaultKind.FailedSync: return FailSync(node);
-            case FaultKind.FullDisk: return FillDisk(node);
+            case FaultKind.OneWayCut:
+                return Cut(node);
+            case FaultKind.Partition:
+                return Split(node);
+            case FaultKind.Pause:
+                return Pause(node);
+            case FaultKind.Stop:
+                return node.IsUp && stop(node);
+            case FaultKind.Kill:
+                return Fall(node, losesPower: false);
+            case FaultKind.PowerCut:
+                return Fall(node, losesPower: true);
+            case FaultKind.PowerCutOfAll:
+                return FallTogether();
+            case FaultKind.CrashInFlush:
+                return CrashInFlush(node);
+            case FaultKind.FailedSync:
+                return FailSync(node);
+            case FaultKind.FullDisk:
+                return FillDisk(node);
             case FaultKind.SlowDisk:
                 node.SlowUntil = world.Now + World.Ms(100 + world.Random.Next(5000));
                 return true;
             case FaultKind.BitRot:
                 var isUnreadable = world.Random.Chance(0.4);
-                return StrikeSomeLog(node, (each, group) => Rot(each, group, isUnreadable)) || StrikeSomeLog(node, (each, group) => Rot(each, group, !isUnreadable));
-            case FaultKind.LostLog: return StrikeSomeLog(node, LoseLog);
-            case FaultKind.Wipe: return Wipe(node);
-            case FaultKind.RolledBack: return RollBack(node);
-            case FaultKind.ClockJump: return Jump(node);
-            case FaultKind.Transfer: return clients.Transfer();
+                return StrikeSomeLog(node, (each, group) => Rot(each, group, isUnreadable))
+                    || StrikeSomeLog(node, (each, group) => Rot(each, group, !isUnreadable));
+            case FaultKind.LostLog:
+                return StrikeSomeLog(node, LoseLog);
+            case FaultKind.Wipe:
+                return Wipe(node);
+            case FaultKind.RolledBack:
+                return RollBack(node);
+            case FaultKind.ClockJump:
+                return Jump(node);
+            case FaultKind.Transfer:
+                return clients.Transfer();
             case FaultKind.Membership when swarm.IsOutage:
                 reassignments.Begin(world.Random.Next(swarm.Groups));
                 return true;
-            case FaultKind.Membership: return clients.ChangeMembers();
-            default: throw new ArgumentOutOfRangeException(nameof(kind));
+            case FaultKind.Membership:
+                return clients.ChangeMembers();
+            default:
+                throw new ArgumentOutOfRangeException(nameof(kind));
         }
     }
 
-    /// <summary>A repair, not a fault: a node with a damaged replica, which is out of its group by now, gets an empty disk.</summary>
+    /// <summary>
+    /// A repair, not a fault: a node with a damaged replica, which is out of its group by now, gets an empty disk.
+    /// </summary>
     private void ReplaceDisk()
     {
         foreach (var node in nodes)
         {
-            if (!node.IsUp || !node.IsCorruptionExpected.Contains(true) || !lost.MayLose(node)) continue;
+            if (!node.IsUp || !node.IsCorruptionExpected.Contains(true) || !lost.MayLose(node))
+                continue;
 
             // One whose disk was rolled back has to become sound by itself.
-            if (!node.IsRefillExpected.Contains(false)) continue;
+            if (!node.IsRefillExpected.Contains(false))
+                continue;
             goDown(node, false);
             lost.Lose(node);
             node.Wipe();
@@ -99,7 +133,8 @@ internal sealed class Faults(
 
     private bool Cut(Node node)
     {
-        if (nodes.Count == 1) return false;
+        if (nodes.Count == 1)
+            return false;
         network.Cut(node.Id, 1 + world.Random.Next(nodes.Count));
         JoinLater();
         return true;
@@ -107,14 +142,16 @@ internal sealed class Faults(
 
     private bool Split(Node node)
     {
-        if (nodes.Count == 1) return false;
+        if (nodes.Count == 1)
+            return false;
         var isAlone = world.Random.Chance(0.5);
         var sides = nodes.Select(each => isAlone ? (each == node ? 1 : 0) : world.Random.Next(2)).ToArray();
         foreach (var from in nodes)
         {
             foreach (var to in nodes)
             {
-                if (sides[from.Id - 1] != sides[to.Id - 1]) network.Cut(from.Id, to.Id);
+                if (sides[from.Id - 1] != sides[to.Id - 1])
+                    network.Cut(from.Id, to.Id);
             }
         }
 
@@ -123,18 +160,21 @@ internal sealed class Faults(
     }
 
     /// <summary>Sometimes so soon that links flap, sometimes after several elections.</summary>
-    private void JoinLater() => world.At(World.Ms(10 + world.Random.Next(world.Random.Chance(0.3) ? 200 : 6000)), network.Join, counts: false);
+    private void JoinLater() =>
+        world.At(World.Ms(10 + world.Random.Next(world.Random.Chance(0.3) ? 200 : 6000)), network.Join, counts: false);
 
     private bool Pause(Node node)
     {
-        if (!node.IsRunning) return false;
+        if (!node.IsRunning)
+            return false;
         node.Pause(World.Ms(10 + world.Random.Next(3000)));
         return true;
     }
 
     private bool Fall(Node node, bool losesPower)
     {
-        if (!node.IsRunning) return false;
+        if (!node.IsRunning)
+            return false;
         goDown(node, losesPower);
         return true;
     }
@@ -142,29 +182,41 @@ internal sealed class Faults(
     private bool FallTogether()
     {
         var up = nodes.Where(node => node.IsRunning).ToList();
-        if (up.Count == 0) return false;
-        if (up.Count == nodes.Count) world.Statistics.Sometimes("all down at once");
-        foreach (var node in up) goDown(node, true);
+        if (up.Count == 0)
+            return false;
+        if (up.Count == nodes.Count)
+            world.Statistics.Sometimes("all down at once");
+        foreach (var node in up)
+            goDown(node, true);
         return true;
     }
 
     private bool CrashInFlush(Node node)
     {
-        if (!node.IsRunning) return false;
+        if (!node.IsRunning)
+            return false;
         node.CrashAtChange(world.Random.Next(40));
         return true;
     }
 
     private bool FailSync(Node node)
     {
-        if (!node.IsRunning) return false;
-        node.Disk.Inject(new SimulatedFault(DiskOperation.SyncData, world.Random.Chance(0.8) ? ".log" : "", Skip: world.Random.Next(10)));
+        if (!node.IsRunning)
+            return false;
+        node.Disk.Inject(
+            new SimulatedFault(
+                DiskOperation.SyncData,
+                world.Random.Chance(0.8) ? ".log" : "",
+                Skip: world.Random.Next(10)
+            )
+        );
         return true;
     }
 
     private bool FillDisk(Node node)
     {
-        if (!node.IsRunning || node.Disk.CapacityBytes is not null) return false;
+        if (!node.IsRunning || node.Disk.CapacityBytes is not null)
+            return false;
         var duration = World.Ms(500 + world.Random.Next(8000));
         node.FillDisk(world.Now + duration);
         var disk = node.Disk;
@@ -176,23 +228,29 @@ internal sealed class Faults(
     {
         long[] hours = [1, -1, 24, 24 * 3650, -24 * 3650];
         var jump = hours[world.Random.Next(hours.Length)];
-        node.WallOffset = Math.Abs(jump) > 24 ? TimeSpan.FromHours(jump) : world.Random.Chance(0.3) ? TimeSpan.Zero : TimeSpan.FromHours(jump);
-        if (Math.Abs(jump) > 24) world.Statistics.Sometimes("clock jumped by years");
+        node.WallOffset =
+            Math.Abs(jump) > 24 ? TimeSpan.FromHours(jump)
+            : world.Random.Chance(0.3) ? TimeSpan.Zero
+            : TimeSpan.FromHours(jump);
+        if (Math.Abs(jump) > 24)
+            world.Statistics.Sometimes("clock jumped by years");
         return true;
     }
 
     private bool Wipe(Node node)
     {
-        if (!lost.MayLose(node)) return false;
-        if (node.IsRunning) goDown(node, false);
+        if (!lost.MayLose(node))
+            return false;
+        if (node.IsRunning)
+            goDown(node, false);
         lost.Lose(node);
         node.Wipe();
         return true;
     }
 
     /// <summary>
-    /// An older state of the whole disk comes back: a backup, which was made when a node was struck before. Its replicas have forgotten what they
-    /// acknowledged and whom they voted for.
+    /// An older state of the whole disk comes back: a backup, which was made when a node was struck before. Its
+    /// replicas have forgotten what they acknowledged and whom they voted for.
     /// </summary>
     private bool RollBack(Node node)
     {
@@ -202,7 +260,8 @@ internal sealed class Faults(
             return false;
         }
 
-        if (!node.IsUp || !lost.MayLose(node)) return false;
+        if (!node.IsUp || !lost.MayLose(node))
+            return false;
         goDown(node, false);
         lost.Lose(node);
         node.RollBack();
@@ -216,17 +275,28 @@ internal sealed class Faults(
         var first = world.Random.Next(swarm.Groups);
         for (var i = 0; i < swarm.Groups; i++)
         {
-            if (strike(node, (first + i) % swarm.Groups)) return true;
+            if (strike(node, (first + i) % swarm.Groups))
+                return true;
         }
 
         return false;
     }
 
-    /// <summary>A folder goes while the node is down. Only one that the journal durably lists: before that, it was never promised anything.</summary>
+    /// <summary>
+    /// A folder goes while the node is down. Only one that the journal durably lists: before that, it was never
+    /// promised anything.
+    /// </summary>
     private bool LoseLog(Node node, int group)
     {
         var isRefilled = swarm.LosesLogsOfPairs && !node.IsCorruptionExpected[group];
-        if (!node.IsUp || node.Disk.IsDown || !lost.MayLose(node, group, isRefilled) || !node.HasDirectory(group) || !node.IsLogOnRecord(group)) return false;
+        if (
+            !node.IsUp
+            || node.Disk.IsDown
+            || !lost.MayLose(node, group, isRefilled)
+            || !node.HasDirectory(group)
+            || !node.IsLogOnRecord(group)
+        )
+            return false;
         var directory = node.DirectoryOf(group);
         goDown(node, false);
         lost.Lose(node, group);
@@ -237,50 +307,79 @@ internal sealed class Faults(
     }
 
     /// <summary>
-    /// A bit flips in an entry of which a later entry in the same file says that it had been flushed. Without such a proof nobody could tell
-    /// it from a write that power cut short. Or the disk cannot read a sector of a file that is not written to at that time.
+    /// A bit flips in an entry of which a later entry in the same file says that it had been flushed. Without such a
+    /// proof nobody could tell it from a write that power cut short. Or the disk cannot read a sector of a file that is
+    /// not written to at that time.
     /// </summary>
     private bool Rot(Node node, int group, bool isUnreadable)
     {
-        if (node.Disk.IsDown || !node.HasDirectory(group)) return false;
+        if (node.Disk.IsDown || !node.HasDirectory(group))
+            return false;
         var isSpare = lost.MayLose(node, group);
 
-        // To look through a whole log that may not be struck takes half of a run's time. Named seeds depend on the numbers that it draws.
+        // To look through a whole log that may not be struck takes half of a run's time. Named seeds depend on the
+        // numbers that it draws.
         var looksBriefly = !isSpare && swarm.IsWide;
-        if (looksBriefly && (isUnreadable || !lost.MayDecay(node, group, LogIndex.Zero))) return false;
+        if (looksBriefly && (isUnreadable || !lost.MayDecay(node, group, LogIndex.Zero)))
+            return false;
         var directory = node.DirectoryOf(group);
-        var logs = node.Disk.ListFiles(directory).Where(name => name.EndsWith(".log", StringComparison.Ordinal)).ToList();
+        var logs = node
+            .Disk.ListFiles(directory)
+            .Where(name => name.EndsWith(".log", StringComparison.Ordinal))
+            .ToList();
         var first = world.Random.Next(Math.Max(1, logs.Count));
         for (var i = 0; i < (looksBriefly ? Math.Min(logs.Count, 3) : logs.Count); i++)
         {
             var at = (first + i) % logs.Count;
             var path = $"{directory}/{logs[at]}";
-            if ((isUnreadable && at == logs.Count - 1 && !IsQuiet(node, group)) || Flushed(node.Disk, path, isSpare ? null : node.DurableIndex(group)) is not { } entry) continue;
+            if (
+                (isUnreadable && at == logs.Count - 1 && !IsQuiet(node, group))
+                || Flushed(node.Disk, path, isSpare ? null : node.DurableIndex(group)) is not { } entry
+            )
+                continue;
 
             // A change of the members that nobody can read keeps the only copy closed.
-            if (!isSpare && (isUnreadable || entry.Kind != EntryKind.Data || !lost.MayDecay(node, group, entry.LastIndex))) continue;
-            if (isSpare) lost.Lose(node, group);
-            else lost.Decay(node, group);
-            if (!isSpare) world.Statistics.Sometimes("decay without a spare copy");
+            if (
+                !isSpare
+                && (isUnreadable || entry.Kind != EntryKind.Data || !lost.MayDecay(node, group, entry.LastIndex))
+            )
+                continue;
+            if (isSpare)
+                lost.Lose(node, group);
+            else
+                lost.Decay(node, group);
+            if (!isSpare)
+                world.Statistics.Sometimes("decay without a spare copy");
             node.IsCorruptionExpected[group] = true;
             node.IsRefillExpected[group] = false;
             var position = entry.Position + world.Random.Next((int)entry.Length);
-            if (isUnreadable) node.Disk.LoseSector(path, position / 512);
-            else node.Disk.FlipBit(path, position, world.Random.Next(8));
+            if (isUnreadable)
+                node.Disk.LoseSector(path, position / 512);
+            else
+                node.Disk.FlipBit(path, position, world.Random.Next(8));
             return true;
         }
 
         return false;
     }
 
-    /// <summary>True while nothing is written to the last segment, which would make the sector readable again.</summary>
-    private static bool IsQuiet(Node node, int group) => node.IsUp && node.Replicas[group].Store is { UnflushedBytes: 0 };
+    /// <summary>
+    /// True while nothing is written to the last segment, which would make the sector readable again.
+    /// </summary>
+    private static bool IsQuiet(Node node, int group) =>
+        node.IsUp && node.Replicas[group].Store is { UnflushedBytes: 0 };
 
     /// <summary>An entry that a later one proves to have been flushed.</summary>
     /// <param name="disk">The disk.</param>
     /// <param name="path">A segment.</param>
-    /// <param name="provenUpTo">Later entries prove nothing: they may be lost themselves. Null for no such bound.</param>
-    internal (long Position, long Length, EntryKind Kind, LogIndex LastIndex)? Flushed(SimulatedDisk disk, string path, LogIndex? provenUpTo)
+    /// <param name="provenUpTo">
+    /// Later entries prove nothing: they may be lost themselves. Null for no such bound.
+    /// </param>
+    internal (long Position, long Length, EntryKind Kind, LogIndex LastIndex)? Flushed(
+        SimulatedDisk disk,
+        string path,
+        LogIndex? provenUpTo
+    )
     {
         using var file = disk.Open(path, DiskOpenMode.Read);
         var entries = new List<(long Position, EntryHeader Header)>();
@@ -290,14 +389,19 @@ internal sealed class Faults(
         while (BlockwiseRead.Read(file, bytes, position, out _) == bytes.Length)
         {
             var header = EntryHeader.Read(bytes);
-            if (header.PayloadLength < 0 || header.Version != EntryHeader.CurrentVersion || header.Index > provenUpTo) break;
+            if (header.PayloadLength < 0 || header.Version != EntryHeader.CurrentVersion || header.Index > provenUpTo)
+                break;
             entries.Add((position, header));
-            if (entries.Count > 1) flushed = LogIndex.Max(flushed, header.SyncedIndex);
+            if (entries.Count > 1)
+                flushed = LogIndex.Max(flushed, header.SyncedIndex);
             position += header.EntryLength;
         }
 
-        var proved = entries.FindAll(entry => entry.Header.LastIndex <= flushed && entry.Position + entry.Header.EntryLength < position);
-        if (proved.Count == 0) return null;
+        var proved = entries.FindAll(entry =>
+            entry.Header.LastIndex <= flushed && entry.Position + entry.Header.EntryLength < position
+        );
+        if (proved.Count == 0)
+            return null;
         var (at, struck) = proved[world.Random.Next(proved.Count)];
         return (at, struck.EntryLength, struck.Kind, struck.LastIndex);
     }

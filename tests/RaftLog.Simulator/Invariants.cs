@@ -1,6 +1,6 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;
 using RaftLog.Simulator.Compaction;
 using RaftLog.Simulator.Transactions;
@@ -14,14 +14,19 @@ namespace RaftLog.Simulator;
 /// <param name="nodes">All machines, by their numbers.</param>
 internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> nodes)
 {
-    /// <summary>Twice the longest a leader may take to notice that its quorum is gone, its clock's drift and the tick included.</summary>
+    /// <summary>
+    /// Twice the longest a leader may take to notice that its quorum is gone, its clock's drift and the tick included.
+    /// </summary>
     private static readonly long QuorumWindow = World.Ms(2500);
 
     private readonly Dictionary<(int Node, int Group), Seen> _seen = [];
     private readonly HashSet<int> _behindWitness = [];
     private readonly HashSet<int> _lostEntries = [];
 
-    /// <summary>Entries committed with the acknowledgement of a replica that a fault has struck since, before any other replica had fsynced them.</summary>
+    /// <summary>
+    /// Entries committed with the acknowledgement of a replica that a fault has struck since, before any other replica
+    /// had fsynced them.
+    /// </summary>
     private readonly HashSet<(int Group, LogIndex Index)> _committedWithoutCopy = [];
     private readonly HashSet<(int Node, int Group)> _full = [];
 
@@ -31,7 +36,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     internal OneLeaderPerTerm Leaders { get; } = new();
 
-    /// <summary>Told when a group says that acknowledged entries may be gone, with what its leader still holds.</summary>
+    /// <summary>
+    /// Told when a group says that acknowledged entries may be gone, with what its leader still holds.
+    /// </summary>
     internal Action<int, Offset, LogIndex>? LossReported { get; set; }
 
     /// <summary>Told when a replica whose log was lost holds all that its leader held.</summary>
@@ -51,50 +58,95 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     internal void Check(Node node)
     {
         node.FollowDurable();
-        if (node.IsUp && !node.IsDying) node.FollowReopened();
-        for (var i = 0; i < node.Partitions.Length; i++) Check(node, node.Partitions[i], i);
-        for (var i = 0; node.IsWitness && i < node.Replicas.Length; i++) CheckWitness(node, node.Replicas[i], i);
+        if (node.IsUp && !node.IsDying)
+            node.FollowReopened();
+        for (var i = 0; i < node.Partitions.Length; i++)
+            Check(node, node.Partitions[i], i);
+        for (var i = 0; node.IsWitness && i < node.Replicas.Length; i++)
+            CheckWitness(node, node.Replicas[i], i);
     }
 
-    /// <summary>If the lost entries include a trim, a replica that had applied it lacks records. It hands over to one that has them, and is refilled.</summary>
-    internal bool MayHaveLostTrim(Node node, int group) => _lostEntries.Contains(group) && node.Replicas[group].Repair.MissingSegments.StartsLate;
+    /// <summary>
+    /// If the lost entries include a trim, a replica that had applied it lacks records. It hands over to one that has
+    /// them, and is refilled.
+    /// </summary>
+    internal bool MayHaveLostTrim(Node node, int group) =>
+        _lostEntries.Contains(group) && node.Replicas[group].Repair.MissingSegments.StartsLate;
 
     /// <summary>A topic may ask for more replicas than the majority that commits.</summary>
     internal void AcknowledgedOnEnough(int group, LogIndex index, Offset offset)
     {
-        if (swarm.MinInSync <= 1 || swarm.MemoryGroups[group]) return;
+        if (swarm.MinInSync <= 1 || swarm.MemoryGroups[group])
+            return;
 
-        // A duplicate of what was trimmed since is nobody's to hold: who lags behind the trim starts again from a snapshot.
+        // A duplicate of what was trimmed since is nobody's to hold: who lags behind the trim starts again from a
+        // snapshot.
         var copies = nodes.Where(static node => !node.IsWitness).ToList();
-        if (copies.Exists(node => node.IsUp && node.Partitions[group].Status.LogStartOffset > offset)) return;
-        var holding = copies.Count(node => node.HasHeld(group, index, isLost: node.IsCorruptionExpected[group] || node.WasWiped));
-        var asked = Math.Min(swarm.MinInSync, copies.Where(node => node.IsUp).Min(node => node.Partitions[group].Replica.Node.CommittedConfiguration.SmallestVoterSet));
+        if (copies.Exists(node => node.IsUp && node.Partitions[group].Status.LogStartOffset > offset))
+            return;
+        var holding = copies.Count(node =>
+            node.HasHeld(group, index, isLost: node.IsCorruptionExpected[group] || node.WasWiped)
+        );
+        var asked = Math.Min(
+            swarm.MinInSync,
+            copies
+                .Where(node => node.IsUp)
+                .Min(node => node.Partitions[group].Replica.Node.CommittedConfiguration.SmallestVoterSet)
+        );
         if (holding < asked)
-            throw new ViolationException("AcknowledgedOnEnough", $"{index} of group {group} is acknowledged with {holding} of {asked} replicas");
+            throw new ViolationException(
+                "AcknowledgedOnEnough",
+                $"{index} of group {group} is acknowledged with {holding} of {asked} replicas"
+            );
     }
 
-    /// <summary>A witness knows the terms of what is committed and no records, and never asks for votes (ADR 0012).</summary>
+    /// <summary>
+    /// A witness knows the terms of what is committed and no records, and never asks for votes (ADR 0012).
+    /// </summary>
     private void CheckWitness(Node node, RaftReplica group, int at)
     {
-        if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !IsOvertaken(group, at) && !MayBe(node, at, group.Health))
-            throw new ViolationException("NoReplicaFails", $"witness {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
-        if (group.Health >= ReplicaHealth.Failed) return;
+        if (
+            group.Health != ReplicaHealth.Healthy
+            && !node.IsDying
+            && !IsOvertaken(group, at)
+            && !MayBe(node, at, group.Health)
+        )
+            throw new ViolationException(
+                "NoReplicaFails",
+                $"witness {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}"
+            );
+        if (group.Health >= ReplicaHealth.Failed)
+            return;
         group.Node.Validate();
-        if (group.Node.Role != RaftRole.Follower) throw new ViolationException("WitnessesFollow", $"witness {node.Id} {group.Id} is {group.Node.Role}");
+        if (group.Node.Role != RaftRole.Follower)
+            throw new ViolationException("WitnessesFollow", $"witness {node.Id} {group.Id} is {group.Node.Role}");
         if (group.Store.EndOffset != group.Store.FirstOffset)
-            throw new ViolationException("WitnessesHaveNoRecords", $"witness {node.Id} {group.Id} has the offsets {group.Store.FirstOffset} to {group.Store.EndOffset}");
-        ref var seen = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(_seen, (node.Id, at), out _);
-        if (seen.Group != group) seen = new Seen { Group = group, Commit = group.Store.FirstIndex - 1 };
+            throw new ViolationException(
+                "WitnessesHaveNoRecords",
+                $"witness {node.Id} {group.Id} has the offsets {group.Store.FirstOffset} to {group.Store.EndOffset}"
+            );
+        ref var seen = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
+            _seen,
+            (node.Id, at),
+            out _
+        );
+        if (seen.Group != group)
+            seen = new Seen { Group = group, Commit = group.Store.FirstIndex - 1 };
         FollowRefill(node, group.Node, at, ref seen);
-        if (group.CommitIndex <= seen.Commit) return;
+        if (group.CommitIndex <= seen.Commit)
+            return;
         Committed[group.Id].CommitsTerms(node, group, seen.Commit);
         seen.Commit = group.CommitIndex;
     }
 
-    /// <summary>In memory mode a power cut may take from all copies what a witness still knows of; once they have a leader, it begins anew.</summary>
+    /// <summary>
+    /// In memory mode a power cut may take from all copies what a witness still knows of; once they have a leader, it
+    /// begins anew.
+    /// </summary>
     private bool IsOvertaken(RaftReplica group, int at)
     {
-        if (!MayLoseEntries(at) || group.Store.Corruption is not { Kind: CorruptionKind.Diverged }) return false;
+        if (!MayLoseEntries(at) || group.Store.Corruption is not { Kind: CorruptionKind.Diverged })
+            return false;
         world.Statistics.Sometimes("witness overtaken");
         return true;
     }
@@ -103,45 +155,79 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     {
         var group = partition.Replica;
         Compaction?.FollowOrigin(node, at, swarm.MemoryGroups[at]);
-        if (group.Corruption.Detected is { Kind: CorruptionKind.MissingStart } && !node.IsCorruptionExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
-        if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
-        if (group.Health > ReplicaHealth.Failed) return;
-        if (group.Health == ReplicaHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");
-        else if (group.Health == ReplicaHealth.DiskFull) _full.Add((node.Id, at));
+        if (
+            group.Corruption.Detected is { Kind: CorruptionKind.MissingStart }
+            && !node.IsCorruptionExpected[at]
+            && MayHaveLostTrim(node, at)
+        )
+            node.ExpectRefill(at);
+        if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health))
+            throw new ViolationException(
+                "NoReplicaFails",
+                $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}"
+            );
+        if (group.Health > ReplicaHealth.Failed)
+            return;
+        if (group.Health == ReplicaHealth.Healthy && _full.Remove((node.Id, at)))
+            world.Statistics.Sometimes("room again");
+        else if (group.Health == ReplicaHealth.DiskFull)
+            _full.Add((node.Id, at));
         var core = group.Node;
-        if (group.Health != ReplicaHealth.Failed) core.Validate();
-        ref var seen = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(_seen, (node.Id, at), out _);
-        if (seen.Group != group) seen = new Seen { Group = group, Commit = group.Store.FirstIndex - 1, LastIndex = group.Store.LastIndex };
+        if (group.Health != ReplicaHealth.Failed)
+            core.Validate();
+        ref var seen = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
+            _seen,
+            (node.Id, at),
+            out _
+        );
+        if (seen.Group != group)
+            seen = new Seen
+            {
+                Group = group,
+                Commit = group.Store.FirstIndex - 1,
+                LastIndex = group.Store.LastIndex,
+            };
         var isReconfigured = !ReferenceEquals(seen.Configuration, core.Configuration);
         var before = seen.Configuration ?? core.Configuration;
-        if (isReconfigured) (seen.Configuration, seen.ConfiguredAt) = (core.Configuration, world.Now);
+        if (isReconfigured)
+            (seen.Configuration, seen.ConfiguredAt) = (core.Configuration, world.Now);
         CheckRole(node, group, at, ref seen);
         if (group.CommitIndex < seen.Commit)
-            throw new ViolationException("CommitNeverRegresses", $"node {node.Id} {group.Id}: {group.CommitIndex} after {seen.Commit}");
+            throw new ViolationException(
+                "CommitNeverRegresses",
+                $"node {node.Id} {group.Id}: {group.CommitIndex} after {seen.Commit}"
+            );
         var committed = Committed[group.Id];
         if (group.CommitIndex > seen.Commit)
         {
             committed.Commits(node, group, seen.Commit);
-            if (core.IsLeader && swarm.HasWitness) NoteCommitsWithoutCopy(at, seen.Commit, group.CommitIndex);
+            if (core.IsLeader && swarm.HasWitness)
+                NoteCommitsWithoutCopy(at, seen.Commit, group.CommitIndex);
             seen.Commit = group.CommitIndex;
-            if (core.IsLeader && !swarm.MemoryGroups[at]) CheckDurable(group, before, at);
+            if (core.IsLeader && !swarm.MemoryGroups[at])
+                CheckDurable(group, before, at);
         }
 
         if (group.Store.Generation != seen.Generation)
         {
-            world.Statistics.Sometimes(group.Store.LastIndex == group.Store.FirstIndex - 1 ? "snapshot installed" : "log truncated");
-            if (group.Store.LastIndex < seen.LastIndex - 1) world.Statistics.Sometimes("two entries truncated at once");
+            world.Statistics.Sometimes(
+                group.Store.LastIndex == group.Store.FirstIndex - 1 ? "snapshot installed" : "log truncated"
+            );
+            if (group.Store.LastIndex < seen.LastIndex - 1)
+                world.Statistics.Sometimes("two entries truncated at once");
             seen.Generation = group.Store.Generation;
         }
 
         seen.LastIndex = group.Store.LastIndex;
-        if (isReconfigured && core.ConfigurationIndex <= group.CommitIndex) CheckConfiguration(node, group, committed);
+        if (isReconfigured && core.ConfigurationIndex <= group.CommitIndex)
+            CheckConfiguration(node, group, committed);
         HighWatermarks.Seen(node, group, seen.HighWatermark, committed.EndOffset);
         seen.HighWatermark = group.HighWatermark;
         Transactions?.Check(node, at);
         Compaction?.Check(node, at, committed);
         var start = partition.Status.LogStartOffset;
-        if (start == seen.Start) return;
+        if (start == seen.Start)
+            return;
         world.Statistics.Sometimes("log trimmed");
         seen.Start = start;
         committed.StartsAt(node, group, start);
@@ -161,7 +247,8 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             case ReplicaHealth.Damaged when node.IsCorruptionExpected[group]:
                 world.Statistics.Sometimes("replica damaged");
                 return true;
-            default: return false;
+            default:
+                return false;
         }
     }
 
@@ -177,7 +264,8 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         FollowRefill(node, core, at, ref seen);
         if (!core.IsLeader)
         {
-            if (seen.LedTerm != default && seen.LedTerm != Term.None) world.Statistics.Sometimes("leader stepped down");
+            if (seen.LedTerm != default && seen.LedTerm != Term.None)
+                world.Statistics.Sometimes("leader stepped down");
             seen.LedTerm = Term.None;
             return;
         }
@@ -186,15 +274,18 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         {
             Leaders.Elected(group.Id, core.Term, node);
             Grants.Elected(group.Id, node, core);
-            if (core.ElectedBySuspects) ReportLoss(node, group, at);
+            if (core.ElectedBySuspects)
+                ReportLoss(node, group, at);
             Committed[group.Id].Elected(node, group);
             (seen.LedTerm, seen.LedSince) = (core.Term, world.Now);
             world.Statistics.Sometimes("leader elected");
             world.Note("leads", node.Id, at, core.Term.Value, group.Store.LastIndex.Value);
         }
 
-        if (core.IsAsleep) seen.LedSince = world.Now;
-        if (core.IsAsleep != seen.IsAsleep) world.Statistics.Sometimes(core.IsAsleep ? "leader fell asleep" : "leader woke");
+        if (core.IsAsleep)
+            seen.LedSince = world.Now;
+        if (core.IsAsleep != seen.IsAsleep)
+            world.Statistics.Sometimes(core.IsAsleep ? "leader fell asleep" : "leader woke");
         seen.IsAsleep = core.IsAsleep;
         CheckQuorum(node, core, at, seen);
     }
@@ -211,42 +302,69 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         (seen.IsInDoubt, seen.IsRefilling) = (isInDoubt, core.IsRefilling);
     }
 
-    /// <summary>Records an unclean election: entries that the surviving replica lacks are abandoned (ADR 0013).</summary>
+    /// <summary>
+    /// Records an unclean election: entries that the surviving replica lacks are abandoned (ADR 0013).
+    /// </summary>
     internal void GoesOnFrom(RaftReplica survivor, int at)
     {
-        if (Committed[survivor.Id].GoesOnFrom(survivor) > 0) world.Statistics.Sometimes("acknowledged entries given up");
+        if (Committed[survivor.Id].GoesOnFrom(survivor) > 0)
+            world.Statistics.Sometimes("acknowledged entries given up");
         HighWatermarks.Forget(survivor.Id);
         LossReported?.Invoke(at, survivor.Store.EndOffset, Committed[survivor.Id].LastIndex);
     }
 
-    private bool MayLoseEntries(int group) => swarm.MemoryGroups[group] || swarm.IsOutage || _behindWitness.Contains(group);
+    private bool MayLoseEntries(int group) =>
+        swarm.MemoryGroups[group] || swarm.IsOutage || _behindWitness.Contains(group);
 
-    /// <summary>An entry may reach the witness after a fault has taken its only copy. The next leader then reports a loss.</summary>
+    /// <summary>
+    /// An entry may reach the witness after a fault has taken its only copy. The next leader then reports a loss.
+    /// </summary>
     private bool IsBehindWitness(RaftReplica leader, int at)
     {
         var beforeNoOp = LogIndex.Max(leader.Store.LastIndex - 1, leader.Store.FirstIndex - 1);
         var electedWith = (leader.Store.TermAt(beforeNoOp).Value, beforeNoOp.Value);
         var (held, committed) = (Committed[leader.Id].HeldBy(leader), Committed[leader.Id].LastIndex);
-        return nodes.Any(node => node.IsCorruptionExpected[at]) && (held == committed || _committedWithoutCopy.Contains((at, held + 1)))
-            && nodes.Any(node => node is { IsUp: true, IsWitness: true } && GroupsWithTheirDataElect.EndOf(node.Replicas[at]).CompareTo(electedWith) > 0);
+        return nodes.Any(node => node.IsCorruptionExpected[at])
+            && (held == committed || _committedWithoutCopy.Contains((at, held + 1)))
+            && nodes.Any(node =>
+                node is { IsUp: true, IsWitness: true }
+                && GroupsWithTheirDataElect.EndOf(node.Replicas[at]).CompareTo(electedWith) > 0
+            );
     }
 
     private void NoteCommitsWithoutCopy(int at, LogIndex after, LogIndex last)
     {
-        bool HasCopy(LogIndex index) => nodes.Any(node => !node.IsWitness && !node.IsCorruptionExpected[at] && node.HasHeld(at, index, isLost: false));
-        for (var index = last; index > after && !HasCopy(index); index -= 1) _committedWithoutCopy.Add((at, index));
+        bool HasCopy(LogIndex index) =>
+            nodes.Any(node =>
+                !node.IsWitness && !node.IsCorruptionExpected[at] && node.HasHeld(at, index, isLost: false)
+            );
+        for (var index = last; index > after && !HasCopy(index); index -= 1)
+            _committedWithoutCopy.Add((at, index));
     }
 
     private void ReportLoss(Node node, RaftReplica group, int at)
     {
         world.Statistics.Sometimes("leader elected by suspects");
-        if (!MayLoseEntries(at) && IsBehindWitness(group, at)) _behindWitness.Add(at);
-        if (!MayLoseEntries(at)) throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");
+        if (!MayLoseEntries(at) && IsBehindWitness(group, at))
+            _behindWitness.Add(at);
+        if (!MayLoseEntries(at))
+            throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");
         var committed = Committed[group.Id];
-        foreach (var voter in nodes.Where(each => each is { IsUp: true, IsWitness: false } && group.Node.Configuration.IsVoter(each.Member)))
+        foreach (
+            var voter in nodes.Where(each =>
+                each is { IsUp: true, IsWitness: false } && group.Node.Configuration.IsVoter(each.Member)
+            )
+        )
         {
-            if (voter.Replicas[at] is { Health: ReplicaHealth.Healthy } other && other.Node.Term == group.Node.Term && committed.HeldBy(other) > committed.HeldBy(group))
-                throw new ViolationException("BestRemainingLogLeads", $"node {node.Id} leads {group.Id} without committed entries that node {voter.Id} has");
+            if (
+                voter.Replicas[at] is { Health: ReplicaHealth.Healthy } other
+                && other.Node.Term == group.Node.Term
+                && committed.HeldBy(other) > committed.HeldBy(group)
+            )
+                throw new ViolationException(
+                    "BestRemainingLogLeads",
+                    $"node {node.Id} leads {group.Id} without committed entries that node {voter.Id} has"
+                );
         }
 
         if (committed.MayHaveLost(group) > 0)
@@ -263,18 +381,34 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void CheckQuorum(Node node, RaftNode core, int at, in Seen seen)
     {
         var since = world.Now - QuorumWindow;
-        if (seen.LedSince > since || seen.ConfiguredAt > since || node.TicksResumeAt > since || core.IsAsleep || node.Partitions[at].Replica.Health == ReplicaHealth.Failed) return;
-        if (IsHeard(node, core.Configuration.Voters, at, since) && IsHeard(node, core.Configuration.OutgoingVoters, at, since)) return;
-        throw new ViolationException("LeadersHaveQuorum", $"node {node.Id} leads group {at} in term {core.Term} without its quorum of {core.Configuration}, heard at {string.Join(", ", nodes.Select(peer => node.HeardAt(at, peer.Member.Node) / World.Ms(1)))} ms");
+        if (
+            seen.LedSince > since
+            || seen.ConfiguredAt > since
+            || node.TicksResumeAt > since
+            || core.IsAsleep
+            || node.Partitions[at].Replica.Health == ReplicaHealth.Failed
+        )
+            return;
+        if (
+            IsHeard(node, core.Configuration.Voters, at, since)
+            && IsHeard(node, core.Configuration.OutgoingVoters, at, since)
+        )
+            return;
+        throw new ViolationException(
+            "LeadersHaveQuorum",
+            $"node {node.Id} leads group {at} in term {core.Term} without its quorum of {core.Configuration}, heard at {string.Join(", ", nodes.Select(peer => node.HeardAt(at, peer.Member.Node) / World.Ms(1)))} ms"
+        );
     }
 
     private static bool IsHeard(Node node, IReadOnlyList<Member> voters, int at, long since)
     {
-        if (voters.Count == 0) return true;
+        if (voters.Count == 0)
+            return true;
         var heard = 0;
         for (var i = 0; i < voters.Count; i++)
         {
-            if (voters[i].Node.Value == node.Id || node.HeardAt(at, voters[i].Node) > since) heard++;
+            if (voters[i].Node.Value == node.Id || node.HeardAt(at, voters[i].Node) > since)
+                heard++;
         }
 
         return heard >= (voters.Count / 2) + 1;
@@ -286,12 +420,19 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         // The event may have brought another configuration, before the commit or because of it.
         if (IsDurable(before, at, group.CommitIndex) || IsDurable(group.Node.Configuration, at, group.CommitIndex))
         {
-            if (swarm.HasWitness && nodes.Count(node => !node.IsWitness && node.DurableIndex(at) >= group.CommitIndex) <= before.Voters.Count / 2)
+            if (
+                swarm.HasWitness
+                && nodes.Count(node => !node.IsWitness && node.DurableIndex(at) >= group.CommitIndex)
+                    <= before.Voters.Count / 2
+            )
                 world.Statistics.Sometimes("committed by a witness's word");
             return;
         }
 
-        throw new ViolationException("CommittedIsDurable", $"{group.Id} commits {group.CommitIndex} in term {group.Node.Term} before a majority of {before} has it on disk");
+        throw new ViolationException(
+            "CommittedIsDurable",
+            $"{group.Id} commits {group.CommitIndex} in term {group.Node.Term} before a majority of {before} has it on disk"
+        );
     }
 
     private bool IsDurable(RaftConfiguration configuration, int at, LogIndex index) =>
@@ -299,12 +440,14 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     private bool IsDurable(IReadOnlyList<Member> voters, int at, LogIndex index)
     {
-        if (voters.Count == 0) return true;
+        if (voters.Count == 0)
+            return true;
         var holding = 0;
         foreach (var voter in voters)
         {
             var node = nodes[voter.Node.Value - 1];
-            if (node.HasHeld(at, index, isLost: node.Member != voter || node.IsCorruptionExpected[at])) holding++;
+            if (node.HasHeld(at, index, isLost: node.Member != voter || node.IsCorruptionExpected[at]))
+                holding++;
         }
 
         return holding >= (voters.Count / 2) + 1;
@@ -312,8 +455,15 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     private static void CheckConfiguration(Node node, RaftReplica group, CommittedPrefixesAgree committed)
     {
-        if (committed.ConfigurationAt(group.Node.Term, group.CommitIndex) is not { } expected || expected.Equals(group.Node.Configuration)) return;
-        throw new ViolationException("ConfigurationsFollowTheLog", $"node {node.Id} {group.Id} at {group.CommitIndex} has {group.Node.Configuration}, committed is {expected}; the log is {group.Health}, from {group.Store.FirstIndex} to {group.Store.LastIndex}");
+        if (
+            committed.ConfigurationAt(group.Node.Term, group.CommitIndex) is not { } expected
+            || expected.Equals(group.Node.Configuration)
+        )
+            return;
+        throw new ViolationException(
+            "ConfigurationsFollowTheLog",
+            $"node {node.Id} {group.Id} at {group.CommitIndex} has {group.Node.Configuration}, committed is {expected}; the log is {group.Health}, from {group.Store.FirstIndex} to {group.Store.LastIndex}"
+        );
     }
 
     private record struct Seen

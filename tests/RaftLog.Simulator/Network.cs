@@ -1,9 +1,11 @@
-using RaftLog.Raft;
 using RaftLog.PeerProtocol;
+using RaftLog.Raft;
 
 namespace RaftLog.Simulator;
 
-/// <summary>Carries messages between nodes and loses, doubles, delays and reorders them. Cuts are per direction.</summary>
+/// <summary>
+/// Carries messages between nodes and loses, doubles, delays and reorders them. Cuts are per direction.
+/// </summary>
 internal sealed class Network(World world, Swarm swarm, Invariants invariants)
 {
     private const long FrameBytesMax = 2000;
@@ -11,7 +13,10 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     /// <summary>No message comes later than this: after several elections.</summary>
     private const double LatestMs = 6000;
 
-    /// <summary>Each report makes every group resend, so unbounded reports would multiply. The real transport reports once per outage.</summary>
+    /// <summary>
+    /// Each report makes every group resend, so unbounded reports would multiply. The real transport reports once per
+    /// outage.
+    /// </summary>
     private const int PendingLossReportsMax = 8;
     private readonly Dictionary<(int Sender, int Incarnation, NodeId Peer), int> _lossReports = [];
     private readonly HashSet<(int From, int To)> _cuts = [];
@@ -29,7 +34,8 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     internal void Join() => _cuts.Clear();
 
     /// <summary>For a while a share of all messages is lost, doubled, late by seconds, or shuffled.</summary>
-    internal void Turn(FaultKind weather, double rate, long duration) => _weather[(int)weather] = (rate, world.Now + duration);
+    internal void Turn(FaultKind weather, double rate, long duration) =>
+        _weather[(int)weather] = (rate, world.Now + duration);
 
     /// <summary>From now on every message arrives, soon, in any order.</summary>
     internal void Heal()
@@ -68,7 +74,13 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
                 SendRange(sender, group, message, entries, source);
         });
 
-    private void SendRange(Node sender, RaftGroupId group, RaftMessage message, List<LogEntry> entries, IEntrySource source)
+    private void SendRange(
+        Node sender,
+        RaftGroupId group,
+        RaftMessage message,
+        List<LogEntry> entries,
+        IEntrySource source
+    )
     {
         var last = entries[^1];
         Transmit(sender, group, message with { LastIndex = last.LastIndex }, [.. entries]);
@@ -79,58 +91,93 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     private void Transmit(Node sender, RaftGroupId group, RaftMessage message, LogEntry[] entries)
     {
         var copies = 1;
-        if (sender.IsDying) copies = 0;
-        else if (!IsHealed && _cuts.Contains((message.From.Value, message.To.Value))) copies = Lose(sender, message.To);
-        else if (Strikes(FaultKind.Loss)) copies = Lose(sender, message.To);
-        else if (Strikes(FaultKind.Duplication)) copies = 2;
+        if (sender.IsDying)
+            copies = 0;
+        else if (!IsHealed && _cuts.Contains((message.From.Value, message.To.Value)))
+            copies = Lose(sender, message.To);
+        else if (Strikes(FaultKind.Loss))
+            copies = Lose(sender, message.To);
+        else if (Strikes(FaultKind.Duplication))
+            copies = 2;
         for (var i = 0; i < copies; i++)
         {
-            if (i > 0) Share(message, entries);
+            if (i > 0)
+                Share(message, entries);
             Schedule(sender, group, message, entries);
         }
 
-        if (copies == 0) Drop(entries);
-        else message.Chunk?.AddReference();
+        if (copies == 0)
+            Drop(entries);
+        else
+            message.Chunk?.AddReference();
     }
 
     private void Schedule(Node sender, RaftGroupId group, RaftMessage message, LogEntry[] entries)
     {
         var delay = Delay();
-        if (!Nodes.TryGetValue(message.To.Value, out var receiver)) return;
+        if (!Nodes.TryGetValue(message.To.Value, out var receiver))
+            return;
         var (from, to) = (sender.Incarnation, receiver.Incarnation);
         LastArrival = Math.Max(LastArrival, world.Now + delay);
         world.AtAnyIncarnation(receiver, delay, () =>
         {
             world.Note(message.Kind, message.From.Value, message.To.Value, message.Term.Value, message.LastIndex.Value);
-            if (!receiver.IsUp) world.Statistics.Sometimes("message to a node that is down");
-            else if (receiver.Incarnation != to || sender.Incarnation != from) world.Statistics.Sometimes("message across incarnations");
+            if (!receiver.IsUp)
+                world.Statistics.Sometimes("message to a node that is down");
+            else if (receiver.Incarnation != to || sender.Incarnation != from)
+                world.Statistics.Sometimes("message across incarnations");
             receiver.Deliver(group, message, entries);
         });
     }
 
-    /// <summary>What brokers say to one another about all their groups. Heartbeats are of the clock, so they don't count as events.</summary>
+    /// <summary>
+    /// What brokers say to one another about all their groups. Heartbeats are of the clock, so they don't count as
+    /// events.
+    /// </summary>
     private void SendBare(Node sender, NodeId to, bool counts, Action<Node> deliver)
     {
-        if (sender.IsDying || !Nodes.TryGetValue(to.Value, out var receiver)) return;
-        if ((!IsHealed && _cuts.Contains((sender.Id, to.Value))) || Strikes(FaultKind.Loss)) return;
+        if (sender.IsDying || !Nodes.TryGetValue(to.Value, out var receiver))
+            return;
+        if ((!IsHealed && _cuts.Contains((sender.Id, to.Value))) || Strikes(FaultKind.Loss))
+            return;
         for (var copies = Strikes(FaultKind.Duplication) ? 2 : 1; copies > 0; copies--)
         {
             var delay = Delay();
             LastArrival = Math.Max(LastArrival, world.Now + delay);
-            world.AtAnyIncarnation(receiver, delay, () =>
-            {
-                if (!receiver.IsDying) deliver(receiver);
-            }, counts);
+            world.AtAnyIncarnation(
+                receiver,
+                delay,
+                () =>
+                {
+                    if (!receiver.IsDying)
+                        deliver(receiver);
+                },
+                counts
+            );
         }
     }
 
-    /// <summary>A question and its answer are two messages like others. A machine whose process is down refuses; one that is cut off says nothing.</summary>
-    private Task<ReadOnlyMemory<byte>> Ask(Node sender, NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    /// <summary>
+    /// A question and its answer are two messages like others. A machine whose process is down refuses; one that is cut
+    /// off says nothing.
+    /// </summary>
+    private Task<ReadOnlyMemory<byte>> Ask(
+        Node sender,
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
-        var (response, incarnation, from) = (new TaskCompletionSource<ReadOnlyMemory<byte>>(), sender.Incarnation, sender.Identity);
+        var (response, incarnation, from) = (
+            new TaskCompletionSource<ReadOnlyMemory<byte>>(),
+            sender.Incarnation,
+            sender.Identity
+        );
         cancellationToken.Register(() =>
         {
-            if (response.TrySetCanceled(cancellationToken)) world.Statistics.Sometimes("look without an answer");
+            if (response.TrySetCanceled(cancellationToken))
+                world.Statistics.Sometimes("look without an answer");
         });
         SendBare(sender, to, counts: true, asked =>
         {
@@ -138,9 +185,12 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             world.Note("look", sender.Id, asked.Id, said is null ? 0 : 1, 0);
             SendBare(asked, from.Node, counts: true, asker =>
             {
-                if (asker.Incarnation != incarnation) return;
-                if (said is { } bytes) response.TrySetResult(bytes);
-                else response.TrySetException(new PeerCallException("connection refused"));
+                if (asker.Incarnation != incarnation)
+                    return;
+                if (said is { } bytes)
+                    response.TrySetResult(bytes);
+                else
+                    response.TrySetException(new PeerCallException("connection refused"));
             });
         });
         return response.Task;
@@ -149,15 +199,18 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     private long Delay()
     {
         var delay = 0.05 + (world.Random.Next((IsHealed ? 1 : swarm.DelayMaxMs) * 100) / 100.0);
-        if (Strikes(FaultKind.LongDelays)) delay += world.Random.Next(3000);
-        if (Strikes(FaultKind.Reordering)) delay *= world.Random.Next(30);
+        if (Strikes(FaultKind.LongDelays))
+            delay += world.Random.Next(3000);
+        if (Strikes(FaultKind.Reordering))
+            delay *= world.Random.Next(30);
         return World.Ms(Math.Min(delay, LatestMs));
     }
 
     private bool Strikes(FaultKind weather)
     {
         var (rate, until) = _weather[(int)weather];
-        if (IsHealed || world.Now >= until || !world.Random.Chance(rate)) return false;
+        if (IsHealed || world.Now >= until || !world.Random.Chance(rate))
+            return false;
         world.Statistics.MessagesStruck++;
         return true;
     }
@@ -165,7 +218,8 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     private int Lose(Node sender, NodeId peer)
     {
         var link = (sender.Id, sender.Incarnation, peer);
-        if (!world.Random.Chance(0.2) || _lossReports.GetValueOrDefault(link) == PendingLossReportsMax) return 0;
+        if (!world.Random.Chance(0.2) || _lossReports.GetValueOrDefault(link) == PendingLossReportsMax)
+            return 0;
         _lossReports[link] = _lossReports.GetValueOrDefault(link) + 1;
         world.At(sender, World.Ms(1), () =>
         {
@@ -178,31 +232,42 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     private static void Share(in RaftMessage message, LogEntry[] entries)
     {
         message.Chunk?.AddReference();
-        foreach (var entry in entries) entry.Payload?.AddReference();
+        foreach (var entry in entries)
+            entry.Payload?.AddReference();
     }
 
     private static void Drop(LogEntry[] entries)
     {
-        foreach (var entry in entries) entry.Payload?.Release();
+        foreach (var entry in entries)
+            entry.Payload?.Release();
     }
 
     private sealed class Link(Network network, Node node) : IPeerTransport, IPeerCalls
     {
-        public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) => network.Send(node, group, message, entries);
+        public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
+            network.Send(node, group, message, entries);
 
         public void SendHeartbeat(NodeId to, SleepDigest digest)
         {
             var incarnation = node.IncarnationId;
-            network.SendBare(node, to, counts: false, peer => peer.Host?.HeartbeatReceived(new NodeId(node.Id), incarnation, digest));
+            network.SendBare(node, to, counts: false, peer =>
+                peer.Host?.HeartbeatReceived(new NodeId(node.Id), incarnation, digest)
+            );
         }
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var (incarnation, agreed) = (node.IncarnationId, tie);
-            network.SendBare(node, to, counts: true, peer => peer.Host?.QuiesceReceived(new NodeId(node.Id), incarnation, step, agreed));
+            network.SendBare(node, to, counts: true, peer =>
+                peer.Host?.QuiesceReceived(new NodeId(node.Id), incarnation, step, agreed)
+            );
         }
 
-        public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-            network.Ask(node, to, kind, request, cancellationToken);
+        public Task<ReadOnlyMemory<byte>> CallAsync(
+            NodeId to,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken cancellationToken
+        ) => network.Ask(node, to, kind, request, cancellationToken);
     }
 }

@@ -1,3 +1,4 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
@@ -8,11 +9,12 @@ using RaftLog.Simulator.Outages;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Simulator;
 
-/// <summary>One simulated machine: its disk, and the broker's replication layer that runs on it, once per incarnation.</summary>
+/// <summary>
+/// One simulated machine: its disk, and the broker's replication layer that runs on it, once per incarnation.
+/// </summary>
 internal sealed class Node
 {
     /// <summary>An election timeout without the margin, as the core counts a lease.</summary>
@@ -69,7 +71,10 @@ internal sealed class Node
 
     internal long PausedUntil { get; set; }
 
-    /// <summary>The planned end of the last pause. Ticks that were put off wait until then, even if healing ends the pause earlier.</summary>
+    /// <summary>
+    /// The planned end of the last pause. Ticks that were put off wait until then, even if healing ends the pause
+    /// earlier.
+    /// </summary>
     internal long TicksResumeAt { get; private set; }
 
     /// <summary>Until then every flush takes long.</summary>
@@ -81,7 +86,10 @@ internal sealed class Node
     /// <summary>When the last loss of bytes that had been flushed was inflicted on a group's log here.</summary>
     internal bool[] IsCorruptionExpected { get; }
 
-    /// <summary>That damage is a log that went as a whole, which the next start notices: once it is refilled, the replica is sound again.</summary>
+    /// <summary>
+    /// That damage is a log that went as a whole, which the next start notices: once it is refilled, the replica is
+    /// sound again.
+    /// </summary>
     internal bool[] IsRefillExpected { get; }
 
     /// <summary>The power went in the middle of something: what the process still does nobody sees.</summary>
@@ -135,57 +143,88 @@ internal sealed class Node
     /// <summary>True when the group's log here is damaged, and counts again only with another disk.</summary>
     internal bool IsBeyondRepair(int group) => IsCorruptionExpected[group] && !IsRefillExpected[group];
 
-    /// <summary>What the group's log here holds durably, as it says itself; as of the crash while the node is down.</summary>
+    /// <summary>
+    /// What the group's log here holds durably, as it says itself; as of the crash while the node is down.
+    /// </summary>
     internal LogIndex DurableIndex(int group) => IsUp ? Replicas[group].Store.AckableIndex : _durable[group].Index;
 
-    /// <summary>True when the group's log here durably holds an entry. One that is lost by now held at most what logs here have ever held.</summary>
-    internal bool HasHeld(int group, LogIndex index, bool isLost) => DurableIndex(group) >= index || (isLost && _mostDurable[group] >= index);
+    /// <summary>
+    /// True when the group's log here durably holds an entry. One that is lost by now held at most what logs here have
+    /// ever held.
+    /// </summary>
+    internal bool HasHeld(int group, LogIndex index, bool isLost) =>
+        DurableIndex(group) >= index || (isLost && _mostDurable[group] >= index);
 
     /// <summary>After each event here: what is lost later was acknowledged until then.</summary>
     internal void FollowDurable()
     {
-        for (var i = 0; i < Replicas.Length; i++) _mostDurable[i] = LogIndex.Max(_mostDurable[i], Replicas[i].Store.AckableIndex);
+        for (var i = 0; i < Replicas.Length; i++)
+            _mostDurable[i] = LogIndex.Max(_mostDurable[i], Replicas[i].Store.AckableIndex);
     }
 
     /// <summary>The same with the term there, by which logs are compared in elections.</summary>
     internal (Term Term, LogIndex Index) DurableEnd(int group)
     {
-        if (!IsUp) return (_durable[group].Term, _durable[group].Index);
+        if (!IsUp)
+            return (_durable[group].Term, _durable[group].Index);
         var log = Replicas[group].Store;
         return log.AckableIndex < log.FirstIndex - 1 ? default : (log.TermAt(log.AckableIndex), log.AckableIndex);
     }
 
     internal long HeardAt(int group, NodeId from) => _heard.GetValueOrDefault((group, from.Value), long.MinValue / 2);
 
-    /// <summary>Looks at replicas that were opened anew, because the disk had failed them or they were damaged, in place of the old ones.</summary>
+    /// <summary>
+    /// Looks at replicas that were opened anew, because the disk had failed them or they were damaged, in place of the
+    /// old ones.
+    /// </summary>
     internal void FollowReopened()
     {
         for (var i = 0; i < Replicas.Length; i++)
         {
             var health = Replicas[i].Health;
-            if (health < ReplicaHealth.Failed || FindOpen(Replicas[i].Id, out var partition) is not { } fresh || fresh == Replicas[i]) continue;
-            _world.Statistics.Sometimes(health == ReplicaHealth.Failed ? "failed replica opened again" : "damaged replica opened again");
-            (_durable[i], _last[i], _suspectAtStop[i]) = (Promised(i, losesPower: false), Replicas[i].Store.LastIndex, null);
+            if (
+                health < ReplicaHealth.Failed
+                || FindOpen(Replicas[i].Id, out var partition) is not { } fresh
+                || fresh == Replicas[i]
+            )
+                continue;
+            _world.Statistics.Sometimes(
+                health == ReplicaHealth.Failed ? "failed replica opened again" : "damaged replica opened again"
+            );
+            (_durable[i], _last[i], _suspectAtStop[i]) = (
+                Promised(i, losesPower: false),
+                Replicas[i].Store.LastIndex,
+                null
+            );
             Replicas[i] = fresh;
-            if (partition is not null) Partitions[i] = partition;
+            if (partition is not null)
+                Partitions[i] = partition;
             CheckWhatWasDurable(i);
         }
     }
 
-    /// <summary>Starts the process. False when the disk failed on the way, as it was made to: to be tried again.</summary>
+    /// <summary>
+    /// Starts the process. False when the disk failed on the way, as it was made to: to be tried again.
+    /// </summary>
     internal bool TryStart()
     {
         IsDying = Disk.IsDown = false;
         return Try(Start);
     }
 
-    /// <summary>Opens the groups, which new replicas begin with these voters. False as for <see cref="TryStart"/>.</summary>
+    /// <summary>
+    /// Opens the groups, which new replicas begin with these voters. False as for <see cref="TryStart"/>.
+    /// </summary>
     /// <param name="groups">The groups.</param>
     /// <param name="voters">Whom they begin with.</param>
     /// <param name="history">Gives the members of a group that the cluster's metadata would have.</param>
     /// <param name="metadata">Null in a run without a metadata group.</param>
-    internal bool TryOpen(IReadOnlyList<RaftGroupId> groups, IReadOnlyList<Member> voters, Func<RaftGroupId, CommittedPrefixesAgree> history, MetadataGroup? metadata) =>
-        Try(() => Open(groups, voters, history, metadata));
+    internal bool TryOpen(
+        IReadOnlyList<RaftGroupId> groups,
+        IReadOnlyList<Member> voters,
+        Func<RaftGroupId, CommittedPrefixesAgree> history,
+        MetadataGroup? metadata
+    ) => Try(() => Open(groups, voters, history, metadata));
 
     private bool Try(Action start)
     {
@@ -202,7 +241,8 @@ internal sealed class Node
         }
         catch (StorageFailedException) when (Disk.ReturnSectors())
         {
-            // Nobody has what the end of that log holds, and nobody may go on without it: it is tried until the disk gives it back.
+            // Nobody has what the end of that log holds, and nobody may go on without it: it is tried until the disk
+            // gives it back.
             _world.Statistics.Sometimes("unreadable end given back");
             (Host, Partitions, Replicas) = (null, [], []);
             return false;
@@ -214,30 +254,46 @@ internal sealed class Node
     {
         Disk.BeforeChange = null;
         Disk.HealFaults();
-        if (!IsDying) Fall(losesPower);
+        if (!IsDying)
+            Fall(losesPower);
         IsDying = false;
         Disk.IsDown = true;
         Incarnation++;
-        (Host, Partitions, Replicas, Forming, _clock, _workers, _directory, _journal, _checkpoint) = (null, [], [], null, null, null, null, null, null);
+        (Host, Partitions, Replicas, Forming, _clock, _workers, _directory, _journal, _checkpoint) = (
+            null,
+            [],
+            [],
+            null,
+            null,
+            null,
+            null,
+            null,
+            null
+        );
         PausedUntil = TicksResumeAt = 0;
     }
 
     /// <summary>
-    /// The process ends in order: all is flushed, and the mark of a clean stop left. Sometimes the machine goes down after it, which may take
-    /// nothing then, from replicas that acknowledge from memory neither. What fails on the way makes it a kill.
+    /// The process ends in order: all is flushed, and the mark of a clean stop left. Sometimes the machine goes down
+    /// after it, which may take nothing then, from replicas that acknowledge from memory neither. What fails on the way
+    /// makes it a kill.
     /// </summary>
     internal void Stop()
     {
-        var suspect = Array.ConvertAll(Replicas, replica => replica.Health == ReplicaHealth.Healthy ? replica.Node.IsSuspect : (bool?)null);
+        var suspect = Array.ConvertAll(Replicas, replica =>
+            replica.Health == ReplicaHealth.Healthy ? replica.Node.IsSuspect : (bool?)null
+        );
         var isClean = false;
         try
         {
             var logs = Host!.Stop();
             _workers!.FlushAll();
             _checkpoint?.Write(logs.Select(log => (log.Key, log.Value)), clean: Host.IsStoppedDurably);
-            if (Host.IsStoppedDurably) _directory!.MarkCleanStop();
+            if (Host.IsStoppedDurably)
+                _directory!.MarkCleanStop();
 
-            // A suspicion that was lifted just before stays on record when the journal's last sync fails: that is caution and no doubt.
+            // A suspicion that was lifted just before stays on record when the journal's last sync fails: that is
+            // caution and no doubt.
             isClean = Host.IsStoppedDurably && _journal!.Failure is null;
         }
         catch (Exception e) when (e is DiskException or StorageFailedException)
@@ -252,8 +308,10 @@ internal sealed class Node
             _world.Statistics.Sometimes(isClean ? "stopped in order" : "stopped with unsynced entries");
             var losesPower = _world.Random.Chance(0.5);
             RememberDurable(losesPower && !isClean);
-            if (isClean) suspect.CopyTo(_suspectAtStop, 0);
-            if (losesPower) _boot++;
+            if (isClean)
+                suspect.CopyTo(_suspectAtStop, 0);
+            if (losesPower)
+                _boot++;
             Disk.Crash(losesPower ? CrashMode.LosingAllUnsynced : CrashMode.KeepingAll);
             IsDying = true;
         }
@@ -261,7 +319,9 @@ internal sealed class Node
         Crash(losesPower: false);
     }
 
-    /// <summary>The power goes, or the process ends, right before the disk is changed for the n-th time from now.</summary>
+    /// <summary>
+    /// The power goes, or the process ends, right before the disk is changed for the n-th time from now.
+    /// </summary>
     internal void CrashAtChange(int change)
     {
         var losesPower = _world.Random.Chance(0.7);
@@ -269,7 +329,8 @@ internal sealed class Node
         Disk.BeforeChange = (_, path) =>
         {
             // Between a failed sync and its mark nothing can be done about a kill.
-            if (path.EndsWith(FailedSync.Suffix, StringComparison.Ordinal) || --_changesToCrash >= 0) return;
+            if (path.EndsWith(FailedSync.Suffix, StringComparison.Ordinal) || --_changesToCrash >= 0)
+                return;
             Disk.BeforeChange = null;
             IsDying = true;
             Fall(losesPower);
@@ -282,7 +343,8 @@ internal sealed class Node
     internal void Pause(long duration)
     {
         PausedUntil = TicksResumeAt = Math.Max(PausedUntil, _world.Now + duration);
-        if (FullDiskUntil >= _world.Now) FullDiskUntil += duration;
+        if (FullDiskUntil >= _world.Now)
+            FullDiskUntil += duration;
     }
 
     internal void FillDisk(long until)
@@ -305,7 +367,8 @@ internal sealed class Node
     /// <summary>Copies what is durable.</summary>
     internal void BackUp()
     {
-        if (!IsUp || IsWitness || IsDying || IsCorruptionExpected.Contains(true)) return;
+        if (!IsUp || IsWitness || IsDying || IsCorruptionExpected.Contains(true))
+            return;
         _backup = Disk.Copy();
         _backup.HealFaults();
         _backup.CapacityBytes = null;
@@ -321,8 +384,8 @@ internal sealed class Node
     }
 
     /// <summary>
-    /// A node that forgot a term acknowledges what the previous leader sends, until that leader notices that it is deposed. Restoring a disk takes longer than
-    /// that, also after a pause of the leader.
+    /// A node that forgot a term acknowledges what the previous leader sends, until that leader notices that it is
+    /// deposed. Restoring a disk takes longer than that, also after a pause of the leader.
     /// </summary>
     internal bool IsBeingRestored(List<Node> nodes)
     {
@@ -340,7 +403,8 @@ internal sealed class Node
     internal void LoseFolders(List<string> folders)
     {
         folders.ForEach(DeleteFolder);
-        if (folders.Count > 0) ExpectRefills();
+        if (folders.Count > 0)
+            ExpectRefills();
     }
 
     /// <summary>While the node is down.</summary>
@@ -353,7 +417,13 @@ internal sealed class Node
     }
 
     /// <summary>The replica's acknowledgements count no more: a leader has to refill it.</summary>
-    internal void ExpectRefill(int group) => (IsCorruptionExpected[group], IsRefillExpected[group], _durable[group], _suspectAtStop[group]) = (true, true, default, null);
+    internal void ExpectRefill(int group) =>
+        (IsCorruptionExpected[group], IsRefillExpected[group], _durable[group], _suspectAtStop[group]) = (
+            true,
+            true,
+            default,
+            null
+        );
 
     /// <summary>What its disk says of how the cluster was, or is being, formed, also while the node is down.</summary>
     internal Formation? KeptFormation()
@@ -365,20 +435,28 @@ internal sealed class Node
         return meta is null ? null : NodeMeta.TryDecode(meta, out _)?.Formation?.ToFormation();
     }
 
-    internal string DirectoryOf(int group) => Disk.ListDirectories("").First(name => name.StartsWith($"t-{group}.", StringComparison.Ordinal));
+    internal string DirectoryOf(int group) =>
+        Disk.ListDirectories("").First(name => name.StartsWith($"t-{group}.", StringComparison.Ordinal));
 
-    internal bool HasDirectory(int group) => Disk.ListDirectories("").Any(name => name.StartsWith($"t-{group}.", StringComparison.Ordinal));
+    internal bool HasDirectory(int group) =>
+        Disk.ListDirectories("").Any(name => name.StartsWith($"t-{group}.", StringComparison.Ordinal));
 
-    /// <summary>True when the journal says durably that there is a log, so that none can only mean that it was lost.</summary>
+    /// <summary>
+    /// True when the journal says durably that there is a log, so that none can only mean that it was lost.
+    /// </summary>
     internal bool IsLogOnRecord(int group) => IsLogOnRecord(Replicas[group].Store.Group);
 
     internal bool IsLogOnRecord(RaftGroupId group) => (FlagsOnRecord(group) & ReplicaFlags.HasLog) != 0;
 
-    /// <summary>True as long as the next start takes the replica for one that is being refilled, or may have lost something.</summary>
+    /// <summary>
+    /// True as long as the next start takes the replica for one that is being refilled, or may have lost something.
+    /// </summary>
     internal bool IsRefillOnRecord(int group) =>
-        _journal is not { IsFullySynced: true, Failure: null } || (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
+        _journal is not { IsFullySynced: true, Failure: null }
+        || (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
 
-    private ReplicaFlags FlagsOnRecord(RaftGroupId group) => JournalRecovery.Run(Disk, StateJournal.Path, _uuid).States.GetValueOrDefault(group).Flags;
+    private ReplicaFlags FlagsOnRecord(RaftGroupId group) =>
+        JournalRecovery.Run(Disk, StateJournal.Path, _uuid).States.GetValueOrDefault(group).Flags;
 
     internal void Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries)
     {
@@ -389,13 +467,15 @@ internal sealed class Node
             return;
         }
 
-        foreach (var entry in entries) entry.Payload?.Release();
+        foreach (var entry in entries)
+            entry.Payload?.Release();
         message.Chunk?.Release();
     }
 
     private void ExpectRefills()
     {
-        for (var group = 0; group < _swarm.Groups; group++) ExpectRefill(group);
+        for (var group = 0; group < _swarm.Groups; group++)
+            ExpectRefill(group);
     }
 
     private (SimulatedDisk Disk, Guid Uuid) NewCopy() =>
@@ -406,83 +486,125 @@ internal sealed class Node
         Incarnation++;
         _failedSyncsAtStart = Disk.Counters.FailedSyncs;
         _clock = new NodeClock(_world, this, _clockRate, World.Ms(BrokerSettings.TickMs));
-        _directory = DataDirectory.Open(Disk, new DataDirectoryOptions
-        {
-            Location = "simulated",
-            NodeId = new NodeId(Id),
-            BootId = $"boot{_boot}",
-            CreatedBy = "simulator",
-            NewNodeUuid = () => _uuid,
-        });
-        if (!_swarm.Forms) return;
-        if (_directory.Formation is { IsComplete: false }) _world.Statistics.Sometimes("forming went on after a restart");
-        Forming = new Forming(_directory, _swarm.InitialVoters, _network.CallsOf(this), _clock, Errors, _world.NewClusterId);
+        _directory = DataDirectory.Open(
+            Disk,
+            new DataDirectoryOptions
+            {
+                Location = "simulated",
+                NodeId = new NodeId(Id),
+                BootId = $"boot{_boot}",
+                CreatedBy = "simulator",
+                NewNodeUuid = () => _uuid,
+            }
+        );
+        if (!_swarm.Forms)
+            return;
+        if (_directory.Formation is { IsComplete: false })
+            _world.Statistics.Sometimes("forming went on after a restart");
+        Forming = new Forming(
+            _directory,
+            _swarm.InitialVoters,
+            _network.CallsOf(this),
+            _clock,
+            Errors,
+            _world.NewClusterId
+        );
     }
 
-    private void Open(IReadOnlyList<RaftGroupId> groups, IReadOnlyList<Member> voters, Func<RaftGroupId, CommittedPrefixesAgree> history, MetadataGroup? metadata)
+    private void Open(
+        IReadOnlyList<RaftGroupId> groups,
+        IReadOnlyList<Member> voters,
+        Func<RaftGroupId, CommittedPrefixesAgree> history,
+        MetadataGroup? metadata
+    )
     {
         Forming?.RequireCluster();
         var directory = _directory!;
-        var workers = new NodeWorkers(_world, this, () => _network.IsHealed ? 1 : _world.Now < SlowUntil ? 3000 : _swarm.FlushMaxMs);
-        var journal = StateJournal.Open(directory, workers, new StateJournalOptions { GarbageRecordsMax = _swarm.JournalGarbage, ExtensionRecords = 8 });
+        var workers = new NodeWorkers(_world, this, () => _network.IsHealed ? 1
+            : _world.Now < SlowUntil ? 3000
+            : _swarm.FlushMaxMs);
+        var journal = StateJournal.Open(
+            directory,
+            workers,
+            new StateJournalOptions { GarbageRecordsMax = _swarm.JournalGarbage, ExtensionRecords = 8 }
+        );
         _checkpoint = _swarm.Checkpoints ? RecoveryCheckpoint.Load(Disk) : null;
         var checkpoints = Checkpoints(journal);
         DistrustAfterPowerCut(directory, journal);
         _checkpoint?.Invalidate();
         (_workers, _journal) = (workers, journal);
-        Host = new ReplicationHost(new ReplicationEnvironment
-        {
-            Directory = directory,
-            Journal = journal,
-            Flusher = workers,
-            Io = workers,
-            Payloads = new PayloadPool(poisonOnReturn: true),
-            TailBudget = new TailCacheBudget(_swarm.TailBytes),
-            Transport = _network.Of(this),
-            Random = new RandomAdapter(_world.Random.Fork()),
-            Time = _clock!,
-            Loggers = Errors,
-            Options = BrokerSettings.Replication(_swarm),
-            Checkpoint = _checkpoint,
-            Checkpoints = checkpoints,
-        });
+        Host = new ReplicationHost(
+            new ReplicationEnvironment
+            {
+                Directory = directory,
+                Journal = journal,
+                Flusher = workers,
+                Io = workers,
+                Payloads = new PayloadPool(poisonOnReturn: true),
+                TailBudget = new TailCacheBudget(_swarm.TailBytes),
+                Transport = _network.Of(this),
+                Random = new RandomAdapter(_world.Random.Fork()),
+                Time = _clock!,
+                Loggers = Errors,
+                Options = BrokerSettings.Replication(_swarm),
+                Checkpoint = _checkpoint,
+                Checkpoints = checkpoints,
+            }
+        );
         var age = DistrustACopy(Host, journal);
         Host.SetPeers([.. Enumerable.Range(1, _swarm.Machines).Select(id => new NodeId(id))]);
         metadata?.Open(this, Host);
-        foreach (var (i, last) in LastSurvivors) Follow(groups[i], new TopicPartition("t", i), last.Survivor, last.Term);
+        foreach (var (i, last) in LastSurvivors)
+            Follow(groups[i], new TopicPartition("t", i), last.Survivor, last.Term);
         Partition[] opened = [.. groups.Take(IsWitness ? 0 : groups.Count).Select(OpenPartition)];
         if (IsWitness)
         {
-            for (var i = 0; i < groups.Count; i++) Host.OpenWitness(groups[i], new TopicPartition("t", i), FirstVoters(i));
+            for (var i = 0; i < groups.Count; i++)
+                Host.OpenWitness(groups[i], new TopicPartition("t", i), FirstVoters(i));
         }
 
         age.ClearRollback();
         (Partitions, Replicas) = (opened, [.. groups.Select(id => FindOpen(id, out _)!)]);
-        for (var i = 0; i < Replicas.Length; i++) CheckWhatWasDurable(i);
+        for (var i = 0; i < Replicas.Length; i++)
+            CheckWhatWasDurable(i);
 
         Partition OpenPartition(RaftGroupId id, int i)
         {
             var (members, floor) = (history(id).Reported, history(id).ElectionFloor);
-            if (LastSurvivors.TryGetValue(i, out var last) && floor.Term < last.Term) floor = new LogPosition(last.Term, LogIndex.Zero);
+            if (LastSurvivors.TryGetValue(i, out var last) && floor.Term < last.Term)
+                floor = new LogPosition(last.Term, LogIndex.Zero);
             var settings = BrokerSettings.Partition(_swarm, i);
-            return Host.OpenPartition(id, new TopicPartition("t", i), FirstVoters(i), settings, members?.Configuration, members?.Index, floor);
+            return Host.OpenPartition(
+                id,
+                new TopicPartition("t", i),
+                FirstVoters(i),
+                settings,
+                members?.Configuration,
+                members?.Index,
+                floor
+            );
         }
 
-        IReadOnlyList<Member> FirstVoters(int i) => LastSurvivors.TryGetValue(i, out var last) ? [last.Survivor] : voters;
+        IReadOnlyList<Member> FirstVoters(int i) =>
+            LastSurvivors.TryGetValue(i, out var last) ? [last.Survivor] : voters;
     }
 
     /// <summary>As the broker does before it opens a replica.</summary>
     private void Follow(RaftGroupId group, TopicPartition name, Member survivor, Term term)
     {
-        if (survivor == Member) Host!.UncleanRecovery.ContinueAsSoleVoter(group, name, term);
-        else if (!IsWitness) Host!.UncleanRecovery.Follow(group, name, term, hasLeader: true, isAssigned: true);
-        else if (Host!.UncleanRecovery.IsOutdated(group.ForWitness, term)) Host.DeleteExcludedWitness(group, name, term);
+        if (survivor == Member)
+            Host!.UncleanRecovery.ContinueAsSoleVoter(group, name, term);
+        else if (!IsWitness)
+            Host!.UncleanRecovery.Follow(group, name, term, hasLeader: true, isAssigned: true);
+        else if (Host!.UncleanRecovery.IsOutdated(group.ForWitness, term))
+            Host.DeleteExcludedWitness(group, name, term);
     }
 
     private RaftReplica? FindOpen(RaftGroupId group, out Partition? partition)
     {
         partition = null;
-        if (IsWitness) return Host!.FindWitness(group);
+        if (IsWitness)
+            return Host!.FindWitness(group);
         return Host!.TryGet(group, out partition) ? partition.Replica : null;
     }
 
@@ -490,37 +612,46 @@ internal sealed class Node
     private Dictionary<RaftGroupId, LogCheckpoint> Checkpoints(StateJournal journal)
     {
         var found = new Dictionary<RaftGroupId, LogCheckpoint>();
-        if (_checkpoint is null) return found;
+        if (_checkpoint is null)
+            return found;
         foreach (var (group, _) in journal.ListReplicas())
         {
-            if (_checkpoint.TryGet(group, out var entry)) found[group] = entry;
+            if (_checkpoint.TryGet(group, out var entry))
+                found[group] = entry;
         }
 
-        if (found.Count > 0) _world.Statistics.Sometimes("checkpoint used");
+        if (found.Count > 0)
+            _world.Statistics.Sometimes("checkpoint used");
         return found;
     }
 
-    /// <summary>As the broker does: after a power cut, replicas that acknowledge from memory are suspect on record before the new boot is.</summary>
+    /// <summary>
+    /// As the broker does: after a power cut, replicas that acknowledge from memory are suspect on record before the
+    /// new boot is.
+    /// </summary>
     private static void DistrustAfterPowerCut(DataDirectory directory, StateJournal journal)
     {
         if (directory.MayHaveLostUnsynced)
         {
             foreach (var (group, replica) in journal.ListReplicas())
             {
-                if ((replica.Flags & ReplicaFlags.MemoryDurability) != 0) journal.Save(group, replica with { Flags = replica.Flags | ReplicaFlags.Suspect });
+                if ((replica.Flags & ReplicaFlags.MemoryDurability) != 0)
+                    journal.Save(group, replica with { Flags = replica.Flags | ReplicaFlags.Suspect });
             }
 
-            while (journal.Flush())
-            {
-            }
+            while (journal.Flush()) { }
 
-            if (journal.Failure is { } failure) throw failure;
+            if (journal.Failure is { } failure)
+                throw failure;
         }
 
         directory.RecordBoot();
     }
 
-    /// <summary>As the broker does: replicas are suspect on record before this start is counted, and before any of them is opened.</summary>
+    /// <summary>
+    /// As the broker does: replicas are suspect on record before this start is counted, and before any of them is
+    /// opened.
+    /// </summary>
     private DirectoryGeneration DistrustACopy(ReplicationHost host, StateJournal journal)
     {
         var age = DirectoryGeneration.Load(Disk);
@@ -528,11 +659,10 @@ internal sealed class Node
         if (age.RollbackEvidence is not null)
         {
             host.Rollback.MarkAllSuspectAsync();
-            while (journal.Flush())
-            {
-            }
+            while (journal.Flush()) { }
 
-            if (journal.Failure is { } failure) throw failure;
+            if (journal.Failure is { } failure)
+                throw failure;
         }
 
         age.Increment();
@@ -542,21 +672,32 @@ internal sealed class Node
 
     private void Fall(bool losesPower)
     {
-        if (losesPower) _boot++;
+        if (losesPower)
+            _boot++;
         RememberDurable(losesPower);
-        Disk.Crash(!losesPower ? CrashMode.KeepingAll : _world.Random.Chance(0.5) ? CrashMode.LosingAllUnsynced : CrashMode.Random);
+        Disk.Crash(
+            !losesPower ? CrashMode.KeepingAll
+            : _world.Random.Chance(0.5) ? CrashMode.LosingAllUnsynced
+            : CrashMode.Random
+        );
     }
 
     private void RememberDurable(bool losesPower)
     {
-        for (var i = 0; i < Replicas.Length; i++) (_durable[i], _last[i]) = (Promised(i, losesPower), Replicas[i].Store.LastIndex);
+        for (var i = 0; i < Replicas.Length; i++)
+            (_durable[i], _last[i]) = (Promised(i, losesPower), Replicas[i].Store.LastIndex);
         Array.Clear(_suspectAtStop);
     }
 
     private (LogIndex Index, Term Term) Promised(int group, bool losesPower)
     {
         var log = Replicas[group].Store;
-        if (log.Corruption is not null || (losesPower && _swarm.MemoryGroups[group] && !IsWitness) || log.AckableIndex < log.FirstIndex) return default;
+        if (
+            log.Corruption is not null
+            || (losesPower && _swarm.MemoryGroups[group] && !IsWitness)
+            || log.AckableIndex < log.FirstIndex
+        )
+            return default;
         return (log.AckableIndex, log.TermAt(log.AckableIndex));
     }
 
@@ -565,13 +706,23 @@ internal sealed class Node
     {
         var (index, term) = _durable[group];
         var log = Replicas[group].Store;
-        if (log.LastIndex < _last[group]) _world.Statistics.Sometimes("crash lost what was not flushed");
-        if (log.Corruption is not null || IsCorruptionExpected[group]) return;
+        if (log.LastIndex < _last[group])
+            _world.Statistics.Sometimes("crash lost what was not flushed");
+        if (log.Corruption is not null || IsCorruptionExpected[group])
+            return;
         if (_suspectAtStop[group] == false && Replicas[group].Node.IsSuspect)
-            throw new ViolationException("CleanStopsLeaveNoDoubt", $"node {Id} group {group} is suspect after a stop in order");
-        if (index == LogIndex.Zero) return;
-        if (log.LastIndex >= index && (index < log.FirstIndex - 1 || log.TermAt(index) == term)) return;
-        throw new ViolationException("DurableSurvivesCrashes", $"node {Id} group {group} had {index} of term {term} durable and recovers {log.FirstIndex} to {log.LastIndex}; {Errors.Last}");
+            throw new ViolationException(
+                "CleanStopsLeaveNoDoubt",
+                $"node {Id} group {group} is suspect after a stop in order"
+            );
+        if (index == LogIndex.Zero)
+            return;
+        if (log.LastIndex >= index && (index < log.FirstIndex - 1 || log.TermAt(index) == term))
+            return;
+        throw new ViolationException(
+            "DurableSurvivesCrashes",
+            $"node {Id} group {group} had {index} of term {term} durable and recovers {log.FirstIndex} to {log.LastIndex}; {Errors.Last}"
+        );
     }
 
     private sealed class RandomAdapter(DeterministicRandom random) : IRandom

@@ -1,6 +1,8 @@
 namespace RaftLog.Simulator;
 
-/// <summary>One node's clocks: the world's time at a rate of its own. Timers end with the incarnation that made them.</summary>
+/// <summary>
+/// One node's clocks: the world's time at a rate of its own. Timers end with the incarnation that made them.
+/// </summary>
 internal sealed class NodeClock(World world, Node node, double rate, long tick) : TimeProvider
 {
     private readonly List<long> _ticks = [];
@@ -12,14 +14,15 @@ internal sealed class NodeClock(World world, Node node, double rate, long tick) 
     public override DateTimeOffset GetUtcNow() => Start.AddTicks(GetTimestamp()) + node.WallOffset;
 
     /// <summary>
-    /// How many ticks fewer a lease of so many ticks must count by now, because ticks came late or, after a pause, not at all: each tick
-    /// counted must lie within the lease's length by this clock (trap 18).
+    /// How many ticks fewer a lease of so many ticks must count by now, because ticks came late or, after a pause, not
+    /// at all: each tick counted must lie within the lease's length by this clock (trap 18).
     /// </summary>
     internal int OverdueIn(int leaseTicks)
     {
         for (var counted = leaseTicks; counted > 0; counted--)
         {
-            if (counted <= _ticks.Count && GetTimestamp() - _ticks[^counted] <= leaseTicks * tick) return leaseTicks - counted;
+            if (counted <= _ticks.Count && GetTimestamp() - _ticks[^counted] <= leaseTicks * tick)
+                return leaseTicks - counted;
         }
 
         return leaseTicks;
@@ -58,22 +61,27 @@ internal sealed class NodeClock(World world, Node node, double rate, long tick) 
 
         private void Arm(TimeSpan delay, int version)
         {
-            if (delay < TimeSpan.Zero) return;
+            if (delay < TimeSpan.Zero)
+                return;
             clock.World.At(clock.Owner, (long)(delay.Ticks / clock.Rate), () => Fire(version), counts: false);
         }
 
         private void Fire(int version)
         {
-            if (version != _version) return;
-            if (_period > TimeSpan.Zero) Arm(_period, version);
-            if (_period.Ticks == clock.Tick) clock.Ticked();
+            if (version != _version)
+                return;
+            if (_period > TimeSpan.Zero)
+                Arm(_period, version);
+            if (_period.Ticks == clock.Tick)
+                clock.Ticked();
             callback(state);
         }
     }
 
     private void Ticked()
     {
-        if (_ticks.Count == 64) _ticks.RemoveRange(0, 32);
+        if (_ticks.Count == 64)
+            _ticks.RemoveRange(0, 32);
         _ticks.Add(GetTimestamp());
     }
 

@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// One producer of one group, with one batch under way. An idempotent one retries it until it is acknowledged; a plain one (id below 0)
-/// goes on with the next.
+/// One producer of one group, with one batch under way. An idempotent one retries it until it is acknowledged; a plain
+/// one (id below 0) goes on with the next.
 /// </summary>
 internal sealed class Producer(int group, long id)
 {
@@ -24,10 +24,13 @@ internal sealed class Producer(int group, long id)
 
     internal long Acknowledged { get; set; }
 
-    /// <summary>Starts over as another producer: what the group remembers of it may be gone, and it was told so.</summary>
+    /// <summary>
+    /// Starts over as another producer: what the group remembers of it may be gone, and it was told so.
+    /// </summary>
     internal void BeginAnew(long newId)
     {
-        if (!IsIdempotent) return;
+        if (!IsIdempotent)
+            return;
         (Id, Sequence, IsWaiting) = (newId, 0, false);
     }
 }

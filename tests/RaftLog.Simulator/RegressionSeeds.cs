@@ -1,77 +1,74 @@
 namespace RaftLog.Simulator;
 
-/// <summary>Seeds that once failed. Every <c>ci</c> run repeats them; add a seed here in the commit that fixes its cause.</summary>
+/// <summary>
+/// Seeds that once failed. Every <c>ci</c> run repeats them; add a seed here in the commit that fixes its cause.
+/// </summary>
 internal static class RegressionSeeds
 {
     internal static IReadOnlyList<(ulong Seed, long Events)> All { get; } =
     [
         // Each found a bug that is now in the bug bank.
-        (3, 10_000), (26, 10_000), (61, 10_000),
-
+        (3, 10_000),
+        (26, 10_000),
+        (61, 10_000),
         // A bit flips in the leader's log, and nothing reads it before the replicas are compared at the end.
-        (10137, 2000), (10903, 2000),
-
+        (10137, 2000),
+        (10903, 2000),
         // A joint configuration needs the vote of a refilling replica.
         (1848843629000111, 20_000),
-
         // Nothing is committed or reported yet, and the vote of a refilling replica is needed.
-        (1000093, 300), (1000425, 300),
-
+        (1000093, 300),
+        (1000425, 300),
         // The only copy of an entry that the witness acknowledged is corrupt, so the group needs the operator.
         (1000673, 300),
-
         // A witness has committed entries that all replicas have lost, and the new leader's log is shorter.
         (1000776, 300),
-
         // A restored disk has forgotten its vote, and votes again in a unanimous election of the same term.
-        (3000060, 300), (3001012, 300), (3001088, 300), (3001169, 300), (3001481, 300),
-
+        (3000060, 300),
+        (3001012, 300),
+        (3001088, 300),
+        (3001169, 300),
+        (3001481, 300),
         // The last late message starts an election just as the cluster has converged.
         (3000848, 300),
-
         // Healing ends a long pause of a leader, whose ticks stay put off.
         (2000157, 300),
-
-        // In memory mode, an entry is corrupt on one of two voters and a power cut takes it from the other, so the group needs the operator.
+        // In memory mode, an entry is corrupt on one of two voters and a power cut takes it from the other, so the
+        // group needs the operator.
         (7001261, 2000),
-
         // A late response names a suspicion that has ended, and the leader never counts the replica as in sync again.
         (7005775, 2000),
-
-        // A disk is rolled back while an entry is on its way to the witness, so the next leader reports a possible loss.
+        // A disk is rolled back while an entry is on its way to the witness, so the next leader reports a possible
+        // loss.
         (7005983, 2000),
-
-        // A restored disk has forgotten a candidacy that nobody heard of, is refilled in the term before, and votes for another candidate.
+        // A restored disk has forgotten a candidacy that nobody heard of, is refilled in the term before, and votes for
+        // another candidate.
         (7008427, 2000),
-
-        // After a restart, a delayed message commits the log only up to an index before a trim that has already deleted segments.
-        (9102607, 2000), (9108299, 2000),
-
+        // After a restart, a delayed message commits the log only up to an index before a trim that has already deleted
+        // segments.
+        (9102607, 2000),
+        (9108299, 2000),
         // Reports of lost messages multiply while a leader is cut off.
         (9102288, 2000),
-
-        // In memory mode, power cuts lose a trim that some replicas have applied, and another replica still has the records.
-        (9106771, 2000), (9100049, 2000),
-
-        // A follower acknowledges an entry and is rolled back, the witness then commits it, and the leader loses power before its own fsync.
+        // In memory mode, power cuts lose a trim that some replicas have applied, and another replica still has the
+        // records.
+        (9106771, 2000),
+        (9100049, 2000),
+        // A follower acknowledges an entry and is rolled back, the witness then commits it, and the leader loses power
+        // before its own fsync.
         (9203509, 2000),
-
         // The new leader's only copy of an uncommitted entry is corrupt, so no follower can catch up.
         (9204120, 2000),
-
         // A follower's log is as long as the new leader's, but its last entry has not been replaced yet.
         (9308787, 2000),
-
         // A fault picks a node whose disk has just lost power.
         (9308993, 2000),
-
         // The lowest seed is wiped while another seed copies its formation, and begins a second one.
         (9308962, 2000),
-
         // The fsync that records the end of a refill fails, so a power cut brings the refill back.
         (9309301, 2000),
-
-        // A pause defers a leadership transfer request until after its node has restarted and the cluster has converged.
+        // A pause defers a leadership transfer request until after its node has restarted and the cluster has
+        // converged.
         (9402592, 2000),
     ];
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.Simulator;
 
-/// <summary>What happened in a run: events, faults by class, and points that some run must reach or the runs prove little.</summary>
+/// <summary>
+/// What happened in a run: events, faults by class, and points that some run must reach or the runs prove little.
+/// </summary>
 public sealed class Statistics
 {
     private readonly long[] _faults = new long[Enum.GetValues<FaultKind>().Length];
@@ -43,16 +45,23 @@ public sealed class Statistics
     {
         Events += other.Events;
         MessagesStruck += other.MessagesStruck;
-        for (var i = 0; i < _faults.Length; i++) _faults[i] += other._faults[i];
-        foreach (var (point, count) in other._sometimes) _sometimes[point] = Reached(point) + count;
+        for (var i = 0; i < _faults.Length; i++)
+            _faults[i] += other._faults[i];
+        foreach (var (point, count) in other._sometimes)
+            _sometimes[point] = Reached(point) + count;
     }
 
     /// <param name="output">Where to.</param>
     /// <param name="elapsed">By the clock on the wall.</param>
-    /// <param name="used">By all processors together, compilation and collection included: what a core does in a second, however busy it is.</param>
+    /// <param name="used">
+    /// By all processors together, compilation and collection included: what a core does in a second, however busy it
+    /// is.
+    /// </param>
     internal void Print(TextWriter output, TimeSpan elapsed, TimeSpan used)
     {
-        output.WriteLine($"{Events} events in {elapsed.TotalSeconds:F1} s, {used.TotalSeconds:F1} s of CPU time: {Events / used.TotalSeconds:F0} events per second and core");
+        output.WriteLine(
+            $"{Events} events in {elapsed.TotalSeconds:F1} s, {used.TotalSeconds:F1} s of CPU time: {Events / used.TotalSeconds:F0} events per second and core"
+        );
         var faults = Enum.GetValues<FaultKind>().Select(kind => $"{kind} {_faults[(int)kind]}");
         output.WriteLine($"{Faults} faults: {string.Join(", ", faults)}; {MessagesStruck} messages struck");
         output.WriteLine($"sometimes: {string.Join(", ", Points.All.Select(point => $"{point} {Reached(point)}"))}");

@@ -6,11 +6,22 @@ namespace RaftLog.Simulator;
 /// <summary>What one seed turns on and how its knobs stand: many narrow worlds find more than one wide one.</summary>
 internal sealed class Swarm
 {
-    /// <summary>Seeds below it, which tests and the bank name, have plain topics only. From here on they take turns at what else a topic can have.</summary>
+    /// <summary>
+    /// Seeds below it, which tests and the bank name, have plain topics only. From here on they take turns at what else
+    /// a topic can have.
+    /// </summary>
     internal const ulong FirstWideSeed = 1_000_000;
 
     /// <summary>An outage run strikes the disks itself.</summary>
-    private static readonly FaultKind[] DiskFaults = [FaultKind.FailedSync, FaultKind.FullDisk, FaultKind.BitRot, FaultKind.LostLog, FaultKind.Wipe, FaultKind.RolledBack];
+    private static readonly FaultKind[] DiskFaults =
+    [
+        FaultKind.FailedSync,
+        FaultKind.FullDisk,
+        FaultKind.BitRot,
+        FaultKind.LostLog,
+        FaultKind.Wipe,
+        FaultKind.RolledBack,
+    ];
 
     internal Swarm(ulong seed, DeterministicRandom random, bool isOutage)
     {
@@ -24,7 +35,12 @@ internal sealed class Swarm
         InitialVoters = random.Chance(0.7) ? Nodes : 1 + random.Next(Nodes);
         MemoryGroups = [.. Enumerable.Range(0, Groups).Select(_ => random.Chance(0.25))];
         var enabled = 0.3 + (random.Next(50) / 100.0);
-        Faults = [.. Enum.GetValues<FaultKind>().Where(_ => random.Chance(enabled)).SelectMany(kind => Enumerable.Repeat(kind, WeightOf(kind)))];
+        Faults =
+        [
+            .. Enum.GetValues<FaultKind>()
+                .Where(_ => random.Chance(enabled))
+                .SelectMany(kind => Enumerable.Repeat(kind, WeightOf(kind))),
+        ];
         FaultIntervalMs = 80 + random.Next(1250);
         OperationIntervalMs = (HasTransactions ? 20 : 1) + random.Next(40);
         DelayMaxMs = 1 + random.Next(40);
@@ -46,15 +62,35 @@ internal sealed class Swarm
         HasWitness = !Forms && InitialVoters % 2 == 0 && random.Chance(0.7);
 
         // More copies than have to be up for a commit: only there it matters that a witness is none.
-        if (HasWitness && random.Chance(0.5)) MinInSync = (InitialVoters / 2) + 1;
+        if (HasWitness && random.Chance(0.5))
+            MinInSync = (InitialVoters / 2) + 1;
         if (isOutage)
         {
-            (Groups, InitialVoters, Forms, MinInSync, FirstStartsMs) = (Math.Min(Groups, 2), Math.Min(Nodes, 2 + random.Next(2)), false, 1, 0);
-            (MemoryGroups, HasWitness, FaultIntervalMs, OperationIntervalMs) = (MemoryGroups[..Groups], random.Chance(0.6), 100 + random.Next(600), 40 + random.Next(80));
-            Faults = [.. Faults.Except(DiskFaults), FaultKind.Membership, FaultKind.Membership, FaultKind.Membership, FaultKind.Transfer];
+            (Groups, InitialVoters, Forms, MinInSync, FirstStartsMs) = (
+                Math.Min(Groups, 2),
+                Math.Min(Nodes, 2 + random.Next(2)),
+                false,
+                1,
+                0
+            );
+            (MemoryGroups, HasWitness, FaultIntervalMs, OperationIntervalMs) = (
+                MemoryGroups[..Groups],
+                random.Chance(0.6),
+                100 + random.Next(600),
+                40 + random.Next(80)
+            );
+            Faults =
+            [
+                .. Faults.Except(DiskFaults),
+                FaultKind.Membership,
+                FaultKind.Membership,
+                FaultKind.Membership,
+                FaultKind.Transfer,
+            ];
         }
 
-        if (isOutage || seed < FirstWideSeed || seed % 4 < 2) return;
+        if (isOutage || seed < FirstWideSeed || seed % 4 < 2)
+            return;
         Compaction = new CompactionSwarm(random);
 
         // Trims leave little to compact.
@@ -67,7 +103,10 @@ internal sealed class Swarm
     /// <summary>True for the second run of a wide seed, in which any number of disks fail at once.</summary>
     internal bool IsOutage { get; }
 
-    /// <summary>One of two voters may lose its log. Only some seeds have this fault, because it changes the course of the seeds that tests name.</summary>
+    /// <summary>
+    /// One of two voters may lose its log. Only some seeds have this fault, because it changes the course of the seeds
+    /// that tests name.
+    /// </summary>
     internal bool LosesLogsOfPairs { get; }
 
     internal int Nodes { get; }
@@ -80,10 +119,14 @@ internal sealed class Swarm
     /// <summary>Null unless the groups are compacted.</summary>
     internal CompactionSwarm? Compaction { get; }
 
-    /// <summary>The first so many nodes vote at first; the others get a replica that is added later, or never.</summary>
+    /// <summary>
+    /// The first so many nodes vote at first; the others get a replica that is added later, or never.
+    /// </summary>
     internal int InitialVoters { get; }
 
-    /// <summary>One machine more has the groups' witnesses, as where the number of replicas is even (ADR 0012).</summary>
+    /// <summary>
+    /// One machine more has the groups' witnesses, as where the number of replicas is even (ADR 0012).
+    /// </summary>
     internal bool HasWitness { get; }
 
     /// <summary>The nodes, and that machine.</summary>
@@ -124,27 +167,35 @@ internal sealed class Swarm
 
     internal int MinInSync { get; }
 
-    /// <summary>The nodes keep a recovery checkpoint: starts read less, and more is proved to have been flushed.</summary>
+    /// <summary>
+    /// The nodes keep a recovery checkpoint: starts read less, and more is proved to have been flushed.
+    /// </summary>
     internal bool Checkpoints { get; }
 
     /// <summary>Within so long the first voters start, each in its own time; 0 when all do at once.</summary>
     internal int FirstStartsMs { get; }
 
-    /// <summary>The first voters are seeds with empty disks that have to form a cluster; otherwise all nodes are given it.</summary>
+    /// <summary>
+    /// The first voters are seeds with empty disks that have to form a cluster; otherwise all nodes are given it.
+    /// </summary>
     internal bool Forms { get; }
 
     public override string ToString() =>
         $"{(IsOutage ? "outage, " : "")}{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, "
         + $"{(HasTransactions ? "transactions, " : "")}{(Compaction is null ? "" : "compaction, ")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
 
-    /// <summary>Some seldom find anything to strike, and would be too rare. Where they find nothing another class takes their place.</summary>
-    private static int WeightOf(FaultKind kind) => kind switch
-    {
-        FaultKind.BitRot => 210,
-        FaultKind.LostLog => 120,
-        FaultKind.RolledBack => 24,
-        FaultKind.Wipe => 3,
-        FaultKind.Transfer or FaultKind.Membership => 4,
-        _ => 2,
-    };
+    /// <summary>
+    /// Some seldom find anything to strike, and would be too rare. Where they find nothing another class takes their
+    /// place.
+    /// </summary>
+    private static int WeightOf(FaultKind kind) =>
+        kind switch
+        {
+            FaultKind.BitRot => 210,
+            FaultKind.LostLog => 120,
+            FaultKind.RolledBack => 24,
+            FaultKind.Wipe => 3,
+            FaultKind.Transfer or FaultKind.Membership => 4,
+            _ => 2,
+        };
 }

@@ -8,7 +8,10 @@ internal sealed class World(ulong seed, TextWriter? trace)
     private const int AnyIncarnation = -1;
     private const int DueMax = 200_000;
     private const int SendsMax = 20_000;
-    private readonly PriorityQueue<(Node? Node, int Incarnation, bool Counts, Action Action), (long Time, long Sequence)> _due = new();
+    private readonly PriorityQueue<
+        (Node? Node, int Incarnation, bool Counts, Action Action),
+        (long Time, long Sequence)
+    > _due = new();
     private long _sequence;
     private int _sends;
 
@@ -22,12 +25,16 @@ internal sealed class World(ulong seed, TextWriter? trace)
     /// <summary>Ticks of 100 ns since the start.</summary>
     internal long Now { get; private set; }
 
-    /// <summary>The latest time to which a pause has deferred an event. A request stays deferred even if its node restarts earlier.</summary>
+    /// <summary>
+    /// The latest time to which a pause has deferred an event. A request stays deferred even if its node restarts
+    /// earlier.
+    /// </summary>
     internal long LastDeferral { get; private set; }
 
     internal ulong TraceHash { get; private set; } = 14695981039346656037;
 
-    internal void At(long delay, Action action, bool counts = true) => _due.Enqueue((null, 0, counts, action), (Now + delay, _sequence++));
+    internal void At(long delay, Action action, bool counts = true) =>
+        _due.Enqueue((null, 0, counts, action), (Now + delay, _sequence++));
 
     /// <summary>The same on a node: late when it is paused, never when it has crashed since.</summary>
     internal void At(Node node, long delay, Action action, bool counts = true) =>
@@ -42,12 +49,14 @@ internal sealed class World(ulong seed, TextWriter? trace)
     {
         var found = _due.TryDequeue(out var item, out var key);
         Invariant.Check(found);
-        if (_due.Count > DueMax) throw new ViolationException("NothingRunsAway", $"{_due.Count} events are due");
+        if (_due.Count > DueMax)
+            throw new ViolationException("NothingRunsAway", $"{_due.Count} events are due");
         _sends = 0;
         Now = Math.Max(Now, key.Time);
         if (item.Node is { } node)
         {
-            if (item.Incarnation != AnyIncarnation && node.Incarnation != item.Incarnation) return null;
+            if (item.Incarnation != AnyIncarnation && node.Incarnation != item.Incarnation)
+                return null;
             if (node.PausedUntil > Now)
             {
                 _due.Enqueue(item, (node.PausedUntil, _sequence++));
@@ -56,7 +65,8 @@ internal sealed class World(ulong seed, TextWriter? trace)
             }
         }
 
-        if (item.Counts) Statistics.Events++;
+        if (item.Counts)
+            Statistics.Events++;
         item.Action();
         return item.Node;
     }
@@ -64,7 +74,8 @@ internal sealed class World(ulong seed, TextWriter? trace)
     /// <summary>Counts what one event sends: a pump that never ends is found by it.</summary>
     internal void Sent()
     {
-        if (++_sends > SendsMax) throw new ViolationException("NothingRunsAway", $"one event sends more than {SendsMax} messages");
+        if (++_sends > SendsMax)
+            throw new ViolationException("NothingRunsAway", $"one event sends more than {SendsMax} messages");
     }
 
     internal static long Ms(double milliseconds) => (long)(milliseconds * TimeSpan.TicksPerMillisecond);
@@ -73,14 +84,14 @@ internal sealed class World(ulong seed, TextWriter? trace)
     internal void Note(string what, long a, long b, long c, long d)
     {
         Mix(what.Length, a, b, c, d);
-        trace?.WriteLine($"{Now / (double)TimeSpan.TicksPerMillisecond,12:F3} {what} {a} {b} {c} {d}");
+        trace?.WriteLine($"{Now / (double)TimeSpan.TicksPerMillisecond, 12:F3} {what} {a} {b} {c} {d}");
     }
 
     /// <summary>The same for a message.</summary>
     internal void Note(Raft.RaftMessageKind message, long a, long b, long c, long d)
     {
         Mix((long)message, a, b, c, d);
-        trace?.WriteLine($"{Now / (double)TimeSpan.TicksPerMillisecond,12:F3} {message} {a} {b} {c} {d}");
+        trace?.WriteLine($"{Now / (double)TimeSpan.TicksPerMillisecond, 12:F3} {message} {a} {b} {c} {d}");
     }
 
     private void Mix(long what, long a, long b, long c, long d)

@@ -8,7 +8,9 @@ using RaftLog.Storage.Tests.Log;
 
 namespace RaftLog.Storage.Tests;
 
-/// <summary>Logs and the journal on the files of the operating system, each of which has its own rules for files that are open.</summary>
+/// <summary>
+/// Logs and the journal on the files of the operating system, each of which has its own rules for files that are open.
+/// </summary>
 public sealed class RealFilesTests
 {
     [Fact]
@@ -50,7 +52,9 @@ public sealed class RealFilesTests
         log.Flush();
         var boundaries = log.Log.SegmentBoundaries;
         Assert.True(boundaries.Length > 4);
-        var readers = disk.ListFiles(LogHarness.Directory).Select(name => disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.Read)).ToList();
+        var readers = disk.ListFiles(LogHarness.Directory)
+            .Select(name => disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.Read))
+            .ToList();
 
         // Retention takes the first segments, and a truncation the last ones, whose names the next entries need again.
         log.Log.TrimTo(boundaries[1].FirstIndex);
@@ -58,18 +62,25 @@ public sealed class RealFilesTests
         log.Flush();
         PartitionLogTests.FillSegments(log, 30);
         log.Flush();
-        foreach (var reader in readers) reader.Dispose();
+        foreach (var reader in readers)
+            reader.Dispose();
 
         Assert.Empty(log.Failures);
         Assert.Equal(boundaries[1].FirstIndex, log.Log.FirstIndex);
         Assert.Equal(log.Contents(), new LogHarness(new PosixDisk(folder.Path), tailBytes: 0).Contents());
 
         // A snapshot from another replica takes the place of everything.
-        readers = [.. disk.ListFiles(LogHarness.Directory).Select(name => disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.Read))];
-        log.Log.ResetTo(log.Log.ReadSnapshot(log.Log.SegmentBoundaries[^1].FirstIndex)!, nowMs: 1); // each segment but a log's first has one
+        readers =
+        [
+            .. disk.ListFiles(LogHarness.Directory)
+                .Select(name => disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.Read)),
+        ];
+        // each segment but a log's first has one
+        log.Log.ResetTo(log.Log.ReadSnapshot(log.Log.SegmentBoundaries[^1].FirstIndex)!, nowMs: 1);
         PartitionLogTests.FillSegments(log, 30);
         log.Flush();
-        foreach (var reader in readers) reader.Dispose();
+        foreach (var reader in readers)
+            reader.Dispose();
 
         Assert.Empty(log.Failures);
         Assert.Equal(log.Contents(), new LogHarness(new PosixDisk(folder.Path), tailBytes: 0).Contents());
@@ -82,7 +93,14 @@ public sealed class RealFilesTests
         var (disk, scheduler, node) = (new PosixDisk(folder.Path), new ManualFlushScheduler(), Guid.NewGuid());
         StateJournal.Create(disk, node);
         var group = LogHarness.Group;
-        using (var journal = StateJournal.Open(disk, node, scheduler, new StateJournalOptions { GarbageRecordsMax = 4, ExtensionRecords = 2 }))
+        using (
+            var journal = StateJournal.Open(
+                disk,
+                node,
+                scheduler,
+                new StateJournalOptions { GarbageRecordsMax = 4, ExtensionRecords = 2 }
+            )
+        )
         {
             for (var term = 1; term <= 30; term++)
             {

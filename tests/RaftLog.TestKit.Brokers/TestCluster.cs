@@ -38,15 +38,18 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>A broker's disk, where it is not to be one in memory.</summary>
     internal Func<int, IDisk?> OwnDisk { get; init; } = static _ => null;
 
-    /// <summary>True for tests that need no failover and no fence, and must not get one because the machine is busy.</summary>
+    /// <summary>
+    /// True for tests that need no failover and no fence, and must not get one because the machine is busy.
+    /// </summary>
     internal bool IsSteady { get; init; }
 
-    private SessionOptions Sessions => new()
-    {
-        Timeout = TimeSpan.FromSeconds(IsSteady ? 60 : 1.5),
-        HeartbeatInterval = TimeSpan.FromMilliseconds(100),
-        DuplicateRegistrationTimeout = TimeSpan.FromSeconds(3),
-    };
+    private SessionOptions Sessions =>
+        new()
+        {
+            Timeout = TimeSpan.FromSeconds(IsSteady ? 60 : 1.5),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(100),
+            DuplicateRegistrationTimeout = TimeSpan.FromSeconds(3),
+        };
 
     internal IEnumerable<BrokerServer> Brokers => _brokers.OrderBy(b => b.Key).Select(b => b.Value);
 
@@ -57,33 +60,45 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <param name="seeds">How many brokers form it.</param>
     /// <param name="formatLevelMax">What they can run: an earlier release's.</param>
     /// <param name="isSteady">See <see cref="IsSteady"/>.</param>
-    internal static async Task<TestCluster> FormedAsync(int seeds, int formatLevelMax = ClusterFeatures.FormatLevelMax, bool isSteady = false)
+    internal static async Task<TestCluster> FormedAsync(
+        int seeds,
+        int formatLevelMax = ClusterFeatures.FormatLevelMax,
+        bool isSteady = false
+    )
     {
         var cluster = new TestCluster(seeds) { FormatLevelMax = formatLevelMax, IsSteady = isSteady };
         await cluster.StartAllAsync([.. Enumerable.Range(1, seeds)]);
         return cluster;
     }
 
-    internal Task StartAllAsync(params int[] ids) => Task.WhenAll(ids.Select(id => StartAsync(id))).WaitAsync(WaitTimeout);
+    internal Task StartAllAsync(params int[] ids) =>
+        Task.WhenAll(ids.Select(id => StartAsync(id))).WaitAsync(WaitTimeout);
 
-    internal Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter = null) => StartAsync(id, alter, giveUp: null);
+    internal Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter = null) =>
+        StartAsync(id, alter, giveUp: null);
 
     /// <summary>Starts a broker that is not expected to get far.</summary>
-    internal Task<BrokerServer> StartAsync(int id, CancellationTokenSource giveUp) => StartAsync(id, alter: null, giveUp);
+    internal Task<BrokerServer> StartAsync(int id, CancellationTokenSource giveUp) =>
+        StartAsync(id, alter: null, giveUp);
 
     private async Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter, CancellationTokenSource? giveUp)
     {
         var options = OptionsOf(id);
         alter?.Invoke(options);
-        var broker = await BrokerServer.StartAsync(options, DependenciesOf(id), giveUp?.Token ?? TestContext.Current.CancellationToken);
+        var broker = await BrokerServer.StartAsync(
+            options,
+            DependenciesOf(id),
+            giveUp?.Token ?? TestContext.Current.CancellationToken
+        );
         _brokers[id] = broker;
         return broker;
     }
 
-    private BrokerOptions OptionsOf(int id) => new()
-    {
-        Node = { Id = id, DataDir = $"/data/node-{id}" },
-        Cluster =
+    private BrokerOptions OptionsOf(int id) =>
+        new()
+        {
+            Node = { Id = id, DataDir = $"/data/node-{id}" },
+            Cluster =
             {
                 Heartbeat = TimeSpan.FromMilliseconds(50),
                 ElectionTimeout = TimeSpan.FromMilliseconds(IsSteady ? 3000 : 300),
@@ -91,33 +106,38 @@ internal sealed class TestCluster : IAsyncDisposable
                 Listener = { Port = 19000 + id },
                 Seeds = [.. _seeds.Select(s => new SeedOptions { Id = s, Address = $"127.0.0.1:{19000 + s}" })],
             },
-        Listeners = [new ListenerOptions { Port = 0 }],
-        Admin = { Port = 0 },
-    };
+            Listeners = [new ListenerOptions { Port = 0 }],
+            Admin = { Port = 0 },
+        };
 
     /// <summary>Starts another process with a live broker's number and an empty disk.</summary>
     internal async Task StartImpostorAsync(int id)
     {
         var options = OptionsOf(id);
         var dependencies = DependenciesOf(id);
-        await using var broker = await BrokerServer.StartAsync(options, new BrokerDependencies
-        {
-            LoggerFactory = dependencies.LoggerFactory,
-            OpenDisk = static _ => new MemoryDisk(),
-            OpenPeerNetwork = self => Network.Open(self, isImpostor: true),
-            Sessions = dependencies.Sessions,
-        });
+        await using var broker = await BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies
+            {
+                LoggerFactory = dependencies.LoggerFactory,
+                OpenDisk = static _ => new MemoryDisk(),
+                OpenPeerNetwork = self => Network.Open(self, isImpostor: true),
+                Sessions = dependencies.Sessions,
+            }
+        );
     }
 
     /// <summary>Ends a broker as a kill would: nobody is told, no mark is left.</summary>
     internal async Task KillAsync(int id)
     {
-        if (_brokers.TryRemove(id, out var broker)) await broker.CrashAsync();
+        if (_brokers.TryRemove(id, out var broker))
+            await broker.CrashAsync();
     }
 
     internal async Task StopAsync(int id)
     {
-        if (_brokers.TryRemove(id, out var broker)) await broker.StopAsync(TimeSpan.FromSeconds(4));
+        if (_brokers.TryRemove(id, out var broker))
+            await broker.StopAsync(TimeSpan.FromSeconds(4));
     }
 
     /// <summary>An empty disk in place of the one it had.</summary>
@@ -140,7 +160,10 @@ internal sealed class TestCluster : IAsyncDisposable
         return controller;
     }
 
-    /// <summary>Has the controller decide, and its successor if it loses its place meanwhile: the first decision may count all the same.</summary>
+    /// <summary>
+    /// Has the controller decide, and its successor if it loses its place meanwhile: the first decision may count all
+    /// the same.
+    /// </summary>
     internal async Task<T> DecideAsync<T>(Func<MetadataMachine, Decision<T>> decide)
     {
         var clock = Stopwatch.StartNew();
@@ -148,7 +171,8 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             try
             {
-                return await this[await ControllerAsync()].Member.Metadata.DecideAsync(decide, TestContext.Current.CancellationToken);
+                return await this[await ControllerAsync()]
+                    .Member.Metadata.DecideAsync(decide, TestContext.Current.CancellationToken);
             }
             catch (MetadataUnavailableException) when (clock.Elapsed < WaitTimeout)
             {
@@ -157,50 +181,72 @@ internal sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Creates a topic of one partition on these brokers, and waits until every broker knows who leads it.</summary>
+    /// <summary>
+    /// Creates a topic of one partition on these brokers, and waits until every broker knows who leads it.
+    /// </summary>
     internal async Task CreateAsync(string name, params int[] brokers)
     {
-        var topic = new Coordination.Metadata.NewTopic { Name = name, Id = ControllerRpcHandler.NewTopicId(), Assignments = [new(0, [.. brokers])] };
+        var topic = new Coordination.Metadata.NewTopic
+        {
+            Name = name,
+            Id = ControllerRpcHandler.NewTopicId(),
+            Assignments = [new(0, [.. brokers])],
+        };
         var created = (await DecideAsync(machine => machine.DecideCreateTopics([topic], validateOnly: false)))[0];
         Assert.True(created.Error is ErrorCode.None or ErrorCode.TopicAlreadyExists, created.Message);
         await EverywhereAsync(name, static partition => !partition.Leader.IsNone);
     }
 
     /// <summary>Waits until every broker knows a topic, and something holds there for each of its partitions.</summary>
-    internal Task EverywhereAsync(string name, Func<PartitionImage, bool> holds) => EventuallyAsync(
-        () => Brokers.All(broker => broker.Member.Metadata.Image.TryGetTopic(name, out var topic) && topic.Partitions.All(holds)),
-        $"every broker knows {name} as it should be");
+    internal Task EverywhereAsync(string name, Func<PartitionImage, bool> holds) =>
+        EventuallyAsync(
+            () =>
+                Brokers.All(broker =>
+                    broker.Member.Metadata.Image.TryGetTopic(name, out var topic) && topic.Partitions.All(holds)
+                ),
+            $"every broker knows {name} as it should be"
+        );
 
-    /// <summary>Waits until something holds; looks, because what is waited for happens on other threads that say nothing.</summary>
-    internal static Task EventuallyAsync(Func<bool> holds, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null) =>
-        EventuallyAsync(() => Task.FromResult(holds()), claim);
+    /// <summary>
+    /// Waits until something holds; looks, because what is waited for happens on other threads that say nothing.
+    /// </summary>
+    internal static Task EventuallyAsync(
+        Func<bool> holds,
+        [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null
+    ) => EventuallyAsync(() => Task.FromResult(holds()), claim);
 
-    internal static Task EventuallyAsync(Func<Task<bool>> holds, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null) =>
-        Waiting.UntilAsync(holds, WaitTimeout, claim);
+    internal static Task EventuallyAsync(
+        Func<Task<bool>> holds,
+        [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null
+    ) => Waiting.UntilAsync(holds, WaitTimeout, claim);
 
     public async ValueTask DisposeAsync()
     {
         Network.Heal();
-        foreach (var id in _brokers.Keys.ToList()) await KillAsync(id);
+        foreach (var id in _brokers.Keys.ToList())
+            await KillAsync(id);
     }
 
-    private BrokerDependencies DependenciesOf(int id) => new()
-    {
-        LoggerFactory = Log,
-        Time = new ShiftedTime(ClockAhead(id)),
-        OpenDisk = _ =>
+    private BrokerDependencies DependenciesOf(int id) =>
+        new()
         {
-            if (OwnDisk(id) is { } own) return own;
-            lock (_disks)
+            LoggerFactory = Log,
+            Time = new ShiftedTime(ClockAhead(id)),
+            OpenDisk = _ =>
             {
-                if (!_disks.TryGetValue(id, out var disk)) _disks.Add(id, disk = new MemoryDisk());
-                return disk;
-            }
-        },
-        OpenPeerNetwork = self => Network.Open(self),
-        Sessions = Sessions,
-        FormatLevelMax = FormatLevelMax,
-    };
+                if (OwnDisk(id) is { } own)
+                    return own;
+                lock (_disks)
+                {
+                    if (!_disks.TryGetValue(id, out var disk))
+                        _disks.Add(id, disk = new MemoryDisk());
+                    return disk;
+                }
+            },
+            OpenPeerNetwork = self => Network.Open(self),
+            Sessions = Sessions,
+            FormatLevelMax = FormatLevelMax,
+        };
 }
 
 /// <summary>The machine's time, with a wall clock that is wrong.</summary>
@@ -237,9 +283,16 @@ internal sealed class RecordedLog : ILoggerFactory
 
         public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
-            if (IsEnabled(logLevel)) log._lines.Enqueue((logLevel, $"{category}: {formatter(state, exception)} {exception}"));
+            if (IsEnabled(logLevel))
+                log._lines.Enqueue((logLevel, $"{category}: {formatter(state, exception)} {exception}"));
         }
     }
 }
@@ -248,6 +301,8 @@ internal sealed class RecordedLog : ILoggerFactory
 internal static class ClusterMetadataExtensions
 {
     internal static Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
-        this ClusterMetadata metadata, IReadOnlyCollection<string> names, CancellationToken cancellationToken) =>
-        metadata.AutoCreateAsync(names, "a test", created: null, cancellationToken);
+        this ClusterMetadata metadata,
+        IReadOnlyCollection<string> names,
+        CancellationToken cancellationToken
+    ) => metadata.AutoCreateAsync(names, "a test", created: null, cancellationToken);
 }

@@ -6,8 +6,9 @@ internal static class Allocations
     private const int Attempts = 5;
 
     /// <summary>
-    /// Bytes that <paramref name="steady"/> allocates on this thread: the least of several attempts. The runtime now and then charges a thread with some
-    /// KiB of its own, as when it compiles a loop again while that runs; what the code itself allocates is there every time.
+    /// Bytes that <paramref name="steady"/> allocates on this thread: the least of several attempts. The runtime now
+    /// and then charges a thread with some KiB of its own, as when it compiles a loop again while that runs; what the
+    /// code itself allocates is there every time.
     /// </summary>
     internal static long Of(Action steady)
     {

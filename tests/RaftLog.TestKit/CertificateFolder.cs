@@ -40,7 +40,10 @@ internal sealed class CertificateFolder : IDisposable
     {
         using var certificate = Create(name, []);
         using var key = certificate.GetECDsaPrivateKey()!; // made with one
-        var encrypted = key.ExportEncryptedPkcs8PrivateKeyPem(Password, new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 10_000));
+        var encrypted = key.ExportEncryptedPkcs8PrivateKeyPem(
+            Password,
+            new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 10_000)
+        );
         return (Write($"{name}.crt", certificate.ExportCertificatePem()), Write($"{name}.key", encrypted));
     }
 
@@ -66,12 +69,20 @@ internal sealed class CertificateFolder : IDisposable
         var names = new SubjectAlternativeNameBuilder();
         foreach (var host in hosts)
         {
-            if (IPAddress.TryParse(host, out var address)) names.AddIpAddress(address);
-            else names.AddDnsName(host);
+            if (IPAddress.TryParse(host, out var address))
+                names.AddIpAddress(address);
+            else
+                names.AddDnsName(host);
         }
 
-        if (hosts.Length > 0) request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.Create(_authority, DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(2), [1, ++_serial]);
+        if (hosts.Length > 0)
+            request.CertificateExtensions.Add(names.Build());
+        using var certificate = request.Create(
+            _authority,
+            DateTimeOffset.UtcNow.AddDays(-2),
+            DateTimeOffset.UtcNow.AddDays(2),
+            [1, ++_serial]
+        );
         return certificate.CopyWithPrivateKey(key);
     }
 

@@ -27,13 +27,26 @@ internal sealed class KafkaProcess(string kafka) : IAsyncDisposable
     internal async Task StartAsync(string listeners, IEnumerable<string> properties, params string[] formatting)
     {
         var (controller, path) = ($"127.0.0.1:{FreePort()}", Path.Combine(_folder.FullName, "server.properties"));
-        await File.WriteAllLinesAsync(path,
-        [
-            "process.roles=broker,controller", "node.id=1", $"controller.quorum.voters=1@{controller}", "controller.listener.names=CONTROLLER",
-            $"listeners={listeners},CONTROLLER://{controller}", $"log.dirs={_folder.FullName}/data", "offsets.topic.replication.factor=1",
-            "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=1", .. properties,
-        ]);
-        using var format = Start("-XX:TieredStopAtLevel=1", ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", path, .. formatting]);
+        await File.WriteAllLinesAsync(
+            path,
+            [
+                "process.roles=broker,controller",
+                "node.id=1",
+                $"controller.quorum.voters=1@{controller}",
+                "controller.listener.names=CONTROLLER",
+                $"listeners={listeners},CONTROLLER://{controller}",
+                $"log.dirs={_folder.FullName}/data",
+                "offsets.topic.replication.factor=1",
+                "transaction.state.log.replication.factor=1",
+                "transaction.state.log.min.isr=1",
+                "transaction.state.log.num.partitions=1",
+                .. properties,
+            ]
+        );
+        using var format = Start(
+            "-XX:TieredStopAtLevel=1",
+            ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", path, .. formatting]
+        );
         await format.WaitForExitAsync();
         Assert.Equal(0, format.ExitCode);
         _broker = Start("-Xmx512m", "kafka.Kafka", path);

@@ -11,9 +11,14 @@ internal static partial class ReadmeCode
     internal static void AssertRuns(string readme, string test)
     {
         var root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "RaftLog.sln"))) root = Path.GetDirectoryName(root)!; // a build lies below the repository
+        // a build lies below the repository
+        while (!File.Exists(Path.Combine(root, "RaftLog.sln")))
+            root = Path.GetDirectoryName(root)!;
         var run = WithoutLayout(File.ReadAllText(Path.Combine(root, test)));
-        var shown = Code().Matches(File.ReadAllText(Path.Combine(root, readme))).Select(static m => m.Groups[1].Value).ToList();
+        var shown = Code()
+            .Matches(File.ReadAllText(Path.Combine(root, readme)))
+            .Select(static m => m.Groups[1].Value)
+            .ToList();
 
         Assert.NotEmpty(shown);
         Assert.All(shown, code => Assert.Contains(WithoutLayout(code), run, StringComparison.Ordinal));

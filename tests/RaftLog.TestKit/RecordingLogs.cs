@@ -13,7 +13,8 @@ internal sealed class RecordingLogs : ILoggerFactory, ILoggerProvider, ILogger
 
     internal (LogLevel Level, int Event, string Text)[] Lines => [.. _lines];
 
-    internal string[] Of(LogLevel level) => [.. _lines.Where(line => line.Level == level).Select(static line => line.Text)];
+    internal string[] Of(LogLevel level) =>
+        [.. _lines.Where(line => line.Level == level).Select(static line => line.Text)];
 
     /// <summary>Returns true if this exact line was logged, given as <c>Level: text</c>.</summary>
     internal bool Has(string expected) => _lines.Any(line => $"{line.Level}: {line.Text}" == expected);
@@ -27,7 +28,13 @@ internal sealed class RecordingLogs : ILoggerFactory, ILoggerProvider, ILogger
 
     public bool IsEnabled(LogLevel logLevel) => true;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
         _lines.Enqueue((logLevel, eventId.Id, formatter(state, exception)));
         Written?.Invoke();

@@ -11,10 +11,16 @@ internal static class Waiting
     internal static Task UntilAsync(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string? claim = null) =>
         UntilAsync(() => Task.FromResult(holds()), claim);
 
-    internal static Task UntilAsync(Func<Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string? claim = null) =>
-        UntilAsync(holds, WaitTimeout, claim);
+    internal static Task UntilAsync(
+        Func<Task<bool>> holds,
+        [CallerArgumentExpression(nameof(holds))] string? claim = null
+    ) => UntilAsync(holds, WaitTimeout, claim);
 
-    internal static async Task UntilAsync(Func<Task<bool>> holds, TimeSpan timeout, [CallerArgumentExpression(nameof(holds))] string? claim = null)
+    internal static async Task UntilAsync(
+        Func<Task<bool>> holds,
+        TimeSpan timeout,
+        [CallerArgumentExpression(nameof(holds))] string? claim = null
+    )
     {
         var clock = Stopwatch.StartNew();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));

@@ -40,7 +40,11 @@ public sealed class CrashTests
     public async Task Unsynced_data_is_lost()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
-        await broker.CreateTopicAsync("fast", configs: new Dictionary<string, string> { ["raftlog.durability"] = "quorum-memory" }, cancellationToken: Cancel);
+        await broker.CreateTopicAsync(
+            "fast",
+            configs: new Dictionary<string, string> { ["raftlog.durability"] = "quorum-memory" },
+            cancellationToken: Cancel
+        );
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync("fast", "key", "first", ct: Cancel);
@@ -59,13 +63,15 @@ public sealed class CrashTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "one", "two", "three");
-        using var consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
-        {
-            BootstrapServers = broker.BootstrapServers,
-            GroupId = "billing",
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            EnableAutoCommit = false,
-        }).Build();
+        using var consumer = new ConsumerBuilder<string, string>(
+            new ConsumerConfig
+            {
+                BootstrapServers = broker.BootstrapServers,
+                GroupId = "billing",
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+                EnableAutoCommit = false,
+            }
+        ).Build();
         consumer.Subscribe("orders");
         Assert.Equal("one", consumer.Consume(Cancel).Message.Value);
         consumer.Commit();
@@ -74,7 +80,9 @@ public sealed class CrashTests
         await broker.CrashAsync();
         await broker.StartAgainAsync(Cancel);
 
-        using var successor = new ConsumerBuilder<string, string>(new ConsumerConfig { BootstrapServers = broker.BootstrapServers, GroupId = "billing" }).Build();
+        using var successor = new ConsumerBuilder<string, string>(
+            new ConsumerConfig { BootstrapServers = broker.BootstrapServers, GroupId = "billing" }
+        ).Build();
         successor.Subscribe("orders");
         Assert.Equal("two", successor.Consume(Cancel).Message.Value);
         successor.Close();
@@ -82,6 +90,7 @@ public sealed class CrashTests
 
     private static async Task SendAllAsync(RaftLog.Client.Producer<string, string> producer, IEnumerable<string> values)
     {
-        foreach (var value in values) await producer.SendAsync("orders", "key", value, ct: Cancel);
+        foreach (var value in values)
+            await producer.SendAsync("orders", "key", value, ct: Cancel);
     }
 }

@@ -29,7 +29,20 @@ public sealed class CutOffTests
 
         Assert.True(await RespondsAsync(broker, "cut", ApiKey.CreateTopics, Creation()));
 
-        static CreateTopicsRequest Creation() => new() { TimeoutMs = 30_000, Topics = [new() { Name = "orders", NumPartitions = 1, ReplicationFactor = 1 }] };
+        static CreateTopicsRequest Creation() =>
+            new()
+            {
+                TimeoutMs = 30_000,
+                Topics =
+                [
+                    new()
+                    {
+                        Name = "orders",
+                        NumPartitions = 1,
+                        ReplicationFactor = 1,
+                    },
+                ],
+            };
     }
 
     [Fact]
@@ -66,7 +79,11 @@ public sealed class CutOffTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Ct);
         var fetch = new FetchRequest
-        { MaxWaitMs = 60_000, MinBytes = 1, Topics = [new() { Topic = "orders", Partitions = [new() { PartitionMaxBytes = 1000 }] }] };
+        {
+            MaxWaitMs = 60_000,
+            MinBytes = 1,
+            Topics = [new() { Topic = "orders", Partitions = [new() { PartitionMaxBytes = 1000 }] }],
+        };
         using var socket = await SendAsync(broker, "cut", ApiKey.Fetch, fetch);
         await AwaitHandlingAsync(broker, socket);
 
@@ -83,7 +100,9 @@ public sealed class CutOffTests
     public async Task A_producer_that_was_cut_off_delivers_its_record_once()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Ct);
-        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, ClientId = "cut" });
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, ClientId = "cut" }
+        );
         broker.Faults.SilenceClient("cut", "Produce");
         var delivery = await client.CreateProducer<string, string>().EnqueueAsync("orders", "key", "late", ct: Ct);
         await broker.SendAsync("orders", "early");
@@ -104,7 +123,10 @@ public sealed class CutOffTests
         Assert.Contains("Did you mean 'Heartbeat'?", rejection.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Waits until the broker has dispatched the earlier requests of a connection, by sending one behind them that uses up a fault.</summary>
+    /// <summary>
+    /// Waits until the broker has dispatched the earlier requests of a connection, by sending one behind them that uses
+    /// up a fault.
+    /// </summary>
     private static async Task AwaitHandlingAsync(EmbeddedBroker broker, Socket socket)
     {
         broker.Faults.DelayNext("ListGroups", TimeSpan.Zero);
@@ -112,13 +134,23 @@ public sealed class CutOffTests
         await Waiting.UntilAsync(() => broker.Faults.CountLeft("ListGroups") == 0);
     }
 
-    private static async Task<bool> RespondsAsync(EmbeddedBroker broker, string clientId, ApiKey api, IWireMessage request)
+    private static async Task<bool> RespondsAsync(
+        EmbeddedBroker broker,
+        string clientId,
+        ApiKey api,
+        IWireMessage request
+    )
     {
         using var socket = await SendAsync(broker, clientId, api, request);
         return await ReceivesAsync(socket);
     }
 
-    private static async Task<Socket> SendAsync(EmbeddedBroker broker, string clientId, ApiKey api, IWireMessage request)
+    private static async Task<Socket> SendAsync(
+        EmbeddedBroker broker,
+        string clientId,
+        ApiKey api,
+        IWireMessage request
+    )
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers), Ct);

@@ -14,15 +14,21 @@ public sealed class DisposalTests
         var address = await UseAndDisposeAsync();
 
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await Assert.ThrowsAnyAsync<SocketException>(() => socket.ConnectAsync(IPEndPoint.Parse(address), TestContext.Current.CancellationToken).AsTask());
+        await Assert.ThrowsAnyAsync<SocketException>(() =>
+            socket.ConnectAsync(IPEndPoint.Parse(address), TestContext.Current.CancellationToken).AsTask()
+        );
         await Waiting.UntilAsync(() => OwnThreads().Count == 0);
     }
 
     private static async Task<string> UseAndDisposeAsync()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 3 } }, TestContext.Current.CancellationToken);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 3 } },
+            TestContext.Current.CancellationToken
+        );
         await broker.SendAsync("orders", "one");
-        if (OperatingSystem.IsLinux()) Assert.NotEmpty(OwnThreads());
+        if (OperatingSystem.IsLinux())
+            Assert.NotEmpty(OwnThreads());
         return broker.BootstrapServers;
     }
 
@@ -30,14 +36,16 @@ public sealed class DisposalTests
     private static List<string> OwnThreads()
     {
         const string Tasks = "/proc/self/task";
-        if (!OperatingSystem.IsLinux()) return [];
+        if (!OperatingSystem.IsLinux())
+            return [];
         var names = new List<string>();
         foreach (var thread in Directory.GetDirectories(Tasks))
         {
             try
             {
                 var name = File.ReadAllText(Path.Combine(thread, "comm"));
-                if (name.StartsWith("raftlog-", StringComparison.Ordinal)) names.Add(name.Trim());
+                if (name.StartsWith("raftlog-", StringComparison.Ordinal))
+                    names.Add(name.Trim());
             }
             catch (IOException)
             {

@@ -27,9 +27,15 @@ public sealed class EmbeddedBrokerTests
     public async Task Other_clients_of_Kafka_work_too()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
-        using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = broker.BootstrapServers }).Build();
+        using var producer = new ProducerBuilder<string, string>(
+            new ProducerConfig { BootstrapServers = broker.BootstrapServers }
+        ).Build();
 
-        var sent = await producer.ProduceAsync("made-by-asking", new Message<string, string> { Key = "a", Value = "b" }, Cancel);
+        var sent = await producer.ProduceAsync(
+            "made-by-asking",
+            new Message<string, string> { Key = "a", Value = "b" },
+            Cancel
+        );
 
         Assert.Equal(0, sent.Offset.Value);
         Assert.Equal(["b"], await broker.ReadAsync("made-by-asking"));
@@ -38,11 +44,23 @@ public sealed class EmbeddedBrokerTests
     [Fact]
     public async Task Topics_have_the_configs_they_are_created_with()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { TopicDefaults = { ["retention.ms"] = "12345" } }, Cancel);
-        await broker.CreateTopicAsync("compacted", partitions: 2, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { TopicDefaults = { ["retention.ms"] = "12345" } },
+            Cancel
+        );
+        await broker.CreateTopicAsync(
+            "compacted",
+            partitions: 2,
+            new Dictionary<string, string> { ["cleanup.policy"] = "compact" },
+            Cancel
+        );
 
-        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.BootstrapServers }).Build();
-        var described = await admin.DescribeConfigsAsync([new ConfigResource { Type = ResourceType.Topic, Name = "compacted" }]);
+        using var admin = new AdminClientBuilder(
+            new AdminClientConfig { BootstrapServers = broker.BootstrapServers }
+        ).Build();
+        var described = await admin.DescribeConfigsAsync([
+            new ConfigResource { Type = ResourceType.Topic, Name = "compacted" },
+        ]);
 
         Assert.Equal("compact", described[0].Entries["cleanup.policy"].Value);
         Assert.Equal("12345", described[0].Entries["retention.ms"].Value);
@@ -53,17 +71,30 @@ public sealed class EmbeddedBrokerTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
 
-        var rejected = await Assert.ThrowsAsync<ArgumentException>(
-            () => broker.CreateTopicAsync("a", configs: new Dictionary<string, string> { ["retention.msx"] = "1" }, cancellationToken: Cancel));
+        var rejected = await Assert.ThrowsAsync<ArgumentException>(() =>
+            broker.CreateTopicAsync(
+                "a",
+                configs: new Dictionary<string, string> { ["retention.msx"] = "1" },
+                cancellationToken: Cancel
+            )
+        );
         Assert.Contains("retention.ms", rejected.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<ArgumentException>(() => EmbeddedBroker.StartAsync(new() { Topics = { ["no spaces"] = 1 } }, Cancel));
-        await Assert.ThrowsAsync<BrokerStartException>(() => EmbeddedBroker.StartAsync(new() { TopicDefaults = { ["retention.msx"] = "1" } }, Cancel));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            EmbeddedBroker.StartAsync(new() { Topics = { ["no spaces"] = 1 } }, Cancel)
+        );
+        await Assert.ThrowsAsync<BrokerStartException>(() =>
+            EmbeddedBroker.StartAsync(new() { TopicDefaults = { ["retention.msx"] = "1" } }, Cancel)
+        );
     }
 
     [Fact]
     public async Task Fifty_brokers_run_in_one_process()
     {
-        var brokers = await Task.WhenAll(Enumerable.Range(0, 50).Select(static i => EmbeddedBroker.StartAsync(new() { Topics = { [$"topic-{i}"] = 1 } }, Cancel)));
+        var brokers = await Task.WhenAll(
+            Enumerable
+                .Range(0, 50)
+                .Select(static i => EmbeddedBroker.StartAsync(new() { Topics = { [$"topic-{i}"] = 1 } }, Cancel))
+        );
 
         Assert.Equal(50, brokers.Select(static b => b.BootstrapServers).Distinct().Count());
         await Task.WhenAll(brokers.Select(static (broker, i) => broker.SendAsync($"topic-{i}", $"value-{i}")));
@@ -78,7 +109,8 @@ public sealed class EmbeddedBrokerTests
         try
         {
             var options = new EmbeddedBrokerOptions { DataDirectory = folder.FullName, Topics = { ["orders"] = 1 } };
-            await using (var first = await EmbeddedBroker.StartAsync(options, Cancel)) await first.SendAsync("orders", "kept");
+            await using (var first = await EmbeddedBroker.StartAsync(options, Cancel))
+                await first.SendAsync("orders", "kept");
 
             await using var second = await EmbeddedBroker.StartAsync(options, Cancel);
 

@@ -63,9 +63,13 @@ public sealed class FaultTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         broker.Faults.FailNext("Produce", "TOPIC_AUTHORIZATION_FAILED");
-        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker.BootstrapServers }).Build();
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = broker.BootstrapServers }
+        ).Build();
 
-        var failure = await Assert.ThrowsAsync<ProduceException<Null, string>>(() => producer.ProduceAsync("orders", new() { Value = "no" }, Cancel));
+        var failure = await Assert.ThrowsAsync<ProduceException<Null, string>>(() =>
+            producer.ProduceAsync("orders", new() { Value = "no" }, Cancel)
+        );
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, failure.Error.Code);
         Assert.Empty(await broker.ReadAsync("orders"));
@@ -106,7 +110,13 @@ public sealed class FaultTests
     public async Task A_response_that_is_late_is_given_up()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
-        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, RequestTimeout = TimeSpan.FromMilliseconds(200) });
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                RequestTimeout = TimeSpan.FromMilliseconds(200),
+            }
+        );
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync("orders", "key", "first", ct: Cancel);
         broker.Faults.DelayNext("Produce", TimeSpan.FromHours(1));
@@ -171,7 +181,10 @@ public sealed class FaultTests
         await socket.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers), Cancel);
 
         Assert.Equal((short)ErrorCode.UnsupportedVersion, await AskVersionsAsync(socket.GetStream(), version: 99));
-        Assert.Equal((short)ErrorCode.ClusterAuthorizationFailed, await AskVersionsAsync(socket.GetStream(), version: 0));
+        Assert.Equal(
+            (short)ErrorCode.ClusterAuthorizationFailed,
+            await AskVersionsAsync(socket.GetStream(), version: 0)
+        );
     }
 
     [Fact]
@@ -180,7 +193,9 @@ public sealed class FaultTests
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
 
         var api = Assert.Throws<ArgumentException>(() => broker.Faults.FailNext("Product", "NOT_LEADER_OR_FOLLOWER"));
-        var error = Assert.Throws<ArgumentException>(() => broker.Faults.FailNext("Produce", "NOT_LEADER_OR_FOLLOWERS"));
+        var error = Assert.Throws<ArgumentException>(() =>
+            broker.Faults.FailNext("Produce", "NOT_LEADER_OR_FOLLOWERS")
+        );
 
         Assert.Throws<ArgumentException>(() => broker.Faults.FailNext("ShareFetch", "NOT_LEADER_OR_FOLLOWER"));
         Assert.Contains("'Produce'", api.Message, StringComparison.Ordinal);

@@ -2,7 +2,9 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>A broker with its data in a folder, while other programs have its files open, as a backup or a virus scanner does.</summary>
+/// <summary>
+/// A broker with its data in a folder, while other programs have its files open, as a backup or a virus scanner does.
+/// </summary>
 public sealed class FolderTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-testing-");
@@ -13,7 +15,11 @@ public sealed class FolderTests : IDisposable
     public async Task Old_segments_are_deleted_while_others_read_them()
     {
         await using var broker = await StartAsync();
-        await broker.CreateTopicAsync("orders", configs: new Dictionary<string, string> { ["segment.bytes"] = "4096", ["retention.ms"] = "60000" }, cancellationToken: Cancel);
+        await broker.CreateTopicAsync(
+            "orders",
+            configs: new Dictionary<string, string> { ["segment.bytes"] = "4096", ["retention.ms"] = "60000" },
+            cancellationToken: Cancel
+        );
         await broker.SendAsync("orders", [.. Enumerable.Range(0, 50).Select(static i => $"{i}{new string('x', 500)}")]);
         var segments = Files("orders", "*.log");
         Assert.True(segments.Count > 3);
@@ -49,18 +55,33 @@ public sealed class FolderTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private Task<EmbeddedBroker> StartAsync() => EmbeddedBroker.StartAsync(new() { DataDirectory = _folder.FullName }, Cancel);
+    private Task<EmbeddedBroker> StartAsync() =>
+        EmbeddedBroker.StartAsync(new() { DataDirectory = _folder.FullName }, Cancel);
 
     private List<string> Files(string topic, string pattern) =>
-        [.. _folder.EnumerateDirectories($"{topic}-*").SelectMany(d => d.EnumerateFiles(pattern)).Select(static f => f.FullName)];
+        [
+            .. _folder
+                .EnumerateDirectories($"{topic}-*")
+                .SelectMany(d => d.EnumerateFiles(pattern))
+                .Select(static f => f.FullName),
+        ];
 
-    private static Handles OpenAll(List<string> files) => new([.. files.Select(static f => new FileStream(f, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete))]);
+    private static Handles OpenAll(List<string> files) =>
+        new([
+            .. files.Select(static f => new FileStream(
+                f,
+                FileMode.Open,
+                FileAccess.Read,
+                FileShare.ReadWrite | FileShare.Delete
+            )),
+        ]);
 
     private sealed class Handles(List<FileStream> files) : IDisposable
     {
         public void Dispose()
         {
-            foreach (var file in files) file.Dispose();
+            foreach (var file in files)
+                file.Dispose();
         }
     }
 }

@@ -9,12 +9,19 @@ public sealed class FromConfluentTests
     [Fact]
     public async Task Both_clients_write_a_record()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            cancellationToken: TestContext.Current.CancellationToken
+        );
         var servers = broker.BootstrapServers;
 #pragma warning disable xUnit1051 // Readers should see what matters.
         {
-            using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = servers }).Build();
-            var written = await producer.ProduceAsync("orders", new Message<string, string> { Key = "o-1", Value = "one coffee" });
+            using var producer = new ProducerBuilder<string, string>(
+                new ProducerConfig { BootstrapServers = servers }
+            ).Build();
+            var written = await producer.ProduceAsync(
+                "orders",
+                new Message<string, string> { Key = "o-1", Value = "one coffee" }
+            );
             Assert.Equal(0, written.Offset.Value);
         }
 
@@ -30,42 +37,52 @@ public sealed class FromConfluentTests
     [Fact]
     public async Task Both_clients_go_on_where_their_group_was()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            cancellationToken: TestContext.Current.CancellationToken
+        );
         var servers = broker.BootstrapServers;
         await broker.SendAsync("orders", "one coffee", "two teas");
         var billed = new List<string?>();
 
-        await ThroughOneRecordAsync(async (ct, BillAsync) =>
-        {
-            using var consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
+        await ThroughOneRecordAsync(
+            async (ct, BillAsync) =>
             {
-                BootstrapServers = servers,
-                GroupId = "billing",
-                AutoOffsetReset = AutoOffsetReset.Earliest,
-                EnableAutoOffsetStore = false,
-            }).Build();
-            consumer.Subscribe("orders");
-            try
-            {
-                while (true)
+                using var consumer = new ConsumerBuilder<string, string>(
+                    new ConsumerConfig
+                    {
+                        BootstrapServers = servers,
+                        GroupId = "billing",
+                        AutoOffsetReset = AutoOffsetReset.Earliest,
+                        EnableAutoOffsetStore = false,
+                    }
+                ).Build();
+                consumer.Subscribe("orders");
+                try
                 {
-                    var result = consumer.Consume(ct); // blocks the thread
-                    await BillAsync(result.Message.Value);
-                    consumer.StoreOffset(result);
+                    while (true)
+                    {
+                        var result = consumer.Consume(ct); // blocks the thread
+                        await BillAsync(result.Message.Value);
+                        consumer.StoreOffset(result);
+                    }
+                }
+                finally
+                {
+                    consumer.Close();
                 }
             }
-            finally
-            {
-                consumer.Close();
-            }
-        });
+        );
         await using var client = new RaftLogClient(servers);
-        await ThroughOneRecordAsync(async (ct, BillAsync) =>
-        {
-            await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "billing", Topics = ["orders"] });
-            await foreach (var record in consumer.ReadAsync(ct))
-                await BillAsync(record.Value);
-        });
+        await ThroughOneRecordAsync(
+            async (ct, BillAsync) =>
+            {
+                await using var consumer = client.CreateConsumer<string, string>(
+                    new() { GroupId = "billing", Topics = ["orders"] }
+                );
+                await foreach (var record in consumer.ReadAsync(ct))
+                    await BillAsync(record.Value);
+            }
+        );
 
         Assert.Equal(["one coffee", "two teas"], billed);
 
@@ -74,14 +91,17 @@ public sealed class FromConfluentTests
         {
             using var end = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Run(() => read(end.Token, order =>
-            {
-                billed.Add(order);
-                return end.CancelAsync();
-            })));
+                    {
+                        billed.Add(order);
+                        return end.CancelAsync();
+                    })));
         }
     }
 
     [Fact]
     public void The_page_shows_no_other_code() =>
-        ReadmeCode.AssertRuns("docs/clients/from-confluent-kafka.md", "tests/RaftLog.Testing.Tests/FromConfluentTests.cs");
+        ReadmeCode.AssertRuns(
+            "docs/clients/from-confluent-kafka.md",
+            "tests/RaftLog.Testing.Tests/FromConfluentTests.cs"
+        );
 }

@@ -37,21 +37,27 @@ public sealed class ReadmeTests
     public async Task Code_for_SASL_and_ACLs_works()
     {
 #pragma warning disable xUnit1051 // The code must match the README, which passes no test cancellation token.
-        await using var broker = await EmbeddedBroker.StartAsync(new()
-        {
-            Topics = { ["orders"] = 1, ["payroll"] = 1 },
-            Users = { ["billing"] = "secret" },
-            Acls = { new("User:billing", AclOperation.Write, AclResource.Topic, "orders") },
-        });
-        await using var client = new RaftLogClient(new RaftLogClientOptions
-        {
-            BootstrapServers = broker.BootstrapServers,
-            Sasl = new() { Username = "billing", Password = "secret" },
-        });
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                Topics = { ["orders"] = 1, ["payroll"] = 1 },
+                Users = { ["billing"] = "secret" },
+                Acls = { new("User:billing", AclOperation.Write, AclResource.Topic, "orders") },
+            }
+        );
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                Sasl = new() { Username = "billing", Password = "secret" },
+            }
+        );
         await using var producer = client.CreateProducer<string, string>();
 
         Assert.Equal(0, (await producer.SendAsync("orders", "k", "v")).Offset);
-        var denial = await Assert.ThrowsAsync<RaftLogException>(async () => await producer.SendAsync("payroll", "k", "v"));
+        var denial = await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await producer.SendAsync("payroll", "k", "v")
+        );
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, denial.ErrorCode);
 #pragma warning restore xUnit1051
     }

@@ -12,7 +12,8 @@ internal static class Records
     {
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, string>();
-        foreach (var value in values) await producer.SendAsync(topic, "key", value, ct: Cancel);
+        foreach (var value in values)
+            await producer.SendAsync(topic, "key", value, ct: Cancel);
     }
 
     /// <summary>The values of all records that are there now.</summary>
@@ -21,7 +22,9 @@ internal static class Records
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var reader = client.CreateReader<string, string>(topic);
         var values = new List<string>();
-        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel)) values.Add(record.Value!); // nobody sends tombstones
+        // nobody sends tombstones
+        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel))
+            values.Add(record.Value!);
         return values;
     }
 }

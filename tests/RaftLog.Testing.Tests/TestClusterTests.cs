@@ -30,12 +30,20 @@ public sealed class TestClusterTests
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 1, new() { Topics = { ["orders"] = 1 } }, Cancel);
 
-        var topic = await Assert.ThrowsAsync<ArgumentException>(() => cluster.LeaderOfAsync("ordres", cancellationToken: Cancel));
-        var partition = await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cluster.LeaderOfAsync("orders", 1, Cancel));
+        var topic = await Assert.ThrowsAsync<ArgumentException>(() =>
+            cluster.LeaderOfAsync("ordres", cancellationToken: Cancel)
+        );
+        var partition = await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            cluster.LeaderOfAsync("orders", 1, Cancel)
+        );
         var broker = Assert.Throws<ArgumentOutOfRangeException>(() => cluster[0]);
 
         Assert.StartsWith("There is no topic 'ordres'.", topic.Message, StringComparison.Ordinal);
-        Assert.StartsWith("Topic 'orders' has 1 partitions, counted from 0.", partition.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Topic 'orders' has 1 partitions, counted from 0.",
+            partition.Message,
+            StringComparison.Ordinal
+        );
         Assert.StartsWith("Broker ids range from 1 to 1.", broker.Message, StringComparison.Ordinal);
     }
 
@@ -60,7 +68,8 @@ public sealed class TestClusterTests
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, new() { Topics = { ["orders"] = 1 } }, Cancel);
         await using var client = new RaftLogClient(cluster.BootstrapServers);
-        await using (var producer = client.CreateProducer<string, string>()) await producer.SendAsync("orders", "key", "kept", ct: Cancel);
+        await using (var producer = client.CreateProducer<string, string>())
+            await producer.SendAsync("orders", "key", "kept", ct: Cancel);
 
         await Task.WhenAll(cluster.Brokers.Select(static b => b.CrashAsync()));
         await Task.WhenAll(cluster.Brokers.Select(static b => b.StartAgainAsync(Cancel)));
@@ -72,7 +81,9 @@ public sealed class TestClusterTests
     {
         await using var reader = client.CreateReader<string, string>("orders");
         var values = new List<string>();
-        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel)) values.Add(record.Value!); // nobody sends tombstones
+        // nobody sends tombstones
+        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel))
+            values.Add(record.Value!);
         return values;
     }
 }

@@ -11,7 +11,10 @@ public sealed class TimeTests
     [Fact]
     public async Task Records_go_when_their_retention_is_over()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "604800000" } }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "604800000" } },
+            Cancel
+        );
         await broker.SendAsync("orders", "old");
 
         await broker.Time.AdvanceAsync(TimeSpan.FromDays(6));
@@ -24,7 +27,10 @@ public sealed class TimeTests
     [Fact]
     public async Task A_retention_of_seconds_is_over_after_seconds()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "60000" } }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "60000" } },
+            Cancel
+        );
         await broker.SendAsync("orders", "old");
 
         await broker.Time.AdvanceAsync(TimeSpan.FromSeconds(90));
@@ -35,7 +41,10 @@ public sealed class TimeTests
     [Fact]
     public async Task Clients_notice_nothing_of_a_year_that_passes()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "-1" } }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "-1" } },
+            Cancel
+        );
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, string>();
 
@@ -52,14 +61,19 @@ public sealed class TimeTests
     public async Task Records_can_be_stamped_by_the_brokers_clock()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
-        await broker.CreateTopicAsync("audit", configs: new Dictionary<string, string> { ["message.timestamp.type"] = "LogAppendTime" }, cancellationToken: Cancel);
+        await broker.CreateTopicAsync(
+            "audit",
+            configs: new Dictionary<string, string> { ["message.timestamp.type"] = "LogAppendTime" },
+            cancellationToken: Cancel
+        );
         await broker.Time.AdvanceAsync(TimeSpan.FromDays(1000));
         var before = broker.Time.GetUtcNow().AddSeconds(-1);
         await broker.SendAsync("audit", "stamped");
 
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var reader = client.CreateReader<string, string>("audit");
-        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel)) Assert.True(record.Timestamp >= before);
+        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel))
+            Assert.True(record.Timestamp >= before);
     }
 
     [Fact]
@@ -77,8 +91,13 @@ public sealed class TimeTests
         using var second = Consumer(broker, "two");
         second.Subscribe("orders");
         var consumed = Task.Run(() => second.Consume(Cancel).Message.Value, Cancel);
-        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.BootstrapServers }).Build();
-        await Waiting.UntilAsync(async () => (await admin.DescribeConsumerGroupsAsync(["billing"])).ConsumerGroupDescriptions[0].State == ConsumerGroupState.PreparingRebalance);
+        using var admin = new AdminClientBuilder(
+            new AdminClientConfig { BootstrapServers = broker.BootstrapServers }
+        ).Build();
+        await Waiting.UntilAsync(async () =>
+            (await admin.DescribeConsumerGroupsAsync(["billing"])).ConsumerGroupDescriptions[0].State
+            == ConsumerGroupState.PreparingRebalance
+        );
 
         await broker.Time.AdvanceAsync(TimeSpan.FromMinutes(1));
 
@@ -89,7 +108,10 @@ public sealed class TimeTests
     [Fact]
     public async Task Committed_offsets_expire()
     {
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "-1" } }, Cancel);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "-1" } },
+            Cancel
+        );
         await broker.SendAsync("orders", "one", "two");
         using (var consumer = Consumer(broker, instance: null))
         {
@@ -110,12 +132,15 @@ public sealed class TimeTests
         return consumer.Committed([new TopicPartition("orders", 0)], TimeSpan.FromSeconds(30))[0].Offset;
     }
 
-    private static IConsumer<string, string> Consumer(EmbeddedBroker broker, string? instance) => new ConsumerBuilder<string, string>(new ConsumerConfig
-    {
-        BootstrapServers = broker.BootstrapServers,
-        GroupId = "billing",
-        GroupInstanceId = instance,
-        AutoOffsetReset = AutoOffsetReset.Earliest,
-        EnableAutoCommit = false,
-    }).Build();
+    private static IConsumer<string, string> Consumer(EmbeddedBroker broker, string? instance) =>
+        new ConsumerBuilder<string, string>(
+            new ConsumerConfig
+            {
+                BootstrapServers = broker.BootstrapServers,
+                GroupId = "billing",
+                GroupInstanceId = instance,
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+                EnableAutoCommit = false,
+            }
+        ).Build();
 }

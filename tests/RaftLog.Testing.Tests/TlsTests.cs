@@ -17,7 +17,12 @@ public sealed class TlsTests : IDisposable
         var options = new EmbeddedBrokerOptions
         {
             Topics = { ["orders"] = 1 },
-            Tls = new ListenerTlsOptions { Certificate = _files.Issue("broker", "127.0.0.1"), ClientAuth = TlsClientAuth.Require, Ca = _files.CaFile },
+            Tls = new ListenerTlsOptions
+            {
+                Certificate = _files.Issue("broker", "127.0.0.1"),
+                ClientAuth = TlsClientAuth.Require,
+                Ca = _files.CaFile,
+            },
         };
         await using var broker = await EmbeddedBroker.StartAsync(options, Ct);
         var tls = new TlsOptions { CaFile = _files.CaFile };
@@ -37,5 +42,12 @@ public sealed class TlsTests : IDisposable
     }
 
     private static RaftLogClient Connect(EmbeddedBroker broker, TlsOptions tls) =>
-        new(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, Tls = tls, RetryBackoff = TimeSpan.FromMilliseconds(10) });
+        new(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                Tls = tls,
+                RetryBackoff = TimeSpan.FromMilliseconds(10),
+            }
+        );
 }

@@ -5,14 +5,18 @@ namespace RaftLog.Tidy.Tests;
 /// <summary>The bugs of the bank fit the product as it is (docs/internals/testing/bug-bank.md).</summary>
 public class BugBankTests
 {
-    private const string Source = "class Rule\n{\n    bool Wins(int votes) => votes > Half\n        && !IsOld;\n    bool Loses() => !IsOld;\n}\n";
+    private const string Source =
+        "class Rule\n{\n    bool Wins(int votes) => votes > Half\n        && !IsOld;\n    bool Loses() => !IsOld;\n}\n";
 
     [Fact]
     public void Every_bug_can_be_planted()
     {
         var problems = new Planter(Repository.Root, ProductSources.Read(Repository.Root), Bank.Bugs).Problems;
 
-        Assert.True(problems.Count == 0, $"Code that a planted bug patches has changed; docs/internals/testing/bug-bank.md explains how to update the bug.\n{string.Join('\n', problems)}");
+        Assert.True(
+            problems.Count == 0,
+            $"Code that a planted bug patches has changed; docs/internals/testing/bug-bank.md explains how to update the bug.\n{string.Join('\n', problems)}"
+        );
     }
 
     [Fact]
@@ -20,12 +24,18 @@ public class BugBankTests
     {
         var tests = string.Join('\n', Repository.Files("Tests.cs").Select(Repository.Read));
 
-        Assert.DoesNotContain(Bank.Bugs, bug => bug.FoundBy is { Length: > 0 } test && !tests.Contains($" {test}(", StringComparison.Ordinal));
+        Assert.DoesNotContain(Bank.Bugs, bug =>
+            bug.FoundBy is { Length: > 0 } test && !tests.Contains($" {test}(", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public void The_documentation_counts_the_bugs() =>
-        Assert.Contains($"\nThe swarm finds {Bank.Bugs.Count(bug => bug.FoundBy is null)} of the {Bank.Bugs.Count} bugs", Repository.Read("docs/internals/testing/bug-bank.md"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"\nThe swarm finds {Bank.Bugs.Count(bug => bug.FoundBy is null)} of the {Bank.Bugs.Count} bugs",
+            Repository.Read("docs/internals/testing/bug-bank.md"),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void A_bug_is_planted_wherever_its_code_is_and_however_that_is_wrapped()
@@ -38,11 +48,18 @@ public class BugBankTests
         var lines = planted.Value.Split('\n').Where(line => line.Length > 0);
         Assert.Equal(
             [
-                "#line 1 \"/repository/src/Any/Rule.cs\"", "class Rule", "{", "    bool Wins(int votes) => ",
-                "#line 7 \"/repository/bugs.md\"", "(votes > Half || Bugs.Early) && !IsOld;",
-                "#line 4 \"/repository/src/Any/Rule.cs\"", "    bool Loses() => !IsOld;", "}",
+                "#line 1 \"/repository/src/Any/Rule.cs\"",
+                "class Rule",
+                "{",
+                "    bool Wins(int votes) => ",
+                "#line 7 \"/repository/bugs.md\"",
+                "(votes > Half || Bugs.Early) && !IsOld;",
+                "#line 4 \"/repository/src/Any/Rule.cs\"",
+                "    bool Loses() => !IsOld;",
+                "}",
             ],
-            lines);
+            lines
+        );
     }
 
     [Theory]
@@ -51,7 +68,10 @@ public class BugBankTests
     [InlineData("-votes > Half", "the same code as First, src/Any/Rule.cs(3)")]
     public void A_bug_that_does_not_fit_is_named_and_left_out(string snippet, string problem)
     {
-        var planter = Plant(Bug("First", "-Wins(int votes) => votes", "+Wins(int votes) => Bugs.First || votes"), Bug("Second", snippet, "+Bugs.Second"));
+        var planter = Plant(
+            Bug("First", "-Wins(int votes) => votes", "+Wins(int votes) => Bugs.First || votes"),
+            Bug("Second", snippet, "+Bugs.Second")
+        );
 
         Assert.Equal(["First"], planter.Names);
         Assert.StartsWith("bugs.md(6): Second: ", Assert.Single(planter.Problems), StringComparison.Ordinal);
@@ -63,11 +83,28 @@ public class BugBankTests
     {
         var e = Assert.Throws<FormatException>(() => Bug("Always", "-!IsOld", "+true"));
 
-        Assert.Equal("bugs.md(1): Always does not ask Bugs.Always in any line with a '+', so it would always be there.", e.Message);
+        Assert.Equal(
+            "bugs.md(1): Always does not ask Bugs.Always in any line with a '+', so it would always be there.",
+            e.Message
+        );
     }
 
-    private static Planter Plant(params PlantedBug[] bugs) => new("/repository", [KeyValuePair.Create("src/Any/Rule.cs", Source)], bugs);
+    private static Planter Plant(params PlantedBug[] bugs) =>
+        new("/repository", [KeyValuePair.Create("src/Any/Rule.cs", Source)], bugs);
 
     private static PlantedBug Bug(string name, params string[] diff) =>
-        Assert.Single(Bank.Read("bugs.md", [$"## {name}", "", "What is done wrong.", "- Found by: `Claim`, seed 1, 10 events", "```diff", .. diff, "```"]));
+        Assert.Single(
+            Bank.Read(
+                "bugs.md",
+                [
+                    $"## {name}",
+                    "",
+                    "What is done wrong.",
+                    "- Found by: `Claim`, seed 1, 10 events",
+                    "```diff",
+                    .. diff,
+                    "```",
+                ]
+            )
+        );
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>Rejects dependency cycles between a project's top-level folders. Files in the project's root are not counted.</summary>
+/// <summary>
+/// Rejects dependency cycles between a project's top-level folders. Files in the project's root are not counted.
+/// </summary>
 public class FolderCycleTests
 {
     [Fact]
@@ -8,7 +10,8 @@ public class FolderCycleTests
     {
         var cyclic = InCycles(SourceFile.ProductUses);
 
-        if (cyclic.Count > 0) Assert.Fail($"These references form a cycle between folders:\n{string.Join('\n', cyclic)}");
+        if (cyclic.Count > 0)
+            Assert.Fail($"These references form a cycle between folders:\n{string.Join('\n', cyclic)}");
     }
 
     [Theory]
@@ -25,7 +28,8 @@ public class FolderCycleTests
             InOwnFolder("Outside", "First _field;"),
             InOwnFolder("First", "Second _field;"),
             InOwnFolder("Second", "Third _field;"),
-            InOwnFolder("Third", member));
+            InOwnFolder("Third", member)
+        );
 
         Assert.Equal(referencesInCycle, InCycles(uses).Count);
     }
@@ -37,14 +41,22 @@ public class FolderCycleTests
 
     private static List<TypeUse> InCycles(IEnumerable<TypeUse> uses)
     {
-        var crossing = uses
-            .Where(static use => use is { From.Folder: { } source, To.Folder: { } target } && source != target && use.From.Project == use.To.Project)
+        var crossing = uses.Where(static use =>
+                use is { From.Folder: { } source, To.Folder: { } target }
+                && source != target
+                && use.From.Project == use.To.Project
+            )
             .ToList();
-        var outgoing = crossing.DistinctBy(Edge).ToLookup(static use => (use.From.Project, use.From.Folder), static use => use.To);
+        var outgoing = crossing
+            .DistinctBy(Edge)
+            .ToLookup(static use => (use.From.Project, use.From.Folder), static use => use.To);
         return [.. crossing.Where(use => Reaches(use.To, use.From, []))];
 
         bool Reaches(SourceFile start, SourceFile goal, HashSet<string?> visited) =>
             start.Folder == goal.Folder
-            || (visited.Add(start.Folder) && outgoing[(start.Project, start.Folder)].Any(next => Reaches(next, goal, visited)));
+            || (
+                visited.Add(start.Folder)
+                && outgoing[(start.Project, start.Folder)].Any(next => Reaches(next, goal, visited))
+            );
     }
 }

@@ -6,16 +6,23 @@ namespace RaftLog.Tidy.Tests;
 /// <summary>What a packing does not find out by itself (docs/internals/adr/0018-packages.md).</summary>
 public partial class PackageTests
 {
-    private static readonly string[] Packages = [.. Repository.Files(".csproj").Where(static p => Repository.Read(p).Contains("<IsPackable>true<", StringComparison.Ordinal))];
+    private static readonly string[] Packages =
+    [
+        .. Repository
+            .Files(".csproj")
+            .Where(static p => Repository.Read(p).Contains("<IsPackable>true<", StringComparison.Ordinal)),
+    ];
 
     [Fact]
     public void Packages_depend_on_what_the_projects_inside_them_need()
     {
         // A tool carries all that it needs.
-        var libraries = Packages.Where(static package => !Repository.Read(package).Contains("<PackAsTool>true<", StringComparison.Ordinal));
-        var missing = libraries.SelectMany(static package => Needs(package)
-            .Except(Brings(package))
-            .Select(need => $"{package} lacks {need}"));
+        var libraries = Packages.Where(static package =>
+            !Repository.Read(package).Contains("<PackAsTool>true<", StringComparison.Ordinal)
+        );
+        var missing = libraries.SelectMany(static package =>
+            Needs(package).Except(Brings(package)).Select(need => $"{package} lacks {need}")
+        );
 
         Assert.NotEmpty(Packages);
         Assert.Empty(missing);
@@ -26,26 +33,49 @@ public partial class PackageTests
     {
         var wrong = Packages
             .Select(static package => Path.Combine(Path.GetDirectoryName(package)!, "README.md"))
-            .SelectMany(static readme => NearLink().Matches(Repository.Read(readme)).Select(link => $"{readme}: {link.Value}"));
+            .SelectMany(static readme =>
+                NearLink().Matches(Repository.Read(readme)).Select(link => $"{readme}: {link.Value}")
+            );
 
         Assert.Empty(wrong);
     }
 
     /// <summary>The packages and frameworks of a project and of all below it.</summary>
-    private static IEnumerable<string> Needs(string project) => Wants(project).Concat(References(project).SelectMany(Needs));
+    private static IEnumerable<string> Needs(string project) =>
+        Wants(project).Concat(References(project).SelectMany(Needs));
 
-    /// <summary>What a program has that installs a package: what this names, and what comes with the packages that it depends on.</summary>
-    private static IEnumerable<string> Brings(string package) => Wants(package).Concat(References(package).Where(Packages.Contains).SelectMany(Brings));
+    /// <summary>
+    /// What a program has that installs a package: what this names, and what comes with the packages that it depends
+    /// on.
+    /// </summary>
+    private static IEnumerable<string> Brings(string package) =>
+        Wants(package).Concat(References(package).Where(Packages.Contains).SelectMany(Brings));
 
-    /// <summary>The packages and frameworks that a project names itself, but for those that only its build needs.</summary>
-    private static IEnumerable<string> Wants(string project) => Items(project, "PackageReference", "FrameworkReference");
+    /// <summary>
+    /// The packages and frameworks that a project names itself, but for those that only its build needs.
+    /// </summary>
+    private static IEnumerable<string> Wants(string project) =>
+        Items(project, "PackageReference", "FrameworkReference");
 
     private static IEnumerable<string> References(string project) =>
-        Items(project, "ProjectReference").Select(path => Path.GetRelativePath(Repository.Root, Path.Combine(Repository.Root, Path.GetDirectoryName(project)!, path)).Replace('\\', '/'));
+        Items(project, "ProjectReference")
+            .Select(path =>
+                Path.GetRelativePath(
+                        Repository.Root,
+                        Path.Combine(Repository.Root, Path.GetDirectoryName(project)!, path)
+                    )
+                    .Replace('\\', '/')
+            );
 
     private static IEnumerable<string> Items(string project, params string[] kinds) =>
-        XDocument.Parse(Repository.Read(project)).Descendants()
-            .Where(item => kinds.Contains(item.Name.LocalName) && item.Attribute("PrivateAssets") is null && item.Attribute("ReferenceOutputAssembly") is null)
+        XDocument
+            .Parse(Repository.Read(project))
+            .Descendants()
+            .Where(item =>
+                kinds.Contains(item.Name.LocalName)
+                && item.Attribute("PrivateAssets") is null
+                && item.Attribute("ReferenceOutputAssembly") is null
+            )
             .Select(static item => item.Attribute("Include")!.Value);
 
     [GeneratedRegex(@"\]\((?!https://|#)[^)]*\)")]

@@ -6,7 +6,18 @@ namespace RaftLog.Tidy.Tests;
 public class ProjectGraphTests
 {
     private static readonly string[] ServerLibraries =
-        ["Options", "Coordination", "Replication", "Protocol", "Net", "Storage", "PeerProtocol", "Raft", "Records", "Primitives"];
+    [
+        "Options",
+        "Coordination",
+        "Replication",
+        "Protocol",
+        "Net",
+        "Storage",
+        "PeerProtocol",
+        "Raft",
+        "Records",
+        "Primitives",
+    ];
 
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
@@ -33,9 +44,35 @@ public class ProjectGraphTests
         ["Server.Configuration"] = ["Server.Security", "Server.Observability", .. ServerLibraries],
         ["Server.Cluster"] = ["Server.Configuration", "Server.Security", "Server.Observability", .. ServerLibraries],
         ["Server.CoordinatorRuntime"] = ["Server.Cluster", "Server.Observability", .. ServerLibraries],
-        ["Server.KafkaApi"] = ["Server.CoordinatorRuntime", "Server.Cluster", "Server.Security", "Server.Observability", .. ServerLibraries],
-        ["Server.AdminApi"] = ["Server.KafkaApi", "Server.CoordinatorRuntime", "Server.Cluster", "Server.Configuration", "Server.Security", "Server.Observability", .. ServerLibraries],
-        ["Server"] = ["Server.AdminApi", "Server.KafkaApi", "Server.CoordinatorRuntime", "Server.Cluster", "Server.Configuration", "Server.Security", "Server.Observability", .. ServerLibraries],
+        ["Server.KafkaApi"] =
+        [
+            "Server.CoordinatorRuntime",
+            "Server.Cluster",
+            "Server.Security",
+            "Server.Observability",
+            .. ServerLibraries,
+        ],
+        ["Server.AdminApi"] =
+        [
+            "Server.KafkaApi",
+            "Server.CoordinatorRuntime",
+            "Server.Cluster",
+            "Server.Configuration",
+            "Server.Security",
+            "Server.Observability",
+            .. ServerLibraries,
+        ],
+        ["Server"] =
+        [
+            "Server.AdminApi",
+            "Server.KafkaApi",
+            "Server.CoordinatorRuntime",
+            "Server.Cluster",
+            "Server.Configuration",
+            "Server.Security",
+            "Server.Observability",
+            .. ServerLibraries,
+        ],
         ["Server.Launcher"] = ["Server", "Server.Configuration", "Server.Observability"],
     };
 
@@ -46,7 +83,10 @@ public class ProjectGraphTests
         foreach (var path in Repository.Files(".csproj").Where(IsLibrary))
         {
             var project = Name(path);
-            Assert.True(Allowed.ContainsKey(project), $"{path} is not in the graph: add it here and to docs/internals/adr/0001-house.md.");
+            Assert.True(
+                Allowed.ContainsKey(project),
+                $"{path} is not in the graph: add it here and to docs/internals/adr/0001-house.md."
+            );
             wrong.AddRange(References(path).Except(Allowed[project]).Select(r => $"{project} -> {r}"));
         }
 
@@ -57,21 +97,31 @@ public class ProjectGraphTests
     [Fact]
     public void Server_projects_use_each_other_only_as_the_graph_allows()
     {
-        var uses = SourceFile.ProductUses.Where(static use => IsServer(use.From) && IsServer(use.To) && use.From.Project != use.To.Project).ToList();
+        var uses = SourceFile
+            .ProductUses.Where(static use =>
+                IsServer(use.From) && IsServer(use.To) && use.From.Project != use.To.Project
+            )
+            .ToList();
         var wrong = uses.Where(static use => !Allowed[use.From.Project].Contains(use.To.Project)).ToList();
 
         Assert.NotEmpty(uses);
-        if (wrong.Count > 0) Assert.Fail($"The project graph does not allow these references:\n{string.Join('\n', wrong)}");
+        if (wrong.Count > 0)
+            Assert.Fail($"The project graph does not allow these references:\n{string.Join('\n', wrong)}");
 
         static bool IsServer(SourceFile file) => file.Project.StartsWith("Server", StringComparison.Ordinal);
     }
 
-    /// <summary>A linked source file is a dependency that the graph does not show. Use a project reference instead.</summary>
+    /// <summary>
+    /// A linked source file is a dependency that the graph does not show. Use a project reference instead.
+    /// </summary>
     [Fact]
     public void Only_the_polyfills_and_the_bug_bank_link_source_files()
     {
-        var linking = Repository.Files(".csproj", ".props", ".targets")
-            .Where(static path => XDocument.Parse(Repository.Read(path)).Descendants("Compile").Attributes("Include").Any());
+        var linking = Repository
+            .Files(".csproj", ".props", ".targets")
+            .Where(static path =>
+                XDocument.Parse(Repository.Read(path)).Descendants("Compile").Attributes("Include").Any()
+            );
 
         Assert.Equal(["src/Net8/Net8.props", "tests/RaftLog.BugBank/BugBank.props"], linking);
     }
@@ -92,15 +142,24 @@ public class ProjectGraphTests
     {
         var solution = Repository.Read("RaftLog.sln").Replace('\\', '/');
 
-        Assert.DoesNotContain(Repository.Files(".csproj"), p => !solution.Contains($"\"{p}\"", StringComparison.Ordinal));
+        Assert.DoesNotContain(Repository.Files(".csproj"), p =>
+            !solution.Contains($"\"{p}\"", StringComparison.Ordinal)
+        );
     }
 
     private static bool IsLibrary(string path) =>
         path.StartsWith("src/", StringComparison.Ordinal)
-        || (path.StartsWith("clients/", StringComparison.Ordinal) && !path.StartsWith("clients/samples/", StringComparison.Ordinal));
+        || (
+            path.StartsWith("clients/", StringComparison.Ordinal)
+            && !path.StartsWith("clients/samples/", StringComparison.Ordinal)
+        );
 
     private static IEnumerable<string> References(string path) =>
-        XDocument.Parse(Repository.Read(path)).Descendants("ProjectReference").Select(r => Name(r.Attribute("Include")!.Value));
+        XDocument
+            .Parse(Repository.Read(path))
+            .Descendants("ProjectReference")
+            .Select(r => Name(r.Attribute("Include")!.Value));
 
-    private static string Name(string path) => Path.GetFileNameWithoutExtension(path.Replace('\\', '/'))["RaftLog.".Length..];
+    private static string Name(string path) =>
+        Path.GetFileNameWithoutExtension(path.Replace('\\', '/'))["RaftLog.".Length..];
 }

@@ -5,7 +5,18 @@ namespace RaftLog.Tidy.Tests;
 /// <summary>The working tree these tests were built from.</summary>
 internal static class Repository
 {
-    private static readonly string[] NotOurs = ["bin", "obj", "node_modules", "dist", ".git", "artifacts", "data", "TestResults", "BenchmarkDotNet.Artifacts"];
+    private static readonly string[] NotOurs =
+    [
+        "bin",
+        "obj",
+        "node_modules",
+        "dist",
+        ".git",
+        "artifacts",
+        "data",
+        "TestResults",
+        "BenchmarkDotNet.Artifacts",
+    ];
 
     internal static string Root { get; } = FindRoot();
 
@@ -22,17 +33,20 @@ internal static class Repository
 
     private static IEnumerable<FileInfo> Walk(DirectoryInfo directory)
     {
-        foreach (var file in directory.EnumerateFiles()) yield return file;
+        foreach (var file in directory.EnumerateFiles())
+            yield return file;
         foreach (var child in directory.EnumerateDirectories().Where(d => !NotOurs.Contains(d.Name)))
         {
-            foreach (var file in Walk(child)) yield return file;
+            foreach (var file in Walk(child))
+                yield return file;
         }
     }
 
     private static string FindRoot([CallerFilePath] string self = "")
     {
         var directory = new FileInfo(self).Directory;
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "RaftLog.sln"))) directory = directory.Parent;
+        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "RaftLog.sln")))
+            directory = directory.Parent;
         return directory?.FullName ?? throw new InvalidOperationException("RaftLog.sln was not found above the tests.");
     }
 }

@@ -1,15 +1,17 @@
 namespace RaftLog.Tidy.Tests;
 
 /// <summary>
-/// A type past 600 lines usually hides a second one. The parts of a partial type (<c>Name.cs</c>,
-/// <c>Name.Part.cs</c>) count together: who changes one of them has the state of all in view. Those that are larger for a reason are listed with their
-/// size; the list may only shrink.
+/// A type past 600 lines usually hides a second one. The parts of a partial type (<c>Name.cs</c>, <c>Name.Part.cs</c>)
+/// count together: who changes one of them has the state of all in view. Those that are larger for a reason are listed
+/// with their size; the list may only shrink.
 /// </summary>
 public class SizeTests
 {
     private const int LinesMax = 600;
 
-    /// <summary>A listed size may be this much above the real one, so that not every shorter line is a change here.</summary>
+    /// <summary>
+    /// A listed size may be this much above the real one, so that not every shorter line is a change here.
+    /// </summary>
     private const int Slack = 50;
 
     private static readonly Dictionary<string, int> LargeTypes = new()
@@ -18,7 +20,8 @@ public class SizeTests
         ["src/RaftLog.Storage/Log/PartitionLog"] = 800,
     };
 
-    private static readonly Dictionary<string, int> Sizes = Repository.Files(".cs")
+    private static readonly Dictionary<string, int> Sizes = Repository
+        .Files(".cs")
         .GroupBy(TypeOf)
         .ToDictionary(parts => parts.Key, parts => parts.Sum(part => Repository.Lines(part).Length));
 
@@ -36,13 +39,19 @@ public class SizeTests
     public void The_list_of_large_types_only_shrinks()
     {
         var stale = LargeTypes
-            .Where(listed => Sizes.GetValueOrDefault(listed.Key) is var lines && (lines <= LinesMax || lines <= listed.Value - Slack))
-            .Select(listed => $"{listed.Key}: the list says {listed.Value} lines, and it has {Sizes.GetValueOrDefault(listed.Key)}");
+            .Where(listed =>
+                Sizes.GetValueOrDefault(listed.Key) is var lines && (lines <= LinesMax || lines <= listed.Value - Slack)
+            )
+            .Select(listed =>
+                $"{listed.Key}: the list says {listed.Value} lines, and it has {Sizes.GetValueOrDefault(listed.Key)}"
+            );
 
         Assert.Empty(stale);
     }
 
-    /// <summary>The file's path up to the first dot of its name, so that <c>Name.Part.cs</c> belongs to <c>Name.cs</c>.</summary>
+    /// <summary>
+    /// The file's path up to the first dot of its name, so that <c>Name.Part.cs</c> belongs to <c>Name.cs</c>.
+    /// </summary>
     private static string TypeOf(string path)
     {
         var name = path.LastIndexOf('/') + 1;

@@ -3,9 +3,9 @@ using System.Text.RegularExpressions;
 namespace RaftLog.Tidy.Tests;
 
 /// <summary>
-/// The types that a C# file declares and uses, found without a compiler. Using directives alone are not enough, because several folders and
-/// projects share a namespace. To avoid false alarms, a name counts only where it must be a type. Extension method calls, qualified names, casts
-/// and code inside interpolated strings are missed.
+/// The types that a C# file declares and uses, found without a compiler. Using directives alone are not enough, because
+/// several folders and projects share a namespace. To avoid false alarms, a name counts only where it must be a type.
+/// Extension method calls, qualified names, casts and code inside interpolated strings are missed.
 /// </summary>
 internal sealed partial class SourceFile
 {
@@ -33,8 +33,13 @@ internal sealed partial class SourceFile
     }
 
     /// <summary>The type references between all files of the product.</summary>
-    internal static IReadOnlyList<TypeUse> ProductUses { get; } = Uses(
-        [.. Repository.Files(".cs").Where(static path => ProductPath().IsMatch(path)).Select(static path => new SourceFile(path, Repository.Read(path)))]);
+    internal static IReadOnlyList<TypeUse> ProductUses { get; } =
+        Uses([
+            .. Repository
+                .Files(".cs")
+                .Where(static path => ProductPath().IsMatch(path))
+                .Select(static path => new SourceFile(path, Repository.Read(path))),
+        ]);
 
     internal string Path { get; }
 
@@ -54,8 +59,12 @@ internal sealed partial class SourceFile
         {
             foreach (var type in file._usedTypes)
             {
-                var candidates = declarations[type].Where(file.HasInScope).DistinctBy(static other => (other.Project, other.Folder)).ToList();
-                if (candidates is [var target]) uses.Add(new TypeUse(file, target, type));
+                var candidates = declarations[type]
+                    .Where(file.HasInScope)
+                    .DistinctBy(static other => (other.Project, other.Folder))
+                    .ToList();
+                if (candidates is [var target])
+                    uses.Add(new TypeUse(file, target, type));
             }
         }
 
@@ -63,7 +72,8 @@ internal sealed partial class SourceFile
     }
 
     private bool HasInScope(SourceFile other) =>
-        _imports.Contains(other._namespace) || $"{_namespace}.".StartsWith($"{other._namespace}.", StringComparison.Ordinal);
+        _imports.Contains(other._namespace)
+        || $"{_namespace}.".StartsWith($"{other._namespace}.", StringComparison.Ordinal);
 
     private static IEnumerable<string> Names(Regex pattern, string code) => pattern.Matches(code).Select(Name);
 
@@ -72,7 +82,9 @@ internal sealed partial class SourceFile
     [GeneratedRegex(@"^(src|clients)/RaftLog\.")]
     private static partial Regex ProductPath();
 
-    [GeneratedRegex("""//.*|/\*(?s:.*?)\*/|"{3}(?s:.*?)"{3}|@\$?"(?:[^"]|"")*"|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""")]
+    [GeneratedRegex(
+        """//.*|/\*(?s:.*?)\*/|"{3}(?s:.*?)"{3}|@\$?"(?:[^"]|"")*"|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'"""
+    )]
     private static partial Regex CommentOrLiteral();
 
     [GeneratedRegex(@"^namespace (?<name>[\w.]+);", RegexOptions.Multiline)]
@@ -84,11 +96,17 @@ internal sealed partial class SourceFile
     [GeneratedRegex(@"^ *(?:[a-z]+ )*(?:class|struct|interface|enum|record) (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
     private static partial Regex TypeDeclaration();
 
-    /// <summary>Matches a name after <c>new</c>, before an angle bracket, or before the identifier that it declares.</summary>
-    [GeneratedRegex(@"(?<![\w.])(?:new (?<name>[A-Z]\w*)|(?<name>[A-Z]\w*)(?=>|<\w|\?? (?!(?:is|as|or|and|with|switch|when|in)\b)\w))")]
+    /// <summary>
+    /// Matches a name after <c>new</c>, before an angle bracket, or before the identifier that it declares.
+    /// </summary>
+    [GeneratedRegex(
+        @"(?<![\w.])(?:new (?<name>[A-Z]\w*)|(?<name>[A-Z]\w*)(?=>|<\w|\?? (?!(?:is|as|or|and|with|switch|when|in)\b)\w))"
+    )]
     private static partial Regex TypePosition();
 
-    /// <summary>Matches a name before a dot, which is a type unless the file declares a <see cref="Member"/> with that name.</summary>
+    /// <summary>
+    /// Matches a name before a dot, which is a type unless the file declares a <see cref="Member"/> with that name.
+    /// </summary>
     [GeneratedRegex(@"(?<![\w.])(?<name>[A-Z]\w*)\.")]
     private static partial Regex Receiver();
 

@@ -8,7 +8,8 @@ public partial class TextTests
     [Fact]
     public void Text_files_end_lines_with_line_feeds_and_the_file_with_one()
     {
-        var wrong = Repository.Files(".cs", ".md", ".sh", ".yaml", ".csproj", ".props", ".js", ".py", ".txt")
+        var wrong = Repository
+            .Files(".cs", ".md", ".sh", ".yaml", ".csproj", ".props", ".js", ".py", ".txt")
             .Where(p => Repository.Read(p) is { Length: > 0 } text && (text.Contains('\r') || !text.EndsWith('\n')));
 
         Assert.Empty(wrong);
@@ -30,8 +31,11 @@ public partial class TextTests
     [Fact]
     public void No_text_names_a_path_of_one_machine()
     {
-        var wrong = Repository.Files(".cs", ".md", ".sh", ".yaml", ".csproj", ".props", ".js", ".py", "run")
-            .Where(p => !p.EndsWith("TextTests.cs", StringComparison.Ordinal) && MachinePath().IsMatch(Repository.Read(p)));
+        var wrong = Repository
+            .Files(".cs", ".md", ".sh", ".yaml", ".csproj", ".props", ".js", ".py", "run")
+            .Where(p =>
+                !p.EndsWith("TextTests.cs", StringComparison.Ordinal) && MachinePath().IsMatch(Repository.Read(p))
+            );
 
         Assert.Empty(wrong);
     }
@@ -39,7 +43,8 @@ public partial class TextTests
     [Fact]
     public void A_todo_names_a_condition_and_nothing_waits_to_be_fixed()
     {
-        var wrong = Repository.Files(".cs")
+        var wrong = Repository
+            .Files(".cs")
             .Where(p => !p.EndsWith("TextTests.cs", StringComparison.Ordinal))
             .Where(p => Unfinished().IsMatch(Repository.Read(p)));
 
@@ -57,7 +62,8 @@ public partial class TextTests
             {
                 var named = match.Groups[1].Value.TrimEnd('/', '.');
                 var candidates = new[] { named, Path.Combine(folder, named) };
-                if (!candidates.Any(c => Path.Exists(Path.Combine(Repository.Root, c)))) missing.Add($"{document}: {named}");
+                if (!candidates.Any(c => Path.Exists(Path.Combine(Repository.Root, c))))
+                    missing.Add($"{document}: {named}");
             }
         }
 
@@ -70,9 +76,13 @@ public partial class TextTests
         var broken =
             from document in Repository.Files(".md")
             from link in RelativeLink().Matches(Repository.Read(document))
-            let file = link.Groups["file"].Success ? Path.Combine(Path.GetDirectoryName(document)!, link.Groups["file"].Value) : document
+            let file = link.Groups["file"].Success
+                ? Path.Combine(Path.GetDirectoryName(document)!, link.Groups["file"].Value)
+                : document
             let anchor = link.Groups["anchor"]
-            where !Path.Exists(Path.Combine(Repository.Root, file)) || (anchor.Success && !AnchorsOf(file).Contains(anchor.Value))
+            where
+                !Path.Exists(Path.Combine(Repository.Root, file))
+                || (anchor.Success && !AnchorsOf(file).Contains(anchor.Value))
             select $"{document}: {link.Value}";
 
         Assert.Empty(broken);
@@ -81,9 +91,12 @@ public partial class TextTests
     [Fact]
     public void Tests_do_not_sleep()
     {
-        var wrong = Repository.Files(".cs")
-            .Where(p => p.StartsWith("tests/", StringComparison.Ordinal) && !p.EndsWith("TextTests.cs", StringComparison.Ordinal))
-
+        var wrong = Repository
+            .Files(".cs")
+            .Where(p =>
+                p.StartsWith("tests/", StringComparison.Ordinal)
+                && !p.EndsWith("TextTests.cs", StringComparison.Ordinal)
+            )
             // The process suites pace loads, and look at programs that cannot tell them anything: in one place.
             .Where(p => p != "tests/RaftLog.Chaos/Polling.cs")
             .Where(p => Sleeping().IsMatch(Repository.Read(p)));

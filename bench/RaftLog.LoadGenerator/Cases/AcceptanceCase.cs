@@ -6,4 +6,10 @@ namespace RaftLog.LoadGenerator.Cases;
 /// <param name="Ours">Our side.</param>
 /// <param name="Theirs">What we are compared with.</param>
 /// <param name="Criteria">What is compared.</param>
-internal sealed record AcceptanceCase(string Key, string Title, Contender Ours, Contender Theirs, params Criterion[] Criteria);
+internal sealed record AcceptanceCase(
+    string Key,
+    string Title,
+    Contender Ours,
+    Contender Theirs,
+    params Criterion[] Criteria
+);

@@ -4,7 +4,8 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Cases;
 
 /// <summary>
-/// The compared cases with their bounds. A "must" lies beyond the worst round against a warm rival, so missing it means a regression.
+/// The compared cases with their bounds. A "must" lies beyond the worst round against a warm rival, so missing it means
+/// a regression.
 /// </summary>
 internal static class AcceptanceTable
 {
@@ -21,64 +22,197 @@ internal static class AcceptanceTable
     /// <param name="warmUp">Of the same work before it.</param>
     internal static IReadOnlyList<AcceptanceCase> Cases(TimeSpan duration, TimeSpan warmUp)
     {
-        var bulk = new Workload { Driver = Driver.Client, Duration = duration, WarmUp = warmUp };
-        var one = new Workload { Driver = Driver.OneInFlight, Partitions = 1, Duration = duration, WarmUp = warmUp };
-        var open = new Workload { Driver = Driver.OpenLoop, Duration = duration, WarmUp = warmUp };
+        var bulk = new Workload
+        {
+            Driver = Driver.Client,
+            Duration = duration,
+            WarmUp = warmUp,
+        };
+        var one = new Workload
+        {
+            Driver = Driver.OneInFlight,
+            Partitions = 1,
+            Duration = duration,
+            WarmUp = warmUp,
+        };
+        var open = new Workload
+        {
+            Driver = Driver.OpenLoop,
+            Duration = duration,
+            WarmUp = warmUp,
+        };
         var small = bulk with { RecordBytes = 100, BytesMax = 512 << 20 };
-        var catchUp = new Workload { Driver = Driver.CatchUp, Duration = duration, WarmUp = warmUp };
-        var transactions = new Workload { Driver = Driver.Transactions, Partitions = 5, Duration = duration, WarmUp = warmUp };
+        var catchUp = new Workload
+        {
+            Driver = Driver.CatchUp,
+            Duration = duration,
+            WarmUp = warmUp,
+        };
+        var transactions = new Workload
+        {
+            Driver = Driver.Transactions,
+            Partitions = 5,
+            Duration = duration,
+            WarmUp = warmUp,
+        };
         var failover = open with { Driver = Driver.Failover, RatePerSecond = 200 };
         return
         [
-            new("bulk", "1 KiB, 16 partitions, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(bulk)), new(Kafka3, bulk),
-                Criterion.Throughput(0.8, 1.3), Criterion.CpuPerGigabyte(0.8, 0.4), Criterion.Memory(0.2, 0.1)),
-            new("memory-16", "1 KiB, 16 partitions, quorum-memory / Kafka as shipped", new(RaftLog3, InMemory(bulk)), new(Kafka3, bulk),
-                Criterion.Throughput(1.1, 2), Criterion.CpuPerGigabyte(0.8, 0.4)),
-            new("small", "100 B, 16 partitions, quorum-memory / Kafka as shipped", new(RaftLog3, InMemory(small)), new(Kafka3, small),
-                Criterion.Rate(1.2, 2), Criterion.CpuPerRecord(0.7, 0.35)),
-            new("unbatched", "1 KiB unbatched at 1,000/s, end to end, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(open)), new(Kafka3, open),
-                Criterion.P50(0.2, 0.05), Criterion.P99(0.25, 0.03), Criterion.CpuPerRecord(0.65, 0.3)),
-            new("one", "one in flight, fsynced / Kafka with flush.messages=1", new(RaftLog3, Fsynced(one)), new(Kafka3, Flushing(one)),
-                Criterion.Rate(2.3, 4), Criterion.P99(0.65, 0.3)),
-            new("one-nats", "one in flight, quorum-memory / NATS JetStream, synchronous", new(RaftLog3, InMemory(one)), new(Nats3, one),
-                Criterion.Rate(1, 1.5)),
-            new("one-nats-always", "one in flight, fsynced / NATS JetStream that always syncs", new(RaftLog3, Fsynced(one)), new(NatsAlways3, one),
-                Criterion.Rate(1.3, 2)),
+            new(
+                "bulk",
+                "1 KiB, 16 partitions, fsynced / Kafka as shipped",
+                new(RaftLog3, Fsynced(bulk)),
+                new(Kafka3, bulk),
+                Criterion.Throughput(0.8, 1.3),
+                Criterion.CpuPerGigabyte(0.8, 0.4),
+                Criterion.Memory(0.2, 0.1)
+            ),
+            new(
+                "memory-16",
+                "1 KiB, 16 partitions, quorum-memory / Kafka as shipped",
+                new(RaftLog3, InMemory(bulk)),
+                new(Kafka3, bulk),
+                Criterion.Throughput(1.1, 2),
+                Criterion.CpuPerGigabyte(0.8, 0.4)
+            ),
+            new(
+                "small",
+                "100 B, 16 partitions, quorum-memory / Kafka as shipped",
+                new(RaftLog3, InMemory(small)),
+                new(Kafka3, small),
+                Criterion.Rate(1.2, 2),
+                Criterion.CpuPerRecord(0.7, 0.35)
+            ),
+            new(
+                "unbatched",
+                "1 KiB unbatched at 1,000/s, end to end, fsynced / Kafka as shipped",
+                new(RaftLog3, Fsynced(open)),
+                new(Kafka3, open),
+                Criterion.P50(0.2, 0.05),
+                Criterion.P99(0.25, 0.03),
+                Criterion.CpuPerRecord(0.65, 0.3)
+            ),
+            new(
+                "one",
+                "one in flight, fsynced / Kafka with flush.messages=1",
+                new(RaftLog3, Fsynced(one)),
+                new(Kafka3, Flushing(one)),
+                Criterion.Rate(2.3, 4),
+                Criterion.P99(0.65, 0.3)
+            ),
+            new(
+                "one-nats",
+                "one in flight, quorum-memory / NATS JetStream, synchronous",
+                new(RaftLog3, InMemory(one)),
+                new(Nats3, one),
+                Criterion.Rate(1, 1.5)
+            ),
+            new(
+                "one-nats-always",
+                "one in flight, fsynced / NATS JetStream that always syncs",
+                new(RaftLog3, Fsynced(one)),
+                new(NatsAlways3, one),
+                Criterion.Rate(1.3, 2)
+            ),
             Transactions("txn-20", transactions with { Producers = 20 }),
             Transactions("txn-20-v1", transactions with { Producers = 20, TransactionProtocol = 1 }),
-            new("failover", "kill -9 of one broker, end to end, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(failover)), new(Kafka3, failover),
-                Criterion.Outage(0.15, 0.05)),
-            new("catch-up", "consumer catching up from the page cache / Kafka", new(RaftLog3, catchUp), new(Kafka3, catchUp),
-                Criterion.Throughput(0.9, 1.3), Criterion.CpuPerGigabyte(1.8, 1)),
-            new("tls", "over TLS: 1 KiB, 16 partitions, fsynced / Kafka as shipped", new(SecureRaftLog3, Fsynced(bulk)), new(SecureKafka3, bulk),
-                Criterion.Throughput(0.8, 1.5), Criterion.CpuPerGigabyte(0.9, 0.5)),
-            new("tls-catch-up", "over TLS: consumer catching up from the page cache / Kafka", new(SecureRaftLog3, catchUp), new(SecureKafka3, catchUp),
-                Criterion.Throughput(1.1, 2), Criterion.CpuPerGigabyte(0.9, 0.5)),
-            new("tls-cost", "1 KiB, 16 partitions, fsynced: over TLS / without", new(SecureRaftLog3, Fsynced(bulk)), new(RaftLog3, Fsynced(bulk)),
-                Criterion.Throughput(0.5, 0.8), Criterion.CpuPerGigabyte(2, 1.3)),
+            new(
+                "failover",
+                "kill -9 of one broker, end to end, fsynced / Kafka as shipped",
+                new(RaftLog3, Fsynced(failover)),
+                new(Kafka3, failover),
+                Criterion.Outage(0.15, 0.05)
+            ),
+            new(
+                "catch-up",
+                "consumer catching up from the page cache / Kafka",
+                new(RaftLog3, catchUp),
+                new(Kafka3, catchUp),
+                Criterion.Throughput(0.9, 1.3),
+                Criterion.CpuPerGigabyte(1.8, 1)
+            ),
+            new(
+                "tls",
+                "over TLS: 1 KiB, 16 partitions, fsynced / Kafka as shipped",
+                new(SecureRaftLog3, Fsynced(bulk)),
+                new(SecureKafka3, bulk),
+                Criterion.Throughput(0.8, 1.5),
+                Criterion.CpuPerGigabyte(0.9, 0.5)
+            ),
+            new(
+                "tls-catch-up",
+                "over TLS: consumer catching up from the page cache / Kafka",
+                new(SecureRaftLog3, catchUp),
+                new(SecureKafka3, catchUp),
+                Criterion.Throughput(1.1, 2),
+                Criterion.CpuPerGigabyte(0.9, 0.5)
+            ),
+            new(
+                "tls-cost",
+                "1 KiB, 16 partitions, fsynced: over TLS / without",
+                new(SecureRaftLog3, Fsynced(bulk)),
+                new(RaftLog3, Fsynced(bulk)),
+                Criterion.Throughput(0.5, 0.8),
+                Criterion.CpuPerGigabyte(2, 1.3)
+            ),
             Raft("raft-128", 128, duration),
             Raft("raft-1k", 1024, duration),
         ];
     }
 
     /// <summary>Acknowledged when a majority has synced: our default, said so that the table says it.</summary>
-    internal static Workload Fsynced(Workload workload) => workload with { Level = "fsynced", Configs = Config("raftlog.durability", "quorum-fsync") };
+    internal static Workload Fsynced(Workload workload) =>
+        workload with
+        {
+            Level = "fsynced",
+            Configs = Config("raftlog.durability", "quorum-fsync"),
+        };
 
     /// <summary>Acknowledged when a majority has it in memory: what Kafka does as shipped.</summary>
-    internal static Workload InMemory(Workload workload) => workload with { Level = "quorum-memory", Configs = Config("raftlog.durability", "quorum-memory") };
+    internal static Workload InMemory(Workload workload) =>
+        workload with
+        {
+            Level = "quorum-memory",
+            Configs = Config("raftlog.durability", "quorum-memory"),
+        };
 
     /// <summary>Kafka syncing after each batch.</summary>
-    internal static Workload Flushing(Workload workload) => workload with { Level = "flush.messages=1", Configs = Config("flush.messages", "1") };
+    internal static Workload Flushing(Workload workload) =>
+        workload with
+        {
+            Level = "flush.messages=1",
+            Configs = Config("flush.messages", "1"),
+        };
 
     private static AcceptanceCase Transactions(string key, Workload workload) =>
-        new(key, $"{workload.Family}, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(workload)), new(Kafka3, workload),
-            Criterion.Commits(1.9, 4), Criterion.P99(0.55, 0.2));
+        new(
+            key,
+            $"{workload.Family}, fsynced / Kafka as shipped",
+            new(RaftLog3, Fsynced(workload)),
+            new(Kafka3, workload),
+            Criterion.Commits(1.9, 4),
+            Criterion.P99(0.55, 0.2)
+        );
 
     private static AcceptanceCase Raft(string key, int bytes, TimeSpan duration)
     {
-        var workload = new Workload { Driver = Driver.Entries, RecordBytes = bytes, Partitions = 1, InFlight = 1024, Level = "synced", Duration = duration };
-        return new(key, $"Raft layer, 3 replicas, synced, {bytes} B, 1,024 outstanding / SOFAJRaft", new(RaftLayer3, workload), new(SofaJRaft3, workload),
-            Criterion.Rate(1.5, 3), Criterion.CpuPerRecord(0.6, 0.25));
+        var workload = new Workload
+        {
+            Driver = Driver.Entries,
+            RecordBytes = bytes,
+            Partitions = 1,
+            InFlight = 1024,
+            Level = "synced",
+            Duration = duration,
+        };
+        return new(
+            key,
+            $"Raft layer, 3 replicas, synced, {bytes} B, 1,024 outstanding / SOFAJRaft",
+            new(RaftLayer3, workload),
+            new(SofaJRaft3, workload),
+            Criterion.Rate(1.5, 3),
+            Criterion.CpuPerRecord(0.6, 0.25)
+        );
     }
 
     private static Dictionary<string, string> Config(string key, string value) => new() { [key] = value };

@@ -4,8 +4,8 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Cases;
 
 /// <summary>
-/// How near the broker comes to what the machine allows: a prototype that receives, compares CRCs, appends to growing files, replicates and
-/// acknowledges, and nothing else. Batches of 16 KiB, 8 connections with 4 requests under way.
+/// How near the broker comes to what the machine allows: a prototype that receives, compares CRCs, appends to growing
+/// files, replicates and acknowledges, and nothing else. Batches of 16 KiB, 8 connections with 4 requests under way.
 /// </summary>
 /// <param name="Title">What both do.</param>
 /// <param name="Ours">The broker.</param>
@@ -17,15 +17,26 @@ internal sealed record Ceiling(string Title, Contender Ours, Contender Prototype
 
     internal static IReadOnlyList<Ceiling> All(TimeSpan duration, TimeSpan warmUp)
     {
-        var raw = new Workload { Driver = Driver.Raw, BatchBytes = 16 << 10, Duration = duration, WarmUp = warmUp };
+        var raw = new Workload
+        {
+            Driver = Driver.Raw,
+            BatchBytes = 16 << 10,
+            Duration = duration,
+            WarmUp = warmUp,
+        };
         return
         [
             new("1 broker, page cache", Ours(1, AcceptanceTable.InMemory(raw)), Prototype(SystemKind.Prototype, 1)),
             new("3 brokers, page cache", Ours(3, AcceptanceTable.InMemory(raw)), Prototype(SystemKind.Prototype, 3)),
-            new("3 brokers, fdatasync", Ours(3, AcceptanceTable.Fsynced(raw)), Prototype(SystemKind.PrototypeSynced, 3)),
+            new(
+                "3 brokers, fdatasync",
+                Ours(3, AcceptanceTable.Fsynced(raw)),
+                Prototype(SystemKind.PrototypeSynced, 3)
+            ),
         ];
 
-        static Contender Ours(int brokers, Workload workload) => new(new SystemSpec(SystemKind.RaftLog, brokers), workload);
+        static Contender Ours(int brokers, Workload workload) =>
+            new(new SystemSpec(SystemKind.RaftLog, brokers), workload);
 
         Contender Prototype(SystemKind kind, int brokers) => new(new SystemSpec(kind, brokers), raw);
     }

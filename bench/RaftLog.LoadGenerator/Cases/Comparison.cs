@@ -7,8 +7,8 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Cases;
 
 /// <summary>
-/// Runs matchups one after the other. A JVM rival is first warmed up with the matchup's own workload, and keeps running through all
-/// matchups that use it, because a restart would discard its compiled code.
+/// Runs matchups one after the other. A JVM rival is first warmed up with the matchup's own workload, and keeps running
+/// through all matchups that use it, because a restart would discard its compiled code.
 /// </summary>
 /// <param name="paths">The locations of the systems.</param>
 /// <param name="results">Receives every measurement, warm-up curve and failure.</param>
@@ -25,18 +25,23 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         foreach (var sameRival in matchups.Where(IsInstalled).GroupBy(static matchup => matchup.Rival.System))
         {
             // A failover restarts a broker, whose JVM is cold afterwards.
-            foreach (var matchup in sameRival.OrderBy(static matchup => matchup.Rival.Workload.Driver == Driver.Failover)) await TryRunAsync(matchup);
+            foreach (
+                var matchup in sameRival.OrderBy(static matchup => matchup.Rival.Workload.Driver == Driver.Failover)
+            )
+                await TryRunAsync(matchup);
             await StopAllAsync();
         }
     }
 
-    private static void Log(FormattableString line) => Console.WriteLine($"{DateTime.Now:HH:mm:ss} {line.ToString(CultureInfo.InvariantCulture)}");
+    private static void Log(FormattableString line) =>
+        Console.WriteLine($"{DateTime.Now:HH:mm:ss} {line.ToString(CultureInfo.InvariantCulture)}");
 
     private bool IsInstalled(Matchup matchup)
     {
         foreach (var contender in matchup.Order(round: 1))
         {
-            if (paths.Has(contender.System.Kind, out var help)) continue;
+            if (paths.Has(contender.System.Kind, out var help))
+                continue;
             Log($"Skipping {matchup.Rival}. {help}");
             return false;
         }
@@ -50,7 +55,8 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         {
             await RunAsync(matchup);
         }
-#pragma warning disable CA1031 // A failure of any client or broker is reported, and must not cost the remaining matchups.
+        // A failure of any client or broker is reported, and must not cost the remaining matchups.
+#pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -71,7 +77,9 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
             {
                 var m = await MeasureAsync(contender, round).WaitAsync(RunTimeout + contender.Workload.Duration);
                 results.Add(m with { Matchup = matchup.Rival.ToString() });
-                Log($"round {round}, {contender}: {m.MegabytesPerSecond:F1} MB/s, {m.RecordsPerSecond:F0} records/s, p99 {m.Latency?.P99Ms:F2} ms, {m.CpuSecondsPerGigabyte:F2} CPU s/GB, peak {m.PeakBytes / 1e6:F0} MB, fdatasync {m.ControlMs:F2} ms");
+                Log(
+                    $"round {round}, {contender}: {m.MegabytesPerSecond:F1} MB/s, {m.RecordsPerSecond:F0} records/s, p99 {m.Latency?.P99Ms:F2} ms, {m.CpuSecondsPerGigabyte:F2} CPU s/GB, peak {m.PeakBytes / 1e6:F0} MB, fdatasync {m.ControlMs:F2} ms"
+                );
             }
         }
     }
@@ -80,15 +88,19 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
     private async Task<Contender> WarmUpAsync(Contender rival)
     {
         var (spec, workload) = rival;
-        if (spec.Kind is not (SystemKind.Kafka or SystemKind.SofaJRaft) || workload.Driver == Driver.Idle) return rival;
+        if (spec.Kind is not (SystemKind.Kafka or SystemKind.SofaJRaft) || workload.Driver == Driver.Idle)
+            return rival;
 
         Log($"Warming up {rival}");
         var curve = new WarmUpCurve(rival.ToString());
         results.Add(curve);
-        if (spec.Kind == SystemKind.SofaJRaft) return rival with { Workload = await LayerBench.WarmUpAsync(curve, spec, paths, workload) };
+        if (spec.Kind == SystemKind.SofaJRaft)
+            return rival with { Workload = await LayerBench.WarmUpAsync(curve, spec, paths, workload) };
 
         var system = await GetOrStartAsync(spec);
-        await curve.RunUntilStableAsync(samplesCompared: 2, () => LoadRun.SampleAsync(system, workload).WaitAsync(RunTimeout));
+        await curve.RunUntilStableAsync(samplesCompared: 2, () =>
+            LoadRun.SampleAsync(system, workload).WaitAsync(RunTimeout)
+        );
         return rival;
     }
 
@@ -99,16 +111,23 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         {
             SystemKind.Nats or SystemKind.NatsAlways => await NatsBench.RunAsync(spec, paths, workload, round),
             SystemKind.RaftLayer or SystemKind.SofaJRaft => await LayerBench.RunAsync(spec, paths, workload, round),
-            _ when workload.Driver == Driver.Failover => await FailoverRun.RunAsync(await GetOrStartAsync(spec), spec, workload, round),
+            _ when workload.Driver == Driver.Failover => await FailoverRun.RunAsync(
+                await GetOrStartAsync(spec),
+                spec,
+                workload,
+                round
+            ),
             _ => await LoadRun.RunAsync(await GetOrStartAsync(spec), spec, workload, round, paths.Work, profiles),
         };
     }
 
-    private async Task<ServerCluster> GetOrStartAsync(SystemSpec spec) => _running.GetValueOrDefault(spec) ?? (_running[spec] = await paths.StartAsync(spec));
+    private async Task<ServerCluster> GetOrStartAsync(SystemSpec spec) =>
+        _running.GetValueOrDefault(spec) ?? (_running[spec] = await paths.StartAsync(spec));
 
     private async Task StopAllAsync()
     {
-        foreach (var system in _running.Values) await system.DisposeAsync();
+        foreach (var system in _running.Values)
+            await system.DisposeAsync();
         _running.Clear();
     }
 }

@@ -9,7 +9,10 @@ namespace RaftLog.LoadGenerator.Cases;
 /// <param name="Workload">What.</param>
 internal sealed record Contender(SystemSpec System, Workload Workload)
 {
-    internal bool Made(Measurement measurement) => measurement.System == System && measurement.Family == Workload.Family && measurement.Promise == Workload.Promise;
+    internal bool Made(Measurement measurement) =>
+        measurement.System == System
+        && measurement.Family == Workload.Family
+        && measurement.Promise == Workload.Promise;
 
     /// <inheritdoc/>
     public override string ToString() => $"{System}: {Workload.Name}";

@@ -18,35 +18,91 @@ internal static class Matrix
             foreach (var kind in (SystemKind[])[SystemKind.RaftLog, SystemKind.Kafka])
             {
                 var system = new SystemSpec(kind, brokers);
-                foreach (var workload in Workloads(duration, warmUp, brokers)) foreach (var level in Levels(kind, workload)) yield return new Contender(system, level);
+                foreach (var workload in Workloads(duration, warmUp, brokers))
+                foreach (var level in Levels(kind, workload))
+                    yield return new Contender(system, level);
             }
         }
     }
 
     private static IEnumerable<Workload> Workloads(TimeSpan duration, TimeSpan warmUp, int brokers)
     {
-        var client = new Workload { Driver = Driver.Client, Duration = duration, WarmUp = warmUp };
+        var client = new Workload
+        {
+            Driver = Driver.Client,
+            Duration = duration,
+            WarmUp = warmUp,
+        };
         foreach (var bytes in RecordSizes)
         {
             foreach (var partitions in PartitionCounts)
             {
-                var sized = client with { RecordBytes = bytes, Partitions = partitions, BytesMax = bytes < 1024 ? 512 << 20 : client.BytesMax };
+                var sized = client with
+                {
+                    RecordBytes = bytes,
+                    Partitions = partitions,
+                    BytesMax = bytes < 1024 ? 512 << 20 : client.BytesMax,
+                };
                 yield return sized;
-                foreach (var batch in BatchSizes) yield return sized with { Driver = Driver.Raw, BatchBytes = batch };
+                foreach (var batch in BatchSizes)
+                    yield return sized with
+                    {
+                        Driver = Driver.Raw,
+                        BatchBytes = batch,
+                    };
             }
         }
 
-        foreach (var linger in Lingers) yield return client with { LingerMs = linger, BatchBytes = 16 << 10 };
-        yield return client with { Driver = Driver.OpenLoop };
-        yield return client with { Driver = Driver.OneInFlight, Partitions = 1 };
-        yield return client with { Driver = Driver.CatchUp };
+        foreach (var linger in Lingers)
+            yield return client with
+            {
+                LingerMs = linger,
+                BatchBytes = 16 << 10,
+            };
+        yield return client with
+        {
+            Driver = Driver.OpenLoop,
+        };
+        yield return client with
+        {
+            Driver = Driver.OneInFlight,
+            Partitions = 1,
+        };
+        yield return client with
+        {
+            Driver = Driver.CatchUp,
+        };
         var steady = client with { Driver = Driver.FanOut, RatePerSecond = 30_000 };
-        foreach (var batch in BatchSizes) yield return steady with { BatchBytes = batch };
-        yield return steady with { BatchBytes = BatchSizes[0], Consumers = 5 };
-        if (brokers == 1) yield break;
-        foreach (var protocol in (int[])[2, 1]) yield return client with { Driver = Driver.Transactions, Partitions = 5, TransactionProtocol = protocol };
-        yield return client with { Driver = Driver.Idle, Partitions = 1000 };
-        yield return client with { Driver = Driver.Raw, BatchBytes = 16 << 10, Partitions = 1000 };
+        foreach (var batch in BatchSizes)
+            yield return steady with
+            {
+                BatchBytes = batch,
+            };
+        yield return steady with
+        {
+            BatchBytes = BatchSizes[0],
+            Consumers = 5,
+        };
+        if (brokers == 1)
+            yield break;
+        foreach (var protocol in (int[])[2, 1])
+            yield return client with
+            {
+                Driver = Driver.Transactions,
+                Partitions = 5,
+                TransactionProtocol = protocol,
+            };
+        yield return client with
+        {
+            Driver = Driver.Idle,
+            Partitions = 1000,
+        };
+        yield return client with
+        {
+            Driver = Driver.Raw,
+            BatchBytes = 16 << 10,
+            Partitions = 1000,
+        };
     }
 
     private static IEnumerable<Workload> Levels(SystemKind kind, Workload workload)
@@ -68,6 +124,10 @@ internal static class Matrix
             yield return AcceptanceTable.Flushing(workload);
         }
 
-        if (workload.Driver == Driver.Raw) yield return workload with { Acks = 1 };
+        if (workload.Driver == Driver.Raw)
+            yield return workload with
+            {
+                Acks = 1,
+            };
     }
 }

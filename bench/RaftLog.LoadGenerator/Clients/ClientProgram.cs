@@ -5,7 +5,9 @@ using RaftLog.LoadGenerator.Wire;
 
 namespace RaftLog.LoadGenerator.Clients;
 
-/// <summary>RaftLog.Client beside Confluent.Kafka: the same loads in turn, with the same settings, at one broker of ours.</summary>
+/// <summary>
+/// RaftLog.Client beside Confluent.Kafka: the same loads in turn, with the same settings, at one broker of ours.
+/// </summary>
 internal static class ClientProgram
 {
     private const int Partitions = 4;
@@ -28,7 +30,9 @@ internal static class ClientProgram
         var chosen = Array.FindAll(Loads, load => load.Name.Contains(only, StringComparison.Ordinal));
         if (chosen.Length == 0)
         {
-            Console.Error.WriteLine($"No load has '{only}' in its name. There are: {string.Join("; ", Loads.Select(static load => load.Name))}.");
+            Console.Error.WriteLine(
+                $"No load has '{only}' in its name. There are: {string.Join("; ", Loads.Select(static load => load.Name))}."
+            );
             return 2;
         }
 
@@ -36,9 +40,12 @@ internal static class ClientProgram
         try
         {
             await using var cluster = await RaftLogCluster.StartAsync(executable, 1, work);
-            Console.WriteLine("| | records/s | client CPU us/record | allocated B/record | p50, p99 us | of Confluent.Kafka's: throughput | CPU |");
+            Console.WriteLine(
+                "| | records/s | client CPU us/record | allocated B/record | p50, p99 us | of Confluent.Kafka's: throughput | CPU |"
+            );
             Console.WriteLine("|---|---|---|---|---|---|---|");
-            foreach (var load in chosen) await CompareAsync(load);
+            foreach (var load in chosen)
+                await CompareAsync(load);
             return 0;
 
             async Task CompareAsync(Load load)
@@ -47,17 +54,29 @@ internal static class ClientProgram
                 for (var round = 0; round < rounds; round++)
                 {
                     // Each goes first as often as the other.
-                    foreach (var client in round % 2 == 0 ? Clients : Clients.Reverse()) runs[client].Add(await RunAsync(load, client));
+                    foreach (var client in round % 2 == 0 ? Clients : Clients.Reverse())
+                        runs[client].Add(await RunAsync(load, client));
                 }
 
-                foreach (var client in Clients) Console.WriteLine(Row($"{load.Name}, {client}", runs[client], runs[Clients[1]]));
+                foreach (var client in Clients)
+                    Console.WriteLine(Row($"{load.Name}, {client}", runs[client], runs[Clients[1]]));
             }
 
             async Task<ClientRun> RunAsync(Load load, string client)
             {
-                using var topic = await Topic.CreateAsync(cluster.Bootstrap, new TopicOptions(Partitions, new Dictionary<string, string>()));
+                using var topic = await Topic.CreateAsync(
+                    cluster.Bootstrap,
+                    new TopicOptions(Partitions, new Dictionary<string, string>())
+                );
                 int[] numbers = [Partitions, load.RecordBytes, seconds, load.LingerMs];
-                string[] words = [client, load.Kind, cluster.Bootstrap, topic.Name, .. numbers.Select(static n => n.ToString(CultureInfo.InvariantCulture))];
+                string[] words =
+                [
+                    client,
+                    load.Kind,
+                    cluster.Bootstrap,
+                    topic.Name,
+                    .. numbers.Select(static n => n.ToString(CultureInfo.InvariantCulture)),
+                ];
                 return await ClientRun.StartAsync(loads, words);
             }
         }
@@ -69,12 +88,18 @@ internal static class ClientProgram
 
     private static string Row(string name, List<ClientRun> runs, List<ClientRun> others)
     {
-        var throughput = Median(runs, static run => run.RecordsPerSecond) / Median(others, static run => run.RecordsPerSecond);
-        var cpu = Median(runs, static run => run.CpuMicrosecondsPerRecord) / Median(others, static run => run.CpuMicrosecondsPerRecord);
-        var latency = double.IsNaN(runs[0].P50) ? "" : $"{Of(runs, static run => run.P50)}, {Of(runs, static run => run.P99)}";
+        var throughput =
+            Median(runs, static run => run.RecordsPerSecond) / Median(others, static run => run.RecordsPerSecond);
+        var cpu =
+            Median(runs, static run => run.CpuMicrosecondsPerRecord)
+            / Median(others, static run => run.CpuMicrosecondsPerRecord);
+        var latency = double.IsNaN(runs[0].P50)
+            ? ""
+            : $"{Of(runs, static run => run.P50)}, {Of(runs, static run => run.P99)}";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"| {name} | {Of(runs, static run => run.RecordsPerSecond)} | {Of(runs, static run => run.CpuMicrosecondsPerRecord)} | {Of(runs, static run => run.BytesPerRecord)} | {latency} | {throughput:F2} | {cpu:F2} |");
+            $"| {name} | {Of(runs, static run => run.RecordsPerSecond)} | {Of(runs, static run => run.CpuMicrosecondsPerRecord)} | {Of(runs, static run => run.BytesPerRecord)} | {latency} | {throughput:F2} | {cpu:F2} |"
+        );
     }
 
     private static Spread Of(List<ClientRun> runs, Func<ClientRun, double> figure) => Spread.Of(runs.Select(figure));

@@ -4,7 +4,13 @@ using System.Globalization;
 namespace RaftLog.LoadGenerator.Clients;
 
 /// <summary>What one load cost one client.</summary>
-internal sealed record ClientRun(double RecordsPerSecond, double CpuMicrosecondsPerRecord, double BytesPerRecord, double P50, double P99)
+internal sealed record ClientRun(
+    double RecordsPerSecond,
+    double CpuMicrosecondsPerRecord,
+    double BytesPerRecord,
+    double P50,
+    double P99
+)
 {
     /// <summary>Runs the load in a process of its own.</summary>
     internal static async Task<ClientRun> StartAsync(string loads, IEnumerable<string> arguments)
@@ -12,11 +18,19 @@ internal sealed record ClientRun(double RecordsPerSecond, double CpuMicroseconds
         using var process = Process.Start(new ProcessStartInfo(loads, arguments) { RedirectStandardOutput = true })!;
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        if (process.ExitCode != 0) throw new IOException($"{string.Join(' ', arguments)} ended with {process.ExitCode}.");
-        var figures = Array.ConvertAll(output.TrimEnd().Split('\n')[^1].Split(' '), static word => double.Parse(word, CultureInfo.InvariantCulture));
+        if (process.ExitCode != 0)
+            throw new IOException($"{string.Join(' ', arguments)} ended with {process.ExitCode}.");
+        var figures = Array.ConvertAll(output.TrimEnd().Split('\n')[^1].Split(' '), static word =>
+            double.Parse(word, CultureInfo.InvariantCulture)
+        );
         var records = figures[0];
         var hasLatency = figures.Length > 4;
         return new ClientRun(
-            records / figures[1], figures[2] * 1e6 / records, figures[3] / records, hasLatency ? figures[4] : double.NaN, hasLatency ? figures[5] : double.NaN);
+            records / figures[1],
+            figures[2] * 1e6 / records,
+            figures[3] / records,
+            hasLatency ? figures[4] : double.NaN,
+            hasLatency ? figures[5] : double.NaN
+        );
     }
 }

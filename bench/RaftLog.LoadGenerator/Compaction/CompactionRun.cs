@@ -12,10 +12,13 @@ using KafkaPartition = Confluent.Kafka.TopicPartition;
 
 namespace RaftLog.LoadGenerator.Compaction;
 
-/// <summary>Fills one partition, has it compacted, and reads back what is left. Asks nothing of a system but Kafka's protocol.</summary>
+/// <summary>
+/// Fills one partition, has it compacted, and reads back what is left. Asks nothing of a system but Kafka's protocol.
+/// </summary>
 /// <remarks>
-/// Three records follow the load. The first two have one key and a later timestamp than the load; the third is later by more than
-/// <c>segment.ms</c>, and so closes their segment. Cleaners work from the oldest record on: when the first of the three is gone, all is done.
+/// Three records follow the load. The first two have one key and a later timestamp than the load; the third is later by
+/// more than <c>segment.ms</c>, and so closes their segment. Cleaners work from the oldest record on: when the first of
+/// the three is gone, all is done.
 /// </remarks>
 internal sealed class CompactionRun(ISystemUnderTest system, int records, int keys, CompressionCodec codec)
 {
@@ -31,7 +34,10 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
 
     internal async Task<(CpuSample Sample, long PeakBytes)> MeasureAsync()
     {
-        using var topic = await Topic.CreateAsync(system.Bootstrap, new TopicOptions(1, new Dictionary<string, string> { ["segment.ms"] = "3600000" }));
+        using var topic = await Topic.CreateAsync(
+            system.Bootstrap,
+            new TopicOptions(1, new Dictionary<string, string> { ["segment.ms"] = "3600000" })
+        );
         var partition = new KafkaPartition(topic.Name, 0);
         using var admin = new AdminClientBuilder(Brokers.Of(system)).Build();
         await SetAsync(admin, ResourceType.Broker, "1", "log.cleaner.backoff.ms", "50");
@@ -43,7 +49,8 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
         await SetAsync(admin, ResourceType.Topic, topic.Name, "cleanup.policy", "compact");
         while (!await IsCompactedAsync(admin, partition))
         {
-            if (clock.Elapsed > WaitMax) throw new TimeoutException($"{system.Name} did not compact the topic.");
+            if (clock.Elapsed > WaitMax)
+                throw new TimeoutException($"{system.Name} did not compact the topic.");
             await Task.Delay(LookInterval);
         }
 
@@ -52,14 +59,35 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
         return (probe.ToSample(records * (double)RecordBytes), probe.PeakBytes);
     }
 
-    private static async Task SetAsync(IAdminClient admin, ResourceType type, string resource, string name, string value) => await admin.IncrementalAlterConfigsAsync(
-        new() { [new ConfigResource { Type = type, Name = resource }] = [new ConfigEntry { Name = name, Value = value, IncrementalOperation = AlterConfigOpType.Set }] });
+    private static async Task SetAsync(
+        IAdminClient admin,
+        ResourceType type,
+        string resource,
+        string name,
+        string value
+    ) =>
+        await admin.IncrementalAlterConfigsAsync(
+            new()
+            {
+                [new ConfigResource { Type = type, Name = resource }] =
+                [
+                    new ConfigEntry
+                    {
+                        Name = name,
+                        Value = value,
+                        IncrementalOperation = AlterConfigOpType.Set,
+                    },
+                ],
+            }
+        );
 
     /// <summary>Cheap to ask: timestamps rise through the load, so time indexes lead close to its end.</summary>
     private async Task<bool> IsCompactedAsync(IAdminClient admin, KafkaPartition partition)
     {
         var spec = OffsetSpec.ForTimestamp(TimestampMs(minutes: 30));
-        var found = await admin.ListOffsetsAsync([new TopicPartitionOffsetSpec { TopicPartition = partition, OffsetSpec = spec }]);
+        var found = await admin.ListOffsetsAsync([
+            new TopicPartitionOffsetSpec { TopicPartition = partition, OffsetSpec = spec },
+        ]);
         return found.ResultInfos[0].TopicPartitionOffsetError.Offset.Value > records;
     }
 
@@ -72,8 +100,11 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
             while (Send(batch) is not ErrorCode.None and var error)
             {
                 // A broker may name itself as the leader of a new partition before it leads.
-                var isEarly = error is ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition && clock.Elapsed < WaitMax;
-                if (!isEarly) throw new InvalidOperationException($"{system.Name} refused a batch: {error}.");
+                var isEarly =
+                    error is ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition
+                    && clock.Elapsed < WaitMax;
+                if (!isEarly)
+                    throw new InvalidOperationException($"{system.Name} refused a batch: {error}.");
                 await Task.Delay(LookInterval);
             }
         }
@@ -88,7 +119,12 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
     private IEnumerable<byte[]> Batches()
     {
         var options = new RecordBatchOptions { Codec = codec };
-        var (builder, random, keyBytes, value) = (new RecordBatchBuilder(options), new Random(1), new byte[sizeof(long)], _values.NewBuffer());
+        var (builder, random, keyBytes, value) = (
+            new RecordBatchBuilder(options),
+            new Random(1),
+            new byte[sizeof(long)],
+            _values.NewBuffer()
+        );
         for (var offset = 0L; offset < records + 3L; offset++)
         {
             var (key, minutes) = (offset - records) switch
@@ -100,7 +136,8 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
             BinaryPrimitives.WriteInt64BigEndian(keyBytes, key);
             RecordValues.Number(value, _latest[key] = offset, random.Next());
             builder.Append(TimestampMs(minutes), keyBytes, value);
-            if (builder.UncompressedBytes < BatchBytes && offset + 1 < records) continue;
+            if (builder.UncompressedBytes < BatchBytes && offset + 1 < records)
+                continue;
             yield return builder.ToArray();
             builder.Reset(options);
         }
@@ -110,14 +147,26 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
 
     private void Verify(KafkaPartition partition)
     {
-        var config = new ConsumerConfig(Brokers.Of(system)) { GroupId = "unused", EnableAutoCommit = false, CheckCrcs = true, FetchQueueBackoffMs = 10 };
+        var config = new ConsumerConfig(Brokers.Of(system))
+        {
+            GroupId = "unused",
+            EnableAutoCommit = false,
+            CheckCrcs = true,
+            FetchQueueBackoffMs = 10,
+        };
         using var consumer = new ConsumerBuilder<long, byte[]>(config).Build();
         consumer.Assign(new TopicPartitionOffset(partition, 0));
         foreach (var offset in _latest.Where(static offset => offset >= 0).Order())
         {
             var record = consumer.Consume(WaitMax);
-            if (record?.Offset.Value != offset || _latest[record.Message.Key] != offset || !_values.Is(record.Message.Value, offset))
-                throw new InvalidOperationException($"{system.Name} should have the record at {offset} next, and has the one at {record?.Offset}.");
+            if (
+                record?.Offset.Value != offset
+                || _latest[record.Message.Key] != offset
+                || !_values.Is(record.Message.Value, offset)
+            )
+                throw new InvalidOperationException(
+                    $"{system.Name} should have the record at {offset} next, and has the one at {record?.Offset}."
+                );
         }
     }
 }

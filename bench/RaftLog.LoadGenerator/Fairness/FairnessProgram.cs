@@ -6,8 +6,8 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Fairness;
 
 /// <summary>
-/// Whether a greedy client spoils a modest one: the time from producer to consumer of a client that sends little, in turn alone and beside a client that
-/// takes all it can get.
+/// Whether a greedy client spoils a modest one: the time from producer to consumer of a client that sends little, in
+/// turn alone and beside a client that takes all it can get.
 /// </summary>
 internal static class FairnessProgram
 {
@@ -16,21 +16,48 @@ internal static class FairnessProgram
 
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
-    private static readonly Workload Modest = new() { Driver = Driver.OpenLoop, RatePerSecond = 200, Partitions = 4 };
+    private static readonly Workload Modest = new()
+    {
+        Driver = Driver.OpenLoop,
+        RatePerSecond = 200,
+        Partitions = 4,
+    };
 
     /// <summary>The producer comes last: a disk may be busy with what that has written for long afterwards.</summary>
-    private static readonly (string Name, string Kind)[] Neighbours = [("a greedy consumer", GreedyClient.Consumes), ("a greedy producer", GreedyClient.Produces)];
+    private static readonly (string Name, string Kind)[] Neighbours =
+    [
+        ("a greedy consumer", GreedyClient.Consumes),
+        ("a greedy producer", GreedyClient.Produces),
+    ];
 
-    internal static async Task<int> RunAsync(string executable, int rounds, TimeSpan duration, string durability, int lingerMs)
+    internal static async Task<int> RunAsync(
+        string executable,
+        int rounds,
+        TimeSpan duration,
+        string durability,
+        int lingerMs
+    )
     {
-        var modest = Modest with { Configs = new Dictionary<string, string> { ["raftlog.durability"] = durability }, Level = durability };
+        var modest = Modest with
+        {
+            Configs = new Dictionary<string, string> { ["raftlog.durability"] = durability },
+            Level = durability,
+        };
         var work = Directory.CreateTempSubdirectory("raftlog-fairness-").FullName;
         try
         {
             await using var cluster = await RaftLogCluster.StartAsync(executable, 1, work);
-            using var topic = await Topic.CreateAsync(cluster.Bootstrap, new TopicOptions(modest.Partitions, modest.Configs));
+            using var topic = await Topic.CreateAsync(
+                cluster.Bootstrap,
+                new TopicOptions(modest.Partitions, modest.Configs)
+            );
             await using var load = new OpenLoop(modest, cluster, topic, lingerMs);
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"1 KiB at {modest.RatePerSecond}/s, end to end, linger {lingerMs}, {durability}"));
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"1 KiB at {modest.RatePerSecond}/s, end to end, linger {lingerMs}, {durability}"
+                )
+            );
             await load.DriveAsync(WarmUp);
             var isFair = true;
             foreach (var (name, kind) in Neighbours)
@@ -48,9 +75,17 @@ internal static class FairnessProgram
         }
     }
 
-    private static async Task<bool> CompareAsync(OpenLoop load, GreedyClient neighbour, string name, int rounds, TimeSpan duration)
+    private static async Task<bool> CompareAsync(
+        OpenLoop load,
+        GreedyClient neighbour,
+        string name,
+        int rounds,
+        TimeSpan duration
+    )
     {
-        Console.WriteLine($"\n| alone: p50, p99 ms | beside {name}: p50, p99 ms | the neighbour's MB/s |\n|---|---|---|");
+        Console.WriteLine(
+            $"\n| alone: p50, p99 ms | beside {name}: p50, p99 ms | the neighbour's MB/s |\n|---|---|---|"
+        );
         List<(Times Alone, Times Beside)> all = [];
         for (var round = 0; round < rounds; round++)
         {
@@ -58,12 +93,24 @@ internal static class FairnessProgram
             var alone = await MeasureAsync(load, duration);
             neighbour.Freeze(false);
             all.Add((alone, await MeasureAsync(load, duration)));
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {alone} | {all[^1].Beside} | {neighbour.MegaBytesPerSecond:F0} |"));
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"| {alone} | {all[^1].Beside} | {neighbour.MegaBytesPerSecond:F0} |"
+                )
+            );
         }
 
-        var (without, with) = (Median(all.Select(static round => round.Alone.P99)), Median(all.Select(static round => round.Beside.P99)));
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"median p99 beside {name}: {with:F2} ms, {with / without:F2} times the {without:F2} ms alone; at most {RatioMax:F0} is wanted"));
+        var (without, with) = (
+            Median(all.Select(static round => round.Alone.P99)),
+            Median(all.Select(static round => round.Beside.P99))
+        );
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"median p99 beside {name}: {with:F2} ms, {with / without:F2} times the {without:F2} ms alone; at most {RatioMax:F0} is wanted"
+            )
+        );
         return with <= RatioMax * without;
     }
 

@@ -8,8 +8,9 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Fairness;
 
 /// <summary>
-/// A client that takes all it can get, in a process of its own and with the lowest priority: it has only the processors that the broker and the modest
-/// client leave, so that it is the broker's work for it that gets in the way, and not its own.
+/// A client that takes all it can get, in a process of its own and with the lowest priority: it has only the processors
+/// that the broker and the modest client leave, so that it is the broker's work for it that gets in the way, and not
+/// its own.
 /// </summary>
 internal sealed class GreedyClient : IAsyncDisposable
 {
@@ -26,14 +27,16 @@ internal sealed class GreedyClient : IAsyncDisposable
     /// <summary>Starts one, and returns when it is at work.</summary>
     internal static async Task<GreedyClient> StartAsync(string kind, string bootstrap)
     {
-        string[] arguments = ["--idle", "0", Environment.ProcessPath!, "greedy", kind, bootstrap]; // a process has a path
+        // a process has a path
+        string[] arguments = ["--idle", "0", Environment.ProcessPath!, "greedy", kind, bootstrap];
         var client = new GreedyClient(ServerProcess.Start("chrt", arguments, Ready));
         await client._process.WaitUntilReadyAsync(ReadyMax);
         return client;
     }
 
     /// <summary>Megabytes in its last second at work.</summary>
-    internal double MegaBytesPerSecond => double.Parse(_process.LastLines().Split('\n')[^1].Split(' ')[^1], CultureInfo.InvariantCulture);
+    internal double MegaBytesPerSecond =>
+        double.Parse(_process.LastLines().Split('\n')[^1].Split(' ')[^1], CultureInfo.InvariantCulture);
 
     /// <summary>Has it stand still with its connections open, or go on.</summary>
     internal void Freeze(bool isFrozen) => Native.Freeze(_process.Id, isFrozen);
@@ -44,7 +47,12 @@ internal sealed class GreedyClient : IAsyncDisposable
     /// <summary>What the process does: works until it is killed.</summary>
     internal static async Task<int> RunAsync(string kind, string bootstrap)
     {
-        var workload = new Workload { Driver = kind == Produces ? Driver.Raw : Driver.CatchUp, Partitions = 4, BytesMax = kind == Produces ? long.MaxValue : 1L << 30 };
+        var workload = new Workload
+        {
+            Driver = kind == Produces ? Driver.Raw : Driver.CatchUp,
+            Partitions = 4,
+            BytesMax = kind == Produces ? long.MaxValue : 1L << 30,
+        };
         using var topic = await Topic.CreateAsync(bootstrap, new TopicOptions(workload.Partitions, workload.Configs));
         await using ILoad load = kind == Produces ? new RawProduce(workload, topic) : new CatchUp(workload, topic);
         await load.DriveAsync(TimeSpan.Zero);
@@ -56,7 +64,12 @@ internal sealed class GreedyClient : IAsyncDisposable
         while (await seconds.WaitForNextTickAsync() && !driving.IsCompleted)
         {
             var records = load.Records;
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Ready} {(records - before) * workload.RecordBytes / MegaByte / clock.Elapsed.TotalSeconds:F0}"));
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{Ready} {(records - before) * workload.RecordBytes / MegaByte / clock.Elapsed.TotalSeconds:F0}"
+                )
+            );
             clock.Restart();
             before = records;
         }

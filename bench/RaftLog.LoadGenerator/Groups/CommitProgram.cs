@@ -9,8 +9,9 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.LoadGenerator.Groups;
 
 /// <summary>
-/// Many groups that commit the offsets of ten partitions each, as fast as their coordinators let them: connections with one commit under way on
-/// each, which is how consumers commit. Afterwards every group's offsets are read back and compared with its last commit.
+/// Many groups that commit the offsets of ten partitions each, as fast as their coordinators let them: connections with
+/// one commit under way on each, which is how consumers commit. Afterwards every group's offsets are read back and
+/// compared with its last commit.
 /// </summary>
 internal static class CommitProgram
 {
@@ -22,31 +23,48 @@ internal static class CommitProgram
     private static readonly TimeSpan FindMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(50);
 
-    internal static async Task<int> RunAsync(string executable, int brokers, int groups, int connections, TimeSpan duration)
+    internal static async Task<int> RunAsync(
+        string executable,
+        int brokers,
+        int groups,
+        int connections,
+        TimeSpan duration
+    )
     {
         var work = Directory.CreateTempSubdirectory("raftlog-groups-").FullName;
         try
         {
             var control = DiskControl.MedianMs(work);
             await using var cluster = await RaftLogCluster.StartAsync(executable, brokers, work);
-            using var topic = await Topic.CreateAsync(cluster.Bootstrap, new TopicOptions(Partitions, new Dictionary<string, string>()));
+            using var topic = await Topic.CreateAsync(
+                cluster.Bootstrap,
+                new TopicOptions(Partitions, new Dictionary<string, string>())
+            );
             var committers = await OpenAsync(cluster.Bootstrap, topic.Name, groups, connections);
             await DriveAsync(committers, WarmUp);
-            foreach (var committer in committers) committer.Forget();
+            foreach (var committer in committers)
+                committer.Forget();
             var before = ProcessUsage.Read(cluster.ProcessIds);
             var clock = Stopwatch.StartNew();
             await DriveAsync(committers, duration);
             var seconds = clock.Elapsed.TotalSeconds;
             var cpu = ProcessUsage.Read(cluster.ProcessIds).CpuSeconds - before.CpuSeconds;
             var latencies = new Latencies();
-            foreach (var committer in committers) latencies.Add(committer.Latencies);
+            foreach (var committer in committers)
+                latencies.Add(committer.Latencies);
             var commits = latencies.Histogram.TotalCount;
-            foreach (var committer in committers) committer.Verify();
-            var summary = LatencySummary.Of(latencies.Histogram) ?? throw new InvalidOperationException("Nothing was committed.");
-            Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture,
-                $"{cluster.Name}, {groups} groups x {Partitions} partitions, {connections} connections: {commits / seconds:F0} commits/s ({commits * Partitions / seconds:F0} offsets/s), p50 {summary.P50Ms:F2} ms, p99 {summary.P99Ms:F2} ms, p99.9 {summary.P999Ms:F2} ms, {cpu * 1e6 / commits:F0} CPU us/commit of all brokers, control {Math.Max(control, DiskControl.MedianMs(work)):F2} ms"));
-            foreach (var committer in committers) committer.Dispose();
+            foreach (var committer in committers)
+                committer.Verify();
+            var summary = LatencySummary.Of(latencies.Histogram)
+                ?? throw new InvalidOperationException("Nothing was committed.");
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{cluster.Name}, {groups} groups x {Partitions} partitions, {connections} connections: {commits / seconds:F0} commits/s ({commits * Partitions / seconds:F0} offsets/s), p50 {summary.P50Ms:F2} ms, p99 {summary.P99Ms:F2} ms, p99.9 {summary.P999Ms:F2} ms, {cpu * 1e6 / commits:F0} CPU us/commit of all brokers, control {Math.Max(control, DiskControl.MedianMs(work)):F2} ms"
+                )
+            );
+            foreach (var committer in committers)
+                committer.Dispose();
             return 0;
         }
         finally
@@ -61,7 +79,10 @@ internal static class CommitProgram
     /// <summary>Deals the groups of each coordinator to connections to it.</summary>
     private static async Task<List<Committer>> OpenAsync(string bootstrap, string topic, int groups, int connections)
     {
-        var names = Enumerable.Range(0, groups).Select(static i => string.Create(CultureInfo.InvariantCulture, $"bench-{i}")).ToList();
+        var names = Enumerable
+            .Range(0, groups)
+            .Select(static i => string.Create(CultureInfo.InvariantCulture, $"bench-{i}"))
+            .ToList();
         var coordinators = await FindAsync(bootstrap, names);
         var committers = new List<Committer>();
         foreach (var ofOne in coordinators.GroupBy(static row => new BrokerAddress(row.Host, row.Port, IsTls: false)))
@@ -85,9 +106,14 @@ internal static class CommitProgram
         while (true)
         {
             var response = connection.Call<FindCoordinatorResponse>(
-                ApiKey.FindCoordinator, FindVersion, new FindCoordinatorRequest { CoordinatorKeys = names });
-            if (response.Coordinators.TrueForAll(static row => row.ErrorCode == ErrorCode.None)) return response.Coordinators;
-            if (clock.Elapsed > FindMax) throw new TimeoutException("The groups have no coordinators.");
+                ApiKey.FindCoordinator,
+                FindVersion,
+                new FindCoordinatorRequest { CoordinatorKeys = names }
+            );
+            if (response.Coordinators.TrueForAll(static row => row.ErrorCode == ErrorCode.None))
+                return response.Coordinators;
+            if (clock.Elapsed > FindMax)
+                throw new TimeoutException("The groups have no coordinators.");
             await Task.Delay(BetweenLooks);
         }
     }
@@ -121,27 +147,50 @@ internal static class CommitProgram
             for (var i = 0; i < groups.Count; i++)
             {
                 var response = connection.Call<OffsetFetchResponse>(
-                    ApiKey.OffsetFetch, FetchVersion, new OffsetFetchRequest { Groups = [new OffsetFetchRequest.Group { GroupId = groups[i], Topics = null }] });
-                var told = response.Groups[0].Topics.SelectMany(static row => row.Partitions).Select(static row => row.CommittedOffset).ToList();
-                if (_positions[i] > 0 && (told.Count != Partitions || told.Exists(position => position != _positions[i])))
+                    ApiKey.OffsetFetch,
+                    FetchVersion,
+                    new OffsetFetchRequest
+                    {
+                        Groups = [new OffsetFetchRequest.Group { GroupId = groups[i], Topics = null }],
+                    }
+                );
+                var told = response
+                    .Groups[0]
+                    .Topics.SelectMany(static row => row.Partitions)
+                    .Select(static row => row.CommittedOffset)
+                    .ToList();
+                if (
+                    _positions[i] > 0
+                    && (told.Count != Partitions || told.Exists(position => position != _positions[i]))
+                )
                     throw new IOException($"{groups[i]} committed {_positions[i]} and has {string.Join(',', told)}.");
             }
         }
 
         public void Dispose() => connection.Dispose();
 
-        private OffsetCommitRequest Commit(string group, long position) => new()
-        {
-            GroupId = group,
-            GenerationIdOrMemberEpoch = -1,
-            Topics =
-            [
-                new OffsetCommitRequest.Topic
-                {
-                    Name = topic,
-                    Partitions = [.. Enumerable.Range(0, Partitions).Select(p => new OffsetCommitRequest.Partition { PartitionIndex = p, CommittedOffset = position })],
-                },
-            ],
-        };
+        private OffsetCommitRequest Commit(string group, long position) =>
+            new()
+            {
+                GroupId = group,
+                GenerationIdOrMemberEpoch = -1,
+                Topics =
+                [
+                    new OffsetCommitRequest.Topic
+                    {
+                        Name = topic,
+                        Partitions =
+                        [
+                            .. Enumerable
+                                .Range(0, Partitions)
+                                .Select(p => new OffsetCommitRequest.Partition
+                                {
+                                    PartitionIndex = p,
+                                    CommittedOffset = position,
+                                }),
+                        ],
+                    },
+                ],
+            };
     }
 }

@@ -9,7 +9,8 @@ internal static class Brokers
     internal static ClientConfig Of(ISystemUnderTest system)
     {
         var config = new ClientConfig { BootstrapServers = system.Bootstrap };
-        if (system.Certificate is { } certificate) (config.SecurityProtocol, config.SslCaLocation) = (SecurityProtocol.Ssl, certificate);
+        if (system.Certificate is { } certificate)
+            (config.SecurityProtocol, config.SslCaLocation) = (SecurityProtocol.Ssl, certificate);
         return config;
     }
 }

@@ -41,7 +41,8 @@ internal sealed class CatchUp : ILoad
         using var stop = new CancellationTokenSource();
         var reading = ReadAsync(stop.Token);
         var start = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(start) < duration && !reading.IsCompleted) await Task.WhenAny(reading, Task.Delay(duration));
+        while (Stopwatch.GetElapsedTime(start) < duration && !reading.IsCompleted)
+            await Task.WhenAny(reading, Task.Delay(duration));
         await stop.CancelAsync();
         await reading;
     }
@@ -54,7 +55,9 @@ internal sealed class CatchUp : ILoad
     {
         while (!stop.IsCancellationRequested)
         {
-            var loop = new FetchLoop(_topic, (_, batch) => Interlocked.Add(ref _records, new RecordBatchHeader(batch).RecordsCount));
+            var loop = new FetchLoop(_topic, (_, batch) =>
+                Interlocked.Add(ref _records, new RecordBatchHeader(batch).RecordsCount)
+            );
             await loop.RunAsync(from: null, _ends!, stop);
         }
     }

@@ -5,10 +5,14 @@ using RaftLog.LoadGenerator.Systems;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>Produces with Confluent.Kafka as fast as it goes: one producer, idempotent unless acks say otherwise.</summary>
+/// <summary>
+/// Produces with Confluent.Kafka as fast as it goes: one producer, idempotent unless acks say otherwise.
+/// </summary>
 internal sealed class ClientProduce : ILoad
 {
-    /// <summary>Every how many records one is timed: a report on each would cost the client more than the send.</summary>
+    /// <summary>
+    /// Every how many records one is timed: a report on each would cost the client more than the send.
+    /// </summary>
     private const int TimedEvery = 64;
 
     private readonly Workload _workload;
@@ -22,19 +26,26 @@ internal sealed class ClientProduce : ILoad
 
     internal ClientProduce(Workload workload, ISystemUnderTest system, Wire.Topic topic)
     {
-        (_workload, _topic, _values, _sent) = (workload, topic, new RecordValues(workload.RecordBytes), new long[topic.Partitions]);
+        (_workload, _topic, _values, _sent) = (
+            workload,
+            topic,
+            new RecordValues(workload.RecordBytes),
+            new long[topic.Partitions]
+        );
         _partitions = [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Name, p))];
-        _producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig(Brokers.Of(system))
-        {
-            Acks = (Acks)workload.Acks,
-            EnableIdempotence = workload.Acks == -1,
-            LingerMs = workload.LingerMs,
-            BatchSize = workload.BatchBytes,
-            BatchNumMessages = 1_000_000,
-            QueueBufferingMaxKbytes = 64 << 10,
-            QueueBufferingMaxMessages = 1_000_000,
-            DeliveryReportFields = "status",
-        }).SetLogHandler(static (_, _) => { }).SetErrorHandler((_, error) => _fatal = error.IsFatal ? error.ToString() : _fatal).Build();
+        _producer = new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig(Brokers.Of(system))
+            {
+                Acks = (Acks)workload.Acks,
+                EnableIdempotence = workload.Acks == -1,
+                LingerMs = workload.LingerMs,
+                BatchSize = workload.BatchBytes,
+                BatchNumMessages = 1_000_000,
+                QueueBufferingMaxKbytes = 64 << 10,
+                QueueBufferingMaxMessages = 1_000_000,
+                DeliveryReportFields = "status",
+            }
+        ).SetLogHandler(static (_, _) => { }).SetErrorHandler((_, error) => _fatal = error.IsFatal ? error.ToString() : _fatal).Build();
     }
 
     public long Records { get; private set; }
@@ -47,7 +58,8 @@ internal sealed class ClientProduce : ILoad
         var driver = new Thread(() => Drive(duration)) { IsBackground = true };
         driver.Start();
         await Task.Run(driver.Join);
-        if (_fatal is { } fatal) throw new IOException(fatal);
+        if (_fatal is { } fatal)
+            throw new IOException(fatal);
     }
 
     public Task<long> VerifyAsync() => ReadBack.RunAsync(_topic, _values, _sent);
@@ -66,13 +78,15 @@ internal sealed class ClientProduce : ILoad
         for (long i = 0; i < recordsMax && _fatal is null; i++)
         {
             // Asking for the time costs as much as a tenth of a send.
-            if (i % 16 == 0 && Stopwatch.GetTimestamp() >= until) break;
+            if (i % 16 == 0 && Stopwatch.GetTimestamp() >= until)
+                break;
             Send(message, (int)(i % _topic.Partitions), isTimed: i % TimedEvery == 0);
             Records++;
         }
 
         var left = _producer.Flush(TimeSpan.FromSeconds(60));
-        if (left > 0) _fatal ??= $"{left} records were not acknowledged within a minute.";
+        if (left > 0)
+            _fatal ??= $"{left} records were not acknowledged within a minute.";
     }
 
     private void Send(Message<Null, byte[]> message, int partition, bool isTimed)
@@ -99,8 +113,10 @@ internal sealed class ClientProduce : ILoad
         var start = Stopwatch.GetTimestamp();
         return report =>
         {
-            if (report.Error.IsError) _fatal ??= report.Error.ToString();
-            lock (_timing) Latencies.RecordSince(start);
+            if (report.Error.IsError)
+                _fatal ??= report.Error.ToString();
+            lock (_timing)
+                Latencies.RecordSince(start);
         };
     }
 }

@@ -5,7 +5,9 @@ using RaftLog.Records;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>Batches at a fixed rate and several consumers at their heels; records count once for each consumer that got them.</summary>
+/// <summary>
+/// Batches at a fixed rate and several consumers at their heels; records count once for each consumer that got them.
+/// </summary>
 internal sealed class FanOut : ILoad
 {
     private const int StepMs = 20;
@@ -20,12 +22,25 @@ internal sealed class FanOut : ILoad
     internal FanOut(Workload workload, Topic topic)
     {
         _workload = workload;
-        var batches = Math.Max(1, workload.RatePerSecond * (long)workload.RecordBytes / workload.BatchBytes * StepMs / 1000);
-        _producer = new RawProduce(workload with { BytesMax = batches * workload.BatchBytes, Connections = 3, InFlight = 1 }, topic);
+        var batches = Math.Max(
+            1,
+            workload.RatePerSecond * (long)workload.RecordBytes / workload.BatchBytes * StepMs / 1000
+        );
+        _producer = new RawProduce(
+            workload with
+            {
+                BytesMax = batches * workload.BatchBytes,
+                Connections = 3,
+                InFlight = 1,
+            },
+            topic
+        );
         var everything = Enumerable.Repeat(long.MaxValue, topic.Partitions).ToArray();
         for (var i = 0; i < workload.Consumers; i++)
         {
-            var loop = new FetchLoop(topic, (_, batch) => Interlocked.Add(ref _received, new RecordBatchHeader(batch).RecordsCount));
+            var loop = new FetchLoop(topic, (_, batch) =>
+                Interlocked.Add(ref _received, new RecordBatchHeader(batch).RecordsCount)
+            );
             _consumers.Add(loop.RunAsync(from: null, everything, _stop.Token));
         }
     }
@@ -45,13 +60,17 @@ internal sealed class FanOut : ILoad
             await _producer.DriveAsync(TimeSpan.FromSeconds(10));
             _sent += _producer.Records;
             Latencies.Add(_producer.Latencies);
-            var ahead = TimeSpan.FromSeconds((_sent - sentBefore) / (double)_workload.RatePerSecond) - Stopwatch.GetElapsedTime(start);
-            if (ahead > TimeSpan.Zero) await Task.Delay(ahead);
+            var ahead =
+                TimeSpan.FromSeconds((_sent - sentBefore) / (double)_workload.RatePerSecond)
+                - Stopwatch.GetElapsedTime(start);
+            if (ahead > TimeSpan.Zero)
+                await Task.Delay(ahead);
         }
 
         while (Interlocked.Read(ref _received) < _sent * _workload.Consumers)
         {
-            if (_consumers.FirstOrDefault(static c => c.IsFaulted) is { } failed) await failed;
+            if (_consumers.FirstOrDefault(static c => c.IsFaulted) is { } failed)
+                await failed;
             await Task.Delay(1);
         }
 

@@ -14,7 +14,9 @@ internal interface ILoad : IAsyncDisposable
     /// <summary>Works until the time is over and everything that was sent is acknowledged.</summary>
     Task DriveAsync(TimeSpan duration);
 
-    /// <summary>Checks that everything that was ever acknowledged is there, as it was sent; how many records that were.</summary>
+    /// <summary>
+    /// Checks that everything that was ever acknowledged is there, as it was sent; how many records that were.
+    /// </summary>
     /// <exception cref="IOException">It is not.</exception>
     Task<long> VerifyAsync();
 }

@@ -8,7 +8,9 @@ using RaftLog.LoadGenerator.Wire;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>One run: the disk is looked at, the same work warms the system up, memory is warmed, then it counts.</summary>
+/// <summary>
+/// One run: the disk is looked at, the same work warms the system up, memory is warmed, then it counts.
+/// </summary>
 internal static class LoadRun
 {
     /// <summary>What replicas of the largest run keep in the page cache.</summary>
@@ -20,7 +22,10 @@ internal static class LoadRun
     private static readonly TimeSpan ConnectTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SampleTime = TimeSpan.FromSeconds(8);
 
-    /// <summary>Runs one interval of a JVM's warm-up. Each interval has its own topic, so that the data stays within the page cache.</summary>
+    /// <summary>
+    /// Runs one interval of a JVM's warm-up. Each interval has its own topic, so that the data stays within the page
+    /// cache.
+    /// </summary>
     internal static async Task<CpuSample> SampleAsync(ISystemUnderTest system, Workload workload)
     {
         using var topic = await Topic.CreateAsync(system, workload);
@@ -33,7 +38,14 @@ internal static class LoadRun
         return probe.ToSample(work.Records * (double)workload.RecordBytes);
     }
 
-    internal static async Task<Measurement> RunAsync(ISystemUnderTest system, SystemSpec spec, Workload workload, int round, string controlDirectory, string? profiles)
+    internal static async Task<Measurement> RunAsync(
+        ISystemUnderTest system,
+        SystemSpec spec,
+        Workload workload,
+        int round,
+        string controlDirectory,
+        string? profiles
+    )
     {
         var load = RunProbe.LoadAverage();
         var control = DiskControl.MedianMs(controlDirectory);
@@ -41,11 +53,15 @@ internal static class LoadRun
         Measurement measurement;
         using (var topic = system is PrototypeCluster ? null : await Topic.CreateAsync(system, workload))
         {
-            await using var work = topic is null ? new PrototypeProduce(workload, system.Bootstrap) : Create(workload, system, topic);
+            await using var work = topic is null
+                ? new PrototypeProduce(workload, system.Bootstrap)
+                : Create(workload, system, topic);
             await work.DriveAsync(workload.WarmUp);
 
-            // Last of all: the host takes free memory back within seconds, and then most of a run's CPU is the first touch of the page cache.
-            if (workload.Driver is Driver.Client or Driver.Raw) Native.WarmMemory(WarmBytes);
+            // Last of all: the host takes free memory back within seconds, and then most of a run's CPU is the first
+            // touch of the page cache.
+            if (workload.Driver is Driver.Client or Driver.Raw)
+                Native.WarmMemory(WarmBytes);
             await probe.BeginAsync();
             using var profile = profiles is null ? null : StartProfile(system, spec, workload, profiles);
             await work.DriveAsync(workload.Duration);
@@ -80,21 +96,51 @@ internal static class LoadRun
     /// <summary>It ends by itself, with the measured part or soon after.</summary>
     private static Process StartProfile(ISystemUnderTest system, SystemSpec spec, Workload workload, string folder)
     {
-        var file = Path.Combine(Directory.CreateDirectory(folder).FullName, $"{spec.Kind}-{spec.Brokers}-{workload.Driver}-{workload.RecordBytes}-{workload.Partitions}-{workload.Promise}.data");
+        var file = Path.Combine(
+            Directory.CreateDirectory(folder).FullName,
+            $"{spec.Kind}-{spec.Brokers}-{workload.Driver}-{workload.RecordBytes}-{workload.Partitions}-{workload.Promise}.data"
+        );
         var seconds = workload.Duration.TotalSeconds.ToString(CultureInfo.InvariantCulture);
-        return Process.Start(new ProcessStartInfo("perf", ["record", "-q", "-g", "-F", "499", "-p", string.Join(',', system.ProcessIds), "-o", file, "--", "sleep", seconds]))!;
+        return Process.Start(
+            new ProcessStartInfo(
+                "perf",
+                [
+                    "record",
+                    "-q",
+                    "-g",
+                    "-F",
+                    "499",
+                    "-p",
+                    string.Join(',', system.ProcessIds),
+                    "-o",
+                    file,
+                    "--",
+                    "sleep",
+                    seconds,
+                ]
+            )
+        )!;
     }
 
-    private static ILoad Create(Workload workload, ISystemUnderTest system, Topic topic) => workload.Driver switch
-    {
-        Driver.Client => new ClientProduce(workload, system, topic),
-        Driver.OpenLoop => new OpenLoop(workload, system, topic),
-        Driver.Failover => new OpenLoop(workload, system, topic, workload.LingerMs),
-        Driver.Raw => new RawProduce(workload, topic),
-        Driver.OneInFlight => new RawProduce(workload with { Connections = 1, InFlight = 1, BatchBytes = 1 }, topic),
-        Driver.Transactions => new TransactionLoad(workload, topic),
-        Driver.CatchUp => new CatchUp(workload, topic),
-        Driver.FanOut => new FanOut(workload, topic),
-        _ => new IdleLoad(),
-    };
+    private static ILoad Create(Workload workload, ISystemUnderTest system, Topic topic) =>
+        workload.Driver switch
+        {
+            Driver.Client => new ClientProduce(workload, system, topic),
+            Driver.OpenLoop => new OpenLoop(workload, system, topic),
+            Driver.Failover => new OpenLoop(workload, system, topic, workload.LingerMs),
+            Driver.Raw => new RawProduce(workload, topic),
+            Driver.OneInFlight => new RawProduce(
+                workload with
+                {
+                    Connections = 1,
+                    InFlight = 1,
+                    BatchBytes = 1,
+                },
+                topic
+            ),
+            Driver.Transactions => new TransactionLoad(workload, topic),
+            Driver.CatchUp => new CatchUp(workload, topic),
+            Driver.FanOut => new FanOut(workload, topic),
+            _ => new IdleLoad(),
+        };
 }

@@ -6,8 +6,9 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Produces single records at fixed times, whatever became of those before, and consumes them: the latency is from the time at which a record
-/// should have been sent to the time at which a consumer has it. Clients are Confluent.Kafka; without a linger, each record is a request.
+/// Produces single records at fixed times, whatever became of those before, and consumes them: the latency is from the
+/// time at which a record should have been sent to the time at which a consumer has it. Clients are Confluent.Kafka;
+/// without a linger, each record is a request.
 /// </summary>
 internal sealed class OpenLoop : ILoad
 {
@@ -31,15 +32,20 @@ internal sealed class OpenLoop : ILoad
     {
         (_workload, _topic, _values) = (workload, topic, new RecordValues(workload.RecordBytes));
         (_sent, _received) = (new long[topic.Partitions], new long[topic.Partitions]);
-        _producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig(Brokers.Of(system))
-        {
-            Acks = (Acks)workload.Acks,
-            EnableIdempotence = workload.Acks == -1,
-            LingerMs = lingerMs,
-            BatchNumMessages = lingerMs == 0 ? 1 : null,
-        }).SetLogHandler(static (_, _) => { }).Build();
-        _consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig(Brokers.Of(system)) { GroupId = "unused", EnableAutoCommit = false })
-            .SetLogHandler(static (_, _) => { }).Build();
+        _producer = new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig(Brokers.Of(system))
+            {
+                Acks = (Acks)workload.Acks,
+                EnableIdempotence = workload.Acks == -1,
+                LingerMs = lingerMs,
+                BatchNumMessages = lingerMs == 0 ? 1 : null,
+            }
+        ).SetLogHandler(static (_, _) => { }).Build();
+        _consumer = new ConsumerBuilder<Ignore, byte[]>(
+            new ConsumerConfig(Brokers.Of(system)) { GroupId = "unused", EnableAutoCommit = false }
+        )
+            .SetLogHandler(static (_, _) => { })
+            .Build();
         _consumer.Assign(Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartitionOffset(topic.Name, p, 0)));
         _reader = new Thread(Receive) { IsBackground = true };
         _reader.Start();
@@ -56,8 +62,10 @@ internal sealed class OpenLoop : ILoad
         var driver = new Thread(() => Drive(duration)) { IsBackground = true };
         driver.Start();
         await Task.Run(driver.Join);
-        if (Interlocked.Decrement(ref _outstanding) > 0 && !await _caughtUp.WaitAsync(ReceiveMax)) _failure ??= "The consumer did not get everything within 30 s.";
-        if (_failure is { } failure) throw new IOException(failure);
+        if (Interlocked.Decrement(ref _outstanding) > 0 && !await _caughtUp.WaitAsync(ReceiveMax))
+            _failure ??= "The consumer did not get everything within 30 s.";
+        if (_failure is { } failure)
+            throw new IOException(failure);
     }
 
     public Task<long> VerifyAsync() => ReadBack.RunAsync(_topic, _values, _sent);
@@ -82,7 +90,8 @@ internal sealed class OpenLoop : ILoad
         for (long i = 0; i < count; i++)
         {
             var intended = start + (long)(i * interval);
-            if (Stopwatch.GetTimestamp() < intended) Native.SleepUntil(intended);
+            if (Stopwatch.GetTimestamp() < intended)
+                Native.SleepUntil(intended);
             var partition = (int)(i % _topic.Partitions);
             var message = new Message<Null, byte[]> { Value = _values.NewBuffer() };
             RecordValues.Number(message.Value, _sent[partition]++, intended);
@@ -91,12 +100,14 @@ internal sealed class OpenLoop : ILoad
             Records++;
         }
 
-        if (_producer.Flush(ReceiveMax) > 0) _failure ??= "Not everything was acknowledged within 30 s.";
+        if (_producer.Flush(ReceiveMax) > 0)
+            _failure ??= "Not everything was acknowledged within 30 s.";
     }
 
     private void Reported(DeliveryReport<Null, byte[]> report)
     {
-        if (report.Error.IsError) _failure ??= report.Error.ToString();
+        if (report.Error.IsError)
+            _failure ??= report.Error.ToString();
     }
 
     private void Receive()
@@ -105,10 +116,13 @@ internal sealed class OpenLoop : ILoad
         {
             while (!_stop.IsCancellationRequested)
             {
-                if (_consumer.Consume(_stop.Token) is not { Message: { } message, Partition: var partition }) continue;
+                if (_consumer.Consume(_stop.Token) is not { Message: { } message, Partition: var partition })
+                    continue;
                 _latencies.RecordSince(RecordValues.IntendedOf(message.Value));
-                if (!_values.Is(message.Value, _received[partition.Value]++)) _failure ??= $"The consumer got something else on partition {partition.Value}.";
-                if (Interlocked.Decrement(ref _outstanding) == 0) _caughtUp.Release();
+                if (!_values.Is(message.Value, _received[partition.Value]++))
+                    _failure ??= $"The consumer got something else on partition {partition.Value}.";
+                if (Interlocked.Decrement(ref _outstanding) == 0)
+                    _caughtUp.Release();
             }
         }
         catch (OperationCanceledException)

@@ -8,8 +8,8 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Sends batches that were made before the run over many connections, so that the client takes as little of the machine as it can. A batch that
-/// a broker refuses because it does not lead is sent to the one that does.
+/// Sends batches that were made before the run over many connections, so that the client takes as little of the machine
+/// as it can. A batch that a broker refuses because it does not lead is sent to the one that does.
 /// </summary>
 internal sealed class RawProduce : ILoad
 {
@@ -21,7 +21,11 @@ internal sealed class RawProduce : ILoad
     private long _bytes;
 
     internal RawProduce(Workload workload, Topic topic) =>
-        (_workload, _topic, _frames) = (workload, topic, new ProduceFrames(topic, workload.Acks, workload.RecordBytes, workload.BatchBytes));
+        (_workload, _topic, _frames) = (
+            workload,
+            topic,
+            new ProduceFrames(topic, workload.Acks, workload.RecordBytes, workload.BatchBytes)
+        );
 
     public long Records => Volatile.Read(ref _records);
 
@@ -39,10 +43,15 @@ internal sealed class RawProduce : ILoad
         while (Stopwatch.GetTimestamp() < until && _bytes < _workload.BytesMax)
         {
             var leaders = _topic.Leaders.Distinct().ToList();
-            var connections = Enumerable.Range(0, Math.Max(_workload.Connections, _workload.Connections == 1 ? 1 : leaders.Count))
-                .Select(i => KafkaConnection.RunAsync(() => Work(leaders[i % leaders.Count], i / leaders.Count, until)));
-            foreach (var latencies in await Task.WhenAll(connections)) Latencies.Add(latencies);
-            if (Stopwatch.GetTimestamp() < until && _bytes < _workload.BytesMax) await _topic.RefreshAsync();
+            var connections = Enumerable
+                .Range(0, Math.Max(_workload.Connections, _workload.Connections == 1 ? 1 : leaders.Count))
+                .Select(i =>
+                    KafkaConnection.RunAsync(() => Work(leaders[i % leaders.Count], i / leaders.Count, until))
+                );
+            foreach (var latencies in await Task.WhenAll(connections))
+                Latencies.Add(latencies);
+            if (Stopwatch.GetTimestamp() < until && _bytes < _workload.BytesMax)
+                await _topic.RefreshAsync();
         }
     }
 
@@ -53,20 +62,29 @@ internal sealed class RawProduce : ILoad
         {
             // With acks=1 that is allowed, and says that the system did not stand the load.
             if (!expected.TryAdd((batch.Partition, batch.BaseOffset), batch.Variant))
-                throw new IOException($"Partition {batch.Partition} acknowledged two batches at offset {batch.BaseOffset}: it had another leader in between.");
+                throw new IOException(
+                    $"Partition {batch.Partition} acknowledged two batches at offset {batch.BaseOffset}: it had another leader in between."
+                );
         }
 
-        long found = 0, records = 0;
+        long found = 0,
+            records = 0;
         var reader = new FetchLoop(_topic, (partition, batch) =>
         {
             var header = new RecordBatchHeader(batch);
-            if (!expected.TryGetValue((partition, header.BaseOffset.Value), out var variant)) return;
-            if (header.Crc != _frames[partition, variant].Crc) throw new IOException($"The batch at {header.BaseOffset} of partition {partition} is not the one that was sent.");
+            if (!expected.TryGetValue((partition, header.BaseOffset.Value), out var variant))
+                return;
+            if (header.Crc != _frames[partition, variant].Crc)
+                throw new IOException(
+                    $"The batch at {header.BaseOffset} of partition {partition} is not the one that was sent."
+                );
             Interlocked.Increment(ref found);
             Interlocked.Add(ref records, header.RecordsCount);
         });
         await reader.RunAsync(from: null, Ends());
-        return found == expected.Count ? records : throw new IOException($"{expected.Count} batches acknowledged, {found} read back.");
+        return found == expected.Count
+            ? records
+            : throw new IOException($"{expected.Count} batches acknowledged, {found} read back.");
     }
 
     /// <summary>Where each partition ends as far as has been acknowledged, exclusive.</summary>
@@ -74,34 +92,51 @@ internal sealed class RawProduce : ILoad
     {
         var ends = new long[_topic.Partitions];
         foreach (var batch in _acknowledged)
-            ends[batch.Partition] = Math.Max(ends[batch.Partition], batch.BaseOffset + _frames[batch.Partition, batch.Variant].Records);
+            ends[batch.Partition] = Math.Max(
+                ends[batch.Partition],
+                batch.BaseOffset + _frames[batch.Partition, batch.Variant].Records
+            );
         return ends;
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>One connection to one leader, over all of its partitions in turn. Ends early when it finds that leaders have changed.</summary>
+    /// <summary>
+    /// One connection to one leader, over all of its partitions in turn. Ends early when it finds that leaders have
+    /// changed.
+    /// </summary>
     private Latencies Work(BrokerAddress leader, int turn, long until)
     {
         var latencies = new Latencies();
         var partitions = Enumerable.Range(0, _topic.Partitions).Where(p => _topic.Leaders[p] == leader).ToArray();
-        if (partitions.Length == 0) return latencies;
+        if (partitions.Length == 0)
+            return latencies;
         using var connection = KafkaConnection.Open(leader);
         var sent = new Queue<Sent>();
         var frames = new List<ArraySegment<byte>>();
         var isCurrent = true;
         while (true)
         {
-            while (isCurrent && sent.Count < _workload.InFlight && Stopwatch.GetTimestamp() < until && Volatile.Read(ref _bytes) < _workload.BytesMax)
+            while (
+                isCurrent
+                && sent.Count < _workload.InFlight
+                && Stopwatch.GetTimestamp() < until
+                && Volatile.Read(ref _bytes) < _workload.BytesMax
+            )
             {
-                var next = new Sent(partitions[turn % partitions.Length], turn / partitions.Length % _frames.Variants, Stopwatch.GetTimestamp());
+                var next = new Sent(
+                    partitions[turn % partitions.Length],
+                    turn / partitions.Length % _frames.Variants,
+                    Stopwatch.GetTimestamp()
+                );
                 turn++;
                 sent.Enqueue(next);
                 frames.Add(_frames[next.Partition, next.Variant].Bytes);
             }
 
             connection.SendAll(frames);
-            if (sent.Count == 0) return latencies;
+            if (sent.Count == 0)
+                return latencies;
             do isCurrent &= Take(sent.Dequeue(), ProduceFrames.ReadAnswer(connection.Receive().Span), latencies);
             while (connection.HasFrame);
         }
@@ -109,8 +144,15 @@ internal sealed class RawProduce : ILoad
 
     private bool Take(Sent sent, (ErrorCode Error, long BaseOffset) response, Latencies latencies)
     {
-        if (response.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.NotEnoughReplicas or ErrorCode.LeaderNotAvailable) return false;
-        if (response.Error != ErrorCode.None) throw new IOException($"Producing to partition {sent.Partition}: {response.Error}.");
+        if (
+            response.Error
+            is ErrorCode.NotLeaderOrFollower
+                or ErrorCode.NotEnoughReplicas
+                or ErrorCode.LeaderNotAvailable
+        )
+            return false;
+        if (response.Error != ErrorCode.None)
+            throw new IOException($"Producing to partition {sent.Partition}: {response.Error}.");
         latencies.RecordSince(sent.At);
         _acknowledged.Add(new Acknowledged(sent.Partition, sent.Variant, response.BaseOffset));
         Count(sent);

@@ -3,7 +3,9 @@ using RaftLog.Records;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>Reads partitions from their start and compares every record with the one that was sent at its place.</summary>
+/// <summary>
+/// Reads partitions from their start and compares every record with the one that was sent at its place.
+/// </summary>
 internal static class ReadBack
 {
     private const int DecompressedBytesMax = 64 << 20;
@@ -20,13 +22,19 @@ internal static class ReadBack
             var records = reader.Records;
             while (records.MoveNext())
             {
-                if (!values.Is(records.Current.Value.Span, read[partition])) throw new IOException($"Record {read[partition]} of partition {partition} is not the one that was sent.");
+                if (!values.Is(records.Current.Value.Span, read[partition]))
+                    throw new IOException(
+                        $"Record {read[partition]} of partition {partition} is not the one that was sent."
+                    );
                 read[partition]++;
             }
         }).RunAsync(from: null, counts);
         for (var partition = 0; partition < counts.Count; partition++)
         {
-            if (read[partition] != counts[partition]) throw new IOException($"Partition {partition}: {counts[partition]} records sent, {read[partition]} read back.");
+            if (read[partition] != counts[partition])
+                throw new IOException(
+                    $"Partition {partition}: {counts[partition]} records sent, {read[partition]} read back."
+                );
         }
 
         return read.Sum();

@@ -2,7 +2,10 @@ using System.Buffers.Binary;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>Values that say where in their partition they belong, so that what is read back proves that nothing is lost, doubled or swapped.</summary>
+/// <summary>
+/// Values that say where in their partition they belong, so that what is read back proves that nothing is lost, doubled
+/// or swapped.
+/// </summary>
 internal sealed class RecordValues
 {
     internal const int PrefixBytes = 16;
@@ -32,9 +35,12 @@ internal sealed class RecordValues
 
     internal static long NumberOf(ReadOnlySpan<byte> value) => BinaryPrimitives.ReadInt64LittleEndian(value);
 
-    internal static long IntendedOf(ReadOnlySpan<byte> value) => BinaryPrimitives.ReadInt64LittleEndian(value[sizeof(long)..]);
+    internal static long IntendedOf(ReadOnlySpan<byte> value) =>
+        BinaryPrimitives.ReadInt64LittleEndian(value[sizeof(long)..]);
 
     /// <summary>Whether it is that value.</summary>
     internal bool Is(ReadOnlySpan<byte> value, long number) =>
-        value.Length == Bytes && NumberOf(value) == number && value[PrefixBytes..].SequenceEqual(_filler.AsSpan(PrefixBytes));
+        value.Length == Bytes
+        && NumberOf(value) == number
+        && value[PrefixBytes..].SequenceEqual(_filler.AsSpan(PrefixBytes));
 }

@@ -9,7 +9,9 @@ internal enum Driver
     /// <summary>Confluent.Kafka, as many records as the system takes.</summary>
     Client,
 
-    /// <summary>Confluent.Kafka at a fixed rate, one record per request; a consumer measures from the intended send time.</summary>
+    /// <summary>
+    /// Confluent.Kafka at a fixed rate, one record per request; a consumer measures from the intended send time.
+    /// </summary>
     OpenLoop,
 
     /// <summary>Like <see cref="OpenLoop"/>, with batching, while one broker is killed.</summary>
@@ -88,7 +90,9 @@ internal sealed record Workload
     /// <summary>Of values in the measured part: more than this and memory, not the system, is measured.</summary>
     internal long BytesMax { get; init; } = 1L << 30;
 
-    /// <summary>What is done, whatever the system promises for it: runs of one family stand in one table and one picture.</summary>
+    /// <summary>
+    /// What is done, whatever the system promises for it: runs of one family stand in one table and one picture.
+    /// </summary>
     internal string Family
     {
         get
@@ -106,7 +110,8 @@ internal sealed record Workload
                 Driver.Transactions =>
                     $"transactions of {TransactionLoad.RecordsOfTransaction} x {size}, {partitions}, {Producers} producer{(Producers == 1 ? "" : "s")}, protocol {TransactionProtocol}, raw",
                 Driver.CatchUp => $"{size}, {partitions}, catching up, raw",
-                Driver.FanOut => $"{size} at {RatePerSecond}/s in batches of {batch}, {partitions}, {Consumers} consumer{(Consumers == 1 ? "" : "s")}, raw",
+                Driver.FanOut =>
+                    $"{size} at {RatePerSecond}/s in batches of {batch}, {partitions}, {Consumers} consumer{(Consumers == 1 ? "" : "s")}, raw",
                 Driver.Entries => $"{size} entries, {InFlight} outstanding",
                 _ => $"{partitions}, idle",
             };

@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>How many flushes the machine's disks have completed, from /proc/diskstats: what became of everybody's syncs, ours and others'.</summary>
+/// <summary>
+/// How many flushes the machine's disks have completed, from /proc/diskstats: what became of everybody's syncs, ours
+/// and others'.
+/// </summary>
 internal static class DiskFlushes
 {
     private const int NameField = 2;

@@ -12,7 +12,9 @@ internal sealed class Latencies
 
     /// <summary>From a Stopwatch timestamp to now.</summary>
     internal void RecordSince(long timestamp) =>
-        Histogram.RecordValue(Math.Clamp((long)Stopwatch.GetElapsedTime(timestamp).TotalMicroseconds, 1, MicrosecondsMax));
+        Histogram.RecordValue(
+            Math.Clamp((long)Stopwatch.GetElapsedTime(timestamp).TotalMicroseconds, 1, MicrosecondsMax)
+        );
 
     internal void Add(Latencies other) => Histogram.Add(other.Histogram);
 }

@@ -10,7 +10,9 @@ internal sealed record Measurement
 
     public required SystemSpec System { get; init; }
 
-    /// <summary>The name of the rival whose rounds this run alternated with. Ratios pair only runs of one matchup.</summary>
+    /// <summary>
+    /// The name of the rival whose rounds this run alternated with. Ratios pair only runs of one matchup.
+    /// </summary>
     public string Matchup { get; init; } = "";
 
     /// <summary>What was done; see <c>Workload.Family</c>.</summary>
@@ -27,7 +29,10 @@ internal sealed record Measurement
     /// <summary>Of a record's value.</summary>
     public required int RecordBytes { get; init; }
 
-    /// <summary>User and system time of the system's processes in the measured part, without JIT compilers: a long-running JVM has no such cost.</summary>
+    /// <summary>
+    /// User and system time of the system's processes in the measured part, without JIT compilers: a long-running JVM
+    /// has no such cost.
+    /// </summary>
     public required double CpuSeconds { get; init; }
 
     /// <summary>Resident memory at its peak in the run, over all processes.</summary>
@@ -45,7 +50,10 @@ internal sealed record Measurement
     /// <summary>What the system counted itself in the measured part; null when it does not tell.</summary>
     public BrokerCounters? Counters { get; init; }
 
-    /// <summary>Records read back and found to be what was sent, warm-up included: every acknowledged one, or the run does not count.</summary>
+    /// <summary>
+    /// Records read back and found to be what was sent, warm-up included: every acknowledged one, or the run does not
+    /// count.
+    /// </summary>
     public long RecordsVerified { get; init; }
 
     /// <summary>From the request for the topic until it was led and in sync everywhere.</summary>
@@ -54,7 +62,9 @@ internal sealed record Measurement
     /// <summary>The worse of the median fdatasyncs before and after.</summary>
     public double ControlMs { get; init; }
 
-    /// <summary>How many other processes wanted a processor: the load average of the last minute before the run.</summary>
+    /// <summary>
+    /// How many other processes wanted a processor: the load average of the last minute before the run.
+    /// </summary>
     public double LoadAverage { get; init; }
 
     [JsonIgnore]

@@ -17,13 +17,17 @@ internal static partial class Native
     internal static void SyncAll() => sync();
 
     /// <summary>
-    /// Sleeps until a Stopwatch timestamp. .NET's timers step by 4 ms and a spinning thread would take half of a machine with two processors
-    /// from the system under test.
+    /// Sleeps until a Stopwatch timestamp. .NET's timers step by 4 ms and a spinning thread would take half of a
+    /// machine with two processors from the system under test.
     /// </summary>
     internal static void SleepUntil(long timestamp)
     {
         // Stopwatch is CLOCK_MONOTONIC in nanoseconds on Linux.
-        var until = new TimeSpec { Seconds = timestamp / NanosecondsPerSecond, Nanoseconds = timestamp % NanosecondsPerSecond };
+        var until = new TimeSpec
+        {
+            Seconds = timestamp / NanosecondsPerSecond,
+            Nanoseconds = timestamp % NanosecondsPerSecond,
+        };
         while (clock_nanosleep(ClockMonotonic, AbsoluteTime, until, 0) != 0)
         {
             // Interrupted by a signal.
@@ -34,11 +38,12 @@ internal static partial class Native
     internal static void SleepPrecisely() => _ = prctl(SetTimerSlack, 1000, 0, 0, 0);
 
     /// <summary>Has a process stand still, or go on.</summary>
-    internal static void Freeze(int process, bool isFrozen) => _ = kill(process, isFrozen ? StopSignal : ContinueSignal);
+    internal static void Freeze(int process, bool isFrozen) =>
+        _ = kill(process, isFrozen ? StopSignal : ContinueSignal);
 
     /// <summary>
-    /// Touches as much memory as a run will fill with pages of files. Where the host takes free memory back after seconds, the first touch costs
-    /// more than all that is to be measured.
+    /// Touches as much memory as a run will fill with pages of files. Where the host takes free memory back after
+    /// seconds, the first touch costs more than all that is to be measured.
     /// </summary>
     internal static unsafe void WarmMemory(long bytes)
     {
@@ -47,7 +52,8 @@ internal static partial class Native
         try
         {
             _ = madvise((nint)block, (nuint)bytes, AdviseHugePages);
-            for (long at = 0; at < bytes; at += 4096) block[at] = 1;
+            for (long at = 0; at < bytes; at += 4096)
+                block[at] = 1;
         }
         finally
         {

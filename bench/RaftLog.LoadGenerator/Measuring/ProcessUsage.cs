@@ -14,11 +14,13 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, 
     internal static ProcessUsage Read(IReadOnlyList<int> processIds)
     {
         double cpu = 0;
-        long sum = 0, max = 0;
+        long sum = 0,
+            max = 0;
         foreach (var id in processIds)
         {
             cpu += CpuSecondsOf(File.ReadAllText($"/proc/{id}/stat"));
-            var line = File.ReadLines($"/proc/{id}/status").First(static l => l.StartsWith("VmHWM:", StringComparison.Ordinal));
+            var line = File.ReadLines($"/proc/{id}/status")
+                .First(static l => l.StartsWith("VmHWM:", StringComparison.Ordinal));
             var peak = Number(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024;
             sum += peak;
             max = Math.Max(max, peak);
@@ -28,16 +30,18 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, 
     }
 
     /// <summary>The CPU time so far of HotSpot's JIT compiler threads; 0 for processes that are not JVMs.</summary>
-    internal static double ReadJitSeconds(IReadOnlyList<int> processIds) => processIds
-        .SelectMany(static id => Directory.EnumerateDirectories($"/proc/{id}/task"))
-        .Select(ReadThreadStat)
-        .Where(static stat => stat.Contains(" CompilerThre", StringComparison.Ordinal))
-        .Sum(CpuSecondsOf);
+    internal static double ReadJitSeconds(IReadOnlyList<int> processIds) =>
+        processIds
+            .SelectMany(static id => Directory.EnumerateDirectories($"/proc/{id}/task"))
+            .Select(ReadThreadStat)
+            .Where(static stat => stat.Contains(" CompilerThre", StringComparison.Ordinal))
+            .Sum(CpuSecondsOf);
 
     /// <summary>Makes the peaks those of what comes now.</summary>
     internal static void ForgetPeaks(IReadOnlyList<int> processIds)
     {
-        foreach (var id in processIds) File.WriteAllText($"/proc/{id}/clear_refs", ResetPeak);
+        foreach (var id in processIds)
+            File.WriteAllText($"/proc/{id}/clear_refs", ResetPeak);
     }
 
     private static string ReadThreadStat(string folder)

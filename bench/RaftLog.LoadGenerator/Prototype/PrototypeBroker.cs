@@ -6,8 +6,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.LoadGenerator.Prototype;
 
 /// <summary>
-/// The least that a replicated log has to do, as a measure of what the machine allows: receive batches, compare their CRCs, append each to its
-/// partition's file, have two others do the same, and answer when a majority has. Nothing is elected, read or recovered, and no protocol is parsed.
+/// The least that a replicated log has to do, as a measure of what the machine allows: receive batches, compare their
+/// CRCs, append each to its partition's file, have two others do the same, and answer when a majority has. Nothing is
+/// elected, read or recovered, and no protocol is parsed.
 /// </summary>
 internal sealed class PrototypeBroker(string directory, bool syncs, IReadOnlyList<int> peers)
 {
@@ -41,7 +42,9 @@ internal sealed class PrototypeBroker(string directory, bool syncs, IReadOnlyLis
 
     internal PrototypeLog Log(int partition)
     {
-        if (Volatile.Read(ref _logs[partition]) is { } log) return log;
-        lock (_logs) return _logs[partition] ??= new PrototypeLog(_disk.Open($"{partition}.log", DiskOpenMode.OpenOrCreate));
+        if (Volatile.Read(ref _logs[partition]) is { } log)
+            return log;
+        lock (_logs)
+            return _logs[partition] ??= new PrototypeLog(_disk.Open($"{partition}.log", DiskOpenMode.OpenOrCreate));
     }
 }

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace RaftLog.LoadGenerator.Prototype;
 
 /// <summary>
-/// What goes over the prototype's connections: the size of the rest, a partition, one batch. Each is answered by an empty frame, in order. A
-/// leader complements the partition of what it passes on: that goes no further.
+/// What goes over the prototype's connections: the size of the rest, a partition, one batch. Each is answered by an
+/// empty frame, in order. A leader complements the partition of what it passes on: that goes no further.
 /// </summary>
 internal static class PrototypeFrames
 {

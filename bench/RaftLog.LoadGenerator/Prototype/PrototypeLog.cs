@@ -2,7 +2,9 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.LoadGenerator.Prototype;
 
-/// <summary>A growing file with one batch after the other. Any thread; no batch waits for another to be written.</summary>
+/// <summary>
+/// A growing file with one batch after the other. Any thread; no batch waits for another to be written.
+/// </summary>
 internal sealed class PrototypeLog(IDiskFile file) : IDisposable
 {
     private readonly Lock _syncing = new();
@@ -22,7 +24,8 @@ internal sealed class PrototypeLog(IDiskFile file) : IDisposable
     {
         lock (_syncing)
         {
-            if (_synced >= append) return;
+            if (_synced >= append)
+                return;
             var written = Volatile.Read(ref _written);
             file.SyncData();
             _synced = written;

@@ -7,7 +7,9 @@ using RaftLog.Records;
 
 namespace RaftLog.LoadGenerator.Prototype;
 
-/// <summary>What <see cref="RawProduce"/> does to a broker, done to the prototype: the same batches over as many connections.</summary>
+/// <summary>
+/// What <see cref="RawProduce"/> does to a broker, done to the prototype: the same batches over as many connections.
+/// </summary>
 internal sealed class PrototypeProduce : ILoad
 {
     private readonly Workload _workload;
@@ -19,9 +21,17 @@ internal sealed class PrototypeProduce : ILoad
     internal PrototypeProduce(Workload workload, string bootstrap)
     {
         _workload = workload;
-        _ports = [.. bootstrap.Split(',').Select(static address => int.Parse(address.Split(':')[1], CultureInfo.InvariantCulture))];
+        _ports =
+        [
+            .. bootstrap
+                .Split(',')
+                .Select(static address => int.Parse(address.Split(':')[1], CultureInfo.InvariantCulture)),
+        ];
         var random = new Random(7);
-        var batches = Enumerable.Range(0, workload.Partitions).Select(_ => ProduceFrames.Batch(random, workload.RecordBytes, workload.BatchBytes)).ToList();
+        var batches = Enumerable
+            .Range(0, workload.Partitions)
+            .Select(_ => ProduceFrames.Batch(random, workload.RecordBytes, workload.BatchBytes))
+            .ToList();
         _recordsPerBatch = new RecordBatchHeader(batches[0]).RecordsCount;
         _frames = [.. batches.Select(static (batch, partition) => PrototypeFrames.Of(partition, batch))];
     }
@@ -34,8 +44,11 @@ internal sealed class PrototypeProduce : ILoad
     {
         (_batches, Latencies) = (0, new Latencies());
         var until = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
-        var connections = Enumerable.Range(0, _workload.Connections).Select(i => KafkaConnection.RunAsync(() => Work(i, until)));
-        foreach (var latencies in await Task.WhenAll(connections)) Latencies.Add(latencies);
+        var connections = Enumerable
+            .Range(0, _workload.Connections)
+            .Select(i => KafkaConnection.RunAsync(() => Work(i, until)));
+        foreach (var latencies in await Task.WhenAll(connections))
+            Latencies.Add(latencies);
     }
 
     /// <summary>Nothing can be read from the prototype.</summary>
@@ -54,21 +67,25 @@ internal sealed class PrototypeProduce : ILoad
         var frames = new List<ArraySegment<byte>>();
         while (true)
         {
-            while (sentAt.Count < _workload.InFlight && Stopwatch.GetTimestamp() < until && Records * _workload.RecordBytes < _workload.BytesMax)
+            while (
+                sentAt.Count < _workload.InFlight
+                && Stopwatch.GetTimestamp() < until
+                && Records * _workload.RecordBytes < _workload.BytesMax
+            )
             {
                 sentAt.Enqueue(Stopwatch.GetTimestamp());
                 frames.Add(_frames[led[turn++ % led.Length]]);
             }
 
             connection.SendAll(frames);
-            if (sentAt.Count == 0) return latencies;
+            if (sentAt.Count == 0)
+                return latencies;
             do
             {
                 connection.Receive();
                 latencies.RecordSince(sentAt.Dequeue());
                 Interlocked.Increment(ref _batches);
-            }
-            while (connection.HasFrame);
+            } while (connection.HasFrame);
         }
     }
 }

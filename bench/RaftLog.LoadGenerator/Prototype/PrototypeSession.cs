@@ -6,8 +6,8 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Prototype;
 
 /// <summary>
-/// A connection to a <see cref="PrototypeBroker"/>, from a client or from a leader, on a thread of its own. What one receive brought is passed on
-/// in one send, written, and then synced.
+/// A connection to a <see cref="PrototypeBroker"/>, from a client or from a leader, on a thread of its own. What one
+/// receive brought is passed on in one send, written, and then synced.
 /// </summary>
 internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
 {
@@ -41,16 +41,21 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
         finally
         {
             client.Dispose();
-            foreach (var peer in _peers) peer.Dispose();
+            foreach (var peer in _peers)
+                peer.Dispose();
         }
     }
 
     private void TakeFrames()
     {
         var (whole, isFromClient) = CheckFrames();
-        if (whole == 0) return;
-        if (isFromClient && _peers.Length < broker.Peers.Count) ConnectToPeers();
-        if (isFromClient) foreach (var peer in _peers) SendAll(peer, _received.AsSpan(0, whole));
+        if (whole == 0)
+            return;
+        if (isFromClient && _peers.Length < broker.Peers.Count)
+            ConnectToPeers();
+        if (isFromClient)
+            foreach (var peer in _peers)
+                SendAll(peer, _received.AsSpan(0, whole));
         for (var at = 0; at < whole; at += FrameBytes(at))
         {
             var partition = BinaryPrimitives.ReadInt32BigEndian(_received.AsSpan(at + PrototypeFrames.SizeBytes));
@@ -58,7 +63,9 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
             _appended.Add((log, log.Append(Batch(at))));
         }
 
-        if (broker.Syncs) foreach (var (log, append) in _appended) log.Sync(append);
+        if (broker.Syncs)
+            foreach (var (log, append) in _appended)
+                log.Sync(append);
         Has(0, _appended.Count);
         _appended.Clear();
         _received.AsSpan(whole, _end - whole).CopyTo(_received);
@@ -71,10 +78,12 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
         var (at, areFromClient) = (0, false);
         for (; _end - at >= PrototypeFrames.HeaderBytes && _end - at >= FrameBytes(at); at += FrameBytes(at))
         {
-            if (!RecordBatch.HasValidCrc(Batch(at))) throw new InvalidDataException("A batch's CRC differs.");
+            if (!RecordBatch.HasValidCrc(Batch(at)))
+                throw new InvalidDataException("A batch's CRC differs.");
             var partition = _received.AsSpan(at + PrototypeFrames.SizeBytes);
             var number = BinaryPrimitives.ReadInt32BigEndian(partition);
-            if (number < 0) continue;
+            if (number < 0)
+                continue;
             areFromClient = true;
             BinaryPrimitives.WriteInt32BigEndian(partition, ~number);
         }
@@ -82,19 +91,24 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
         return (at, areFromClient);
     }
 
-    private int FrameBytes(int at) => PrototypeFrames.SizeBytes + BinaryPrimitives.ReadInt32BigEndian(_received.AsSpan(at));
+    private int FrameBytes(int at) =>
+        PrototypeFrames.SizeBytes + BinaryPrimitives.ReadInt32BigEndian(_received.AsSpan(at));
 
-    private ReadOnlySpan<byte> Batch(int at) => _received.AsSpan(at + PrototypeFrames.HeaderBytes, FrameBytes(at) - PrototypeFrames.HeaderBytes);
+    private ReadOnlySpan<byte> Batch(int at) =>
+        _received.AsSpan(at + PrototypeFrames.HeaderBytes, FrameBytes(at) - PrototypeFrames.HeaderBytes);
 
     private void ConnectToPeers()
     {
         _have = new long[1 + broker.Peers.Count];
-        _peers = [.. broker.Peers.Select(static port =>
-        {
-            var peer = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            peer.Connect(IPAddress.Loopback, port);
-            return peer;
-        })];
+        _peers =
+        [
+            .. broker.Peers.Select(static port =>
+            {
+                var peer = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+                peer.Connect(IPAddress.Loopback, port);
+                return peer;
+            }),
+        ];
         for (var i = 0; i < _peers.Length; i++)
         {
             var (peer, place) = (_peers[i], i + 1);
@@ -135,6 +149,7 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
 
     private static void SendAll(Socket socket, ReadOnlySpan<byte> bytes)
     {
-        while (!bytes.IsEmpty) bytes = bytes[socket.Send(bytes)..];
+        while (!bytes.IsEmpty)
+            bytes = bytes[socket.Send(bytes)..];
     }
 }

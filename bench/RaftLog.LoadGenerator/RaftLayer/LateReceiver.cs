@@ -1,21 +1,28 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.LoadGenerator.RaftLayer;
 
-/// <summary>A transport wants its receiver first, and the receiver its transport. Nothing arrives before <see cref="Set"/>: nobody is dialled.</summary>
+/// <summary>
+/// A transport wants its receiver first, and the receiver its transport. Nothing arrives before <see cref="Set"/>:
+/// nobody is dialled.
+/// </summary>
 internal sealed class LateReceiver : IPeerReceiver
 {
     private IPeerReceiver? _receiver;
 
-    private IPeerReceiver Receiver => _receiver ?? throw new InvalidOperationException("A message arrived before the receiver was set.");
+    private IPeerReceiver Receiver =>
+        _receiver ?? throw new InvalidOperationException("A message arrived before the receiver was set.");
 
-    public bool Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries) => Receiver.Deliver(group, message, entries);
+    public bool Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries) =>
+        Receiver.Deliver(group, message, entries);
 
-    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) => Receiver.HeartbeatReceived(from, incarnation, digest);
+    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) =>
+        Receiver.HeartbeatReceived(from, incarnation, digest);
 
-    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie) => Receiver.QuiesceReceived(from, incarnation, step, tie);
+    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie) =>
+        Receiver.QuiesceReceived(from, incarnation, step, tie);
 
     public void PeerUnreachable(NodeId peer) => Receiver.PeerUnreachable(peer);
 

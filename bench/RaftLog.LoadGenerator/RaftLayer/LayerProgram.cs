@@ -7,8 +7,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.LoadGenerator.RaftLayer;
 
 /// <summary>
-/// Three replicas of one Raft group in this process, with a disk and connections of their own, and one thread that proposes entries and keeps a
-/// number of them outstanding. Each is committed, so synced by two, before it counts. What it prints has the form that SOFAJRaft's bench prints.
+/// Three replicas of one Raft group in this process, with a disk and connections of their own, and one thread that
+/// proposes entries and keeps a number of them outstanding. Each is committed, so synced by two, before it counts. What
+/// it prints has the form that SOFAJRaft's bench prints.
 /// </summary>
 internal static class LayerProgram
 {
@@ -18,17 +19,24 @@ internal static class LayerProgram
     internal static async Task<int> RunAsync(string root, int bytes, int outstanding, TimeSpan duration)
     {
         var replicas = new List<LayerReplica>();
-        for (var node = 1; node <= 3; node++) replicas.Add(await LayerReplica.StartAsync(node, Path.Combine(root, node.ToString(CultureInfo.InvariantCulture))));
-        foreach (var replica in replicas) replica.Join(replicas);
+        for (var node = 1; node <= 3; node++)
+            replicas.Add(
+                await LayerReplica.StartAsync(node, Path.Combine(root, node.ToString(CultureInfo.InvariantCulture)))
+            );
+        foreach (var replica in replicas)
+            replica.Join(replicas);
         var clock = Stopwatch.StartNew();
         LayerReplica? leader;
         while ((leader = replicas.Find(static r => r.Partition.Status.CanServe)) is null)
         {
-            if (clock.Elapsed > ElectMax) throw new TimeoutException("Nobody was elected.");
+            if (clock.Elapsed > ElectMax)
+                throw new TimeoutException("Nobody was elected.");
             await Task.Delay(10);
         }
 
-        var batch = new RecordBatchBuilder().Append(RecordBatchHeader.NoTimestamp, NullableBytes.Null, new byte[bytes]).ToArray();
+        var batch = new RecordBatchBuilder()
+            .Append(RecordBatchHeader.NoTimestamp, NullableBytes.Null, new byte[bytes])
+            .ToArray();
         using var proposer = new Proposer(leader, batch, outstanding);
         proposer.Run(WarmUp);
         var cpu = Environment.CpuUsage.TotalTime;
@@ -36,16 +44,20 @@ internal static class LayerProgram
         var (entries, latencies) = proposer.Run(duration);
         var seconds = clock.Elapsed.TotalSeconds;
         var used = Environment.CpuUsage.TotalTime - cpu;
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"RaftLog: groups 1, {bytes} B, {outstanding} outstanding: {entries / seconds:F0} entries/s, {entries / seconds * bytes / 1e6:F1} MB/s, ms p50 {latencies.P50Ms:F2} p99 {latencies.P99Ms:F2}, {used.TotalMicroseconds / entries:F1} CPU us/entry, failed {proposer.Failed}"));
-        foreach (var replica in replicas) await replica.DisposeAsync();
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"RaftLog: groups 1, {bytes} B, {outstanding} outstanding: {entries / seconds:F0} entries/s, {entries / seconds * bytes / 1e6:F1} MB/s, ms p50 {latencies.P50Ms:F2} p99 {latencies.P99Ms:F2}, {used.TotalMicroseconds / entries:F1} CPU us/entry, failed {proposer.Failed}"
+            )
+        );
+        foreach (var replica in replicas)
+            await replica.DisposeAsync();
         return proposer.Failed == 0 ? 0 : 1;
     }
 
     /// <summary>
-    /// Proposes from one thread; hears of commits on others. It is woken when an eighth of what may be outstanding has been committed, not for each
-    /// entry: what is measured is the layer.
+    /// Proposes from one thread; hears of commits on others. It is woken when an eighth of what may be outstanding has
+    /// been committed, not for each entry: what is measured is the layer.
     /// </summary>
     private sealed class Proposer(LayerReplica leader, byte[] batch, int outstanding) : IProduceObserver, IDisposable
     {
@@ -64,12 +76,14 @@ internal static class LayerProgram
 
         internal (long Entries, LatencySummary Latencies) Run(TimeSpan duration)
         {
-            lock (_counting) _latencies = new Latencies();
+            lock (_counting)
+                _latencies = new Latencies();
             var before = _proposed;
             var until = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
             while (Stopwatch.GetTimestamp() < until)
             {
-                if (_proposed - Interlocked.Read(ref _committed) == outstanding) AwaitCommitted(_proposed - outstanding + Math.Max(1, outstanding / 8));
+                if (_proposed - Interlocked.Read(ref _committed) == outstanding)
+                    AwaitCommitted(_proposed - outstanding + Math.Max(1, outstanding / 8));
                 var slot = (int)(_proposed++ % outstanding);
                 _proposedAt[slot] = Stopwatch.GetTimestamp();
                 leader.Partition.Produce(
@@ -83,25 +97,31 @@ internal static class LayerProgram
                     },
                     AckLevel.Quorum,
                     this,
-                    slot);
+                    slot
+                );
             }
 
             AwaitCommitted(_proposed);
-            lock (_counting) return (_proposed - before, LatencySummary.Of(_latencies.Histogram)!);
+            lock (_counting)
+                return (_proposed - before, LatencySummary.Of(_latencies.Histogram)!);
         }
 
         /// <inheritdoc/>
         public void Produced(int slot, in ProduceOutcome outcome)
         {
-            if (outcome.Status != ProduceStatus.Ok) Interlocked.Increment(ref _failed);
-            lock (_counting) _latencies.RecordSince(_proposedAt[slot]);
-            if (Interlocked.Increment(ref _committed) == Interlocked.Read(ref _wakeAt)) _wake.Release();
+            if (outcome.Status != ProduceStatus.Ok)
+                Interlocked.Increment(ref _failed);
+            lock (_counting)
+                _latencies.RecordSince(_proposedAt[slot]);
+            if (Interlocked.Increment(ref _committed) == Interlocked.Read(ref _wakeAt))
+                _wake.Release();
         }
 
         private void AwaitCommitted(long entries)
         {
             Interlocked.Exchange(ref _wakeAt, entries);
-            while (Interlocked.Read(ref _committed) < entries) _wake.Wait();
+            while (Interlocked.Read(ref _committed) < entries)
+                _wake.Wait();
         }
     }
 }

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Net;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
@@ -14,12 +15,12 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.LoadGenerator.RaftLayer;
 
 /// <summary>
-/// One broker's replication layer without a broker around it: real files, real flushes, real connections, the settings of a broker as shipped.
+/// One broker's replication layer without a broker around it: real files, real flushes, real connections, the settings
+/// of a broker as shipped.
 /// </summary>
 internal sealed class LayerReplica : IAsyncDisposable
 {
@@ -36,16 +37,24 @@ internal sealed class LayerReplica : IAsyncDisposable
     private readonly LateReceiver _receiver = new();
     private readonly ReplicationHost _host;
 
-    private LayerReplica(int node, string root, WebApplication listener, Func<Func<ConnectionContext, Task>, int> listen)
+    private LayerReplica(
+        int node,
+        string root,
+        WebApplication listener,
+        Func<Func<ConnectionContext, Task>, int> listen
+    )
     {
         _listener = listener;
-        _directory = DataDirectory.Open(new PosixDisk(root), new DataDirectoryOptions
-        {
-            Location = root,
-            NodeId = new NodeId(node),
-            BootId = MachineBoot.ReadId(TimeProvider.System),
-            CreatedBy = "RaftLog load generator",
-        });
+        _directory = DataDirectory.Open(
+            new PosixDisk(root),
+            new DataDirectoryOptions
+            {
+                Location = root,
+                NodeId = new NodeId(node),
+                BootId = MachineBoot.ReadId(TimeProvider.System),
+                CreatedBy = "RaftLog load generator",
+            }
+        );
         _journal = StateJournal.Open(_directory, _flusher);
         _directory.RecordBoot();
         _transport = new PeerTransport(
@@ -58,21 +67,24 @@ internal sealed class LayerReplica : IAsyncDisposable
                 Payloads = Payloads,
             },
             _receiver,
-            new NoCalls());
+            new NoCalls()
+        );
         Port = listen(new PeerConnectionHandler(_transport).OnConnectedAsync);
-        _host = new ReplicationHost(new ReplicationEnvironment
-        {
-            Directory = _directory,
-            Journal = _journal,
-            Flusher = _flusher,
-            Io = _io,
-            Payloads = Payloads,
-            TailBudget = new TailCacheBudget(TailCacheBytesMax),
-            Transport = _transport,
-            Random = new RandomAdapter(),
-            Time = TimeProvider.System,
-            Loggers = NullLoggerFactory.Instance,
-        });
+        _host = new ReplicationHost(
+            new ReplicationEnvironment
+            {
+                Directory = _directory,
+                Journal = _journal,
+                Flusher = _flusher,
+                Io = _io,
+                Payloads = Payloads,
+                TailBudget = new TailCacheBudget(TailCacheBytesMax),
+                Transport = _transport,
+                Random = new RandomAdapter(),
+                Time = TimeProvider.System,
+                Loggers = NullLoggerFactory.Instance,
+            }
+        );
         _receiver.Set(_host);
         Member = new Member(new NodeId(node), _directory.NodeUuid);
     }
@@ -92,8 +104,11 @@ internal sealed class LayerReplica : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         var port = Systems.FreePorts.Take(1)[0];
-        builder.WebHost.UseSocketTransport()
-            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port, listen => listen.Run(connection => serve!(connection))));
+        builder
+            .WebHost.UseSocketTransport()
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(IPAddress.Loopback, port, listen => listen.Run(connection => serve!(connection)))
+            );
         var replica = new LayerReplica(node, root, builder.Build(), handler =>
         {
             serve = handler;
@@ -106,7 +121,9 @@ internal sealed class LayerReplica : IAsyncDisposable
     /// <summary>Gets to know the others and opens the group's replica.</summary>
     internal void Join(IReadOnlyList<LayerReplica> all)
     {
-        _transport.SetPeers(all.ToDictionary(static r => r.Member.Node, static r => new PeerAddress("127.0.0.1", r.Port)));
+        _transport.SetPeers(
+            all.ToDictionary(static r => r.Member.Node, static r => new PeerAddress("127.0.0.1", r.Port))
+        );
         _transport.BindToCluster("layer");
         _transport.Start();
         Partition = _host.OpenPartition(Group, Name, [.. all.Select(static r => r.Member)], new PartitionSettings());
@@ -130,7 +147,11 @@ internal sealed class LayerReplica : IAsyncDisposable
 
     private sealed class NoCalls : IPeerCallHandler
     {
-        public ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-            throw new NotSupportedException("Nobody is asked anything here.");
+        public ValueTask<ReadOnlyMemory<byte>> HandleAsync(
+            PeerIdentity from,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken cancellationToken
+        ) => throw new NotSupportedException("Nobody is asked anything here.");
     }
 }

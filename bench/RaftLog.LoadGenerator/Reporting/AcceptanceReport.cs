@@ -6,16 +6,22 @@ using RaftLog.LoadGenerator.Measuring;
 namespace RaftLog.LoadGenerator.Reporting;
 
 /// <summary>
-/// The acceptance table: the ratio of each round, then their median and range, beside the bounds. Rounds beside which the disk was slow do not
-/// count as long as enough others are left.
+/// The acceptance table: the ratio of each round, then their median and range, beside the bounds. Rounds beside which
+/// the disk was slow do not count as long as enough others are left.
 /// </summary>
 internal static class AcceptanceReport
 {
     private const int RoundsMin = 3;
 
-    internal static void Write(StringBuilder text, IEnumerable<AcceptanceCase> cases, IReadOnlyList<Measurement> measurements)
+    internal static void Write(
+        StringBuilder text,
+        IEnumerable<AcceptanceCase> cases,
+        IReadOnlyList<Measurement> measurements
+    )
     {
-        text.Append("| case | figure | RaftLog | other | ratio | must | aim | reached | rounds |\n|---|---|---|---|---|---|---|---|---|\n");
+        text.Append(
+            "| case | figure | RaftLog | other | ratio | must | aim | reached | rounds |\n|---|---|---|---|---|---|---|---|---|\n"
+        );
         foreach (var row in cases)
         {
             var pairs = Pairs(row.Ours, row.Theirs, measurements, out var discarded);
@@ -23,33 +29,56 @@ internal static class AcceptanceReport
             {
                 var ratio = Spread.Of(pairs.Select(p => criterion.Value(p.Ours) / criterion.Value(p.Theirs)));
                 var bound = criterion.IsMoreBetter ? ">=" : "<=";
-                text.Append(CultureInfo.InvariantCulture,
-                    $"| {row.Key}: {row.Title} | {criterion.Name} | {Spread.Of(pairs.Select(p => criterion.Value(p.Ours)))} | {Spread.Of(pairs.Select(p => criterion.Value(p.Theirs)))} | **{ratio}** | {bound} {criterion.Must} | {criterion.Aim} | {criterion.Verdict(ratio.Median)} | {pairs.Count}{(discarded > 0 ? $" ({discarded} with a slow disk left out)" : "")} |\n");
+                text.Append(
+                    CultureInfo.InvariantCulture,
+                    $"| {row.Key}: {row.Title} | {criterion.Name} | {Spread.Of(pairs.Select(p => criterion.Value(p.Ours)))} | {Spread.Of(pairs.Select(p => criterion.Value(p.Theirs)))} | **{ratio}** | {bound} {criterion.Must} | {criterion.Aim} | {criterion.Verdict(ratio.Median)} | {pairs.Count}{(discarded > 0 ? $" ({discarded} with a slow disk left out)" : "")} |\n"
+                );
             }
         }
     }
 
-    internal static void Write(StringBuilder text, IEnumerable<Ceiling> ceilings, IReadOnlyList<Measurement> measurements)
+    internal static void Write(
+        StringBuilder text,
+        IEnumerable<Ceiling> ceilings,
+        IReadOnlyList<Measurement> measurements
+    )
     {
-        text.Append("| ceiling, growing files, batches of 16 KiB | RaftLog GB/s | prototype GB/s | share | must | aim |\n|---|---|---|---|---|---|\n");
+        text.Append(
+            "| ceiling, growing files, batches of 16 KiB | RaftLog GB/s | prototype GB/s | share | must | aim |\n|---|---|---|---|---|---|\n"
+        );
         foreach (var ceiling in ceilings)
         {
             var pairs = Pairs(ceiling.Ours, ceiling.Prototype, measurements, out _);
-            var (ours, theirs) = (Spread.Of(pairs.Select(static p => Gigabytes(p.Ours))), Spread.Of(pairs.Select(static p => Gigabytes(p.Theirs))));
-            text.Append(CultureInfo.InvariantCulture,
-                $"| {ceiling.Title} | {ours} | {theirs} | **{Spread.Of(pairs.Select(static p => Gigabytes(p.Ours) / Gigabytes(p.Theirs)))}** | {Ceiling.Must} | {Ceiling.Aim} |\n");
+            var (ours, theirs) = (
+                Spread.Of(pairs.Select(static p => Gigabytes(p.Ours))),
+                Spread.Of(pairs.Select(static p => Gigabytes(p.Theirs)))
+            );
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"| {ceiling.Title} | {ours} | {theirs} | **{Spread.Of(pairs.Select(static p => Gigabytes(p.Ours) / Gigabytes(p.Theirs)))}** | {Ceiling.Must} | {Ceiling.Aim} |\n"
+            );
         }
 
         static double Gigabytes(Measurement measurement) => measurement.MegabytesPerSecond / 1000;
     }
 
-    private static List<(Measurement Ours, Measurement Theirs)> Pairs(Contender ours, Contender other, IReadOnlyList<Measurement> measurements, out int discarded)
+    private static List<(Measurement Ours, Measurement Theirs)> Pairs(
+        Contender ours,
+        Contender other,
+        IReadOnlyList<Measurement> measurements,
+        out int discarded
+    )
     {
         var matchup = measurements.Where(m => m.Matchup == other.ToString()).ToList();
         var theirs = matchup.Where(other.Made).ToDictionary(static m => m.Round);
-        var all = matchup.Where(m => ours.Made(m) && theirs.ContainsKey(m.Round)).Select(m => (Ours: m, Theirs: theirs[m.Round])).ToList();
-        var good = all.Where(static p => Math.Max(p.Ours.ControlMs, p.Theirs.ControlMs) <= DiskControl.GoodMsMax).ToList();
-        if (good.Count < RoundsMin) good = all;
+        var all = matchup
+            .Where(m => ours.Made(m) && theirs.ContainsKey(m.Round))
+            .Select(m => (Ours: m, Theirs: theirs[m.Round]))
+            .ToList();
+        var good = all.Where(static p => Math.Max(p.Ours.ControlMs, p.Theirs.ControlMs) <= DiskControl.GoodMsMax)
+            .ToList();
+        if (good.Count < RoundsMin)
+            good = all;
         discarded = all.Count - good.Count;
         return good;
     }

@@ -36,10 +36,14 @@ internal static class MeasurementTable
             text.Append($"\n### {workload.Key}\n\n");
             var systems = workload.GroupBy(static m => (m.System, m.Promise)).ToList();
             var shown = Columns.Where(column => workload.Any(m => double.IsFinite(column.Value(m)))).ToList();
-            text.Append($"| | {string.Join(" | ", systems.Select(static s => $"{s.Key.System}, {s.Key.Promise} ({s.Count()} rounds)"))} |\n");
+            text.Append(
+                $"| | {string.Join(" | ", systems.Select(static s => $"{s.Key.System}, {s.Key.Promise} ({s.Count()} rounds)"))} |\n"
+            );
             text.Append($"|---|{string.Concat(Enumerable.Repeat("---|", systems.Count))}\n");
             foreach (var (name, value) in shown)
-                text.Append($"| {name} | {string.Join(" | ", systems.Select(s => Spread.Of(s.Select(value)).ToString()))} |\n");
+                text.Append(
+                    $"| {name} | {string.Join(" | ", systems.Select(s => Spread.Of(s.Select(value)).ToString()))} |\n"
+                );
         }
     }
 }

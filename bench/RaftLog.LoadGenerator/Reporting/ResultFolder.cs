@@ -6,7 +6,9 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Reporting;
 
-/// <summary>Collects the results of a comparison, and writes them after each matchup, so that an interrupted run keeps them.</summary>
+/// <summary>
+/// Collects the results of a comparison, and writes them after each matchup, so that an interrupted run keeps them.
+/// </summary>
 internal sealed class ResultFolder(string path, IReadOnlyList<AcceptanceCase> cases, IReadOnlyList<Ceiling> ceilings)
 {
     private static readonly JsonSerializerOptions Json = new()
@@ -32,20 +34,34 @@ internal sealed class ResultFolder(string path, IReadOnlyList<AcceptanceCase> ca
     internal string Write()
     {
         Directory.CreateDirectory(path);
-        File.WriteAllText(Path.Combine(path, "measurements.json"), JsonSerializer.Serialize(_measurements, Json) + "\n");
+        File.WriteAllText(
+            Path.Combine(path, "measurements.json"),
+            JsonSerializer.Serialize(_measurements, Json) + "\n"
+        );
         var text = new StringBuilder();
-        if (cases.Count > 0) AcceptanceReport.Write(text, cases, _measurements);
-        if (ceilings.Count > 0) AcceptanceReport.Write(text.Append('\n'), ceilings, _measurements);
-        foreach (var failure in _failures) text.Append($"\nFailed: {failure}\n");
+        if (cases.Count > 0)
+            AcceptanceReport.Write(text, cases, _measurements);
+        if (ceilings.Count > 0)
+            AcceptanceReport.Write(text.Append('\n'), ceilings, _measurements);
+        foreach (var failure in _failures)
+            text.Append($"\nFailed: {failure}\n");
         WarmUpTable.Write(text, _curves);
         MeasurementTable.Write(text, _measurements);
         var report = text.ToString();
         File.WriteAllText(Path.Combine(path, "report.md"), report);
-        foreach (var workload in _measurements.Where(static m => m.Latency is { Percentiles.Count: > 0 }).GroupBy(static m => m.Family))
-            File.WriteAllText(Path.Combine(path, $"latency-{FileName(workload.Key)}.svg"), LatencyChart.Draw(workload.Key, [.. workload]));
+        foreach (
+            var workload in _measurements
+                .Where(static m => m.Latency is { Percentiles.Count: > 0 })
+                .GroupBy(static m => m.Family)
+        )
+            File.WriteAllText(
+                Path.Combine(path, $"latency-{FileName(workload.Key)}.svg"),
+                LatencyChart.Draw(workload.Key, [.. workload])
+            );
         return report;
     }
 
     private static string FileName(string workload) =>
-        string.Concat(workload.Select(static c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-')).Replace("--", "-", StringComparison.Ordinal);
+        string.Concat(workload.Select(static c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'))
+            .Replace("--", "-", StringComparison.Ordinal);
 }

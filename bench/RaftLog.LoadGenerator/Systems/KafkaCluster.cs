@@ -4,8 +4,9 @@ using System.Net.Sockets;
 namespace RaftLog.LoadGenerator.Systems;
 
 /// <summary>
-/// One or three Apache Kafka brokers that are controllers too, as shipped, with the heap and collector of Kafka's own start script. The only
-/// setting that is not a default of a cluster of this size: deleted logs go after 1 s instead of 60, so that one run does not pay for another.
+/// One or three Apache Kafka brokers that are controllers too, as shipped, with the heap and collector of Kafka's own
+/// start script. The only setting that is not a default of a cluster of this size: deleted logs go after 1 s instead of
+/// 60, so that one run does not pay for another.
 /// </summary>
 internal sealed class KafkaCluster : ServerCluster
 {
@@ -30,36 +31,67 @@ internal sealed class KafkaCluster : ServerCluster
     {
         var brokers = clients.Length;
         var voters = string.Join(',', controllers.Select(static (p, i) => $"{i + 1}@127.0.0.1:{p}"));
-        var formats = Enumerable.Range(0, brokers).Select(i => FormatAsync(kafka, Configure(i + 1, brokers, clients[i], controllers[i], peers[i], voters)));
+        var formats = Enumerable
+            .Range(0, brokers)
+            .Select(i => FormatAsync(kafka, Configure(i + 1, brokers, clients[i], controllers[i], peers[i], voters)));
         await Task.WhenAll(formats);
         for (var i = 1; i <= brokers; i++)
-            Processes.Add(ServerProcess.Start("java", Java(kafka, ServerOptions, "kafka.Kafka", Path.Combine(Folder, $"{i}.properties"))));
+            Processes.Add(
+                ServerProcess.Start(
+                    "java",
+                    Java(kafka, ServerOptions, "kafka.Kafka", Path.Combine(Folder, $"{i}.properties"))
+                )
+            );
     }
 
     private string Configure(int id, int brokers, int clientPort, int controllerPort, int peerPort, string voters)
     {
         var (replication, inSync) = brokers >= 3 ? (3, 2) : (1, 1);
         var path = Path.Combine(Folder, $"{id}.properties");
-        File.WriteAllLines(path,
-        [
-            "process.roles=broker,controller", $"node.id={id}", $"controller.quorum.voters={voters}",
-            $"listeners=CLIENTS://127.0.0.1:{clientPort},BROKERS://127.0.0.1:{peerPort},CONTROLLER://127.0.0.1:{controllerPort}",
-            $"advertised.listeners=CLIENTS://127.0.0.1:{clientPort},BROKERS://127.0.0.1:{peerPort}", "controller.listener.names=CONTROLLER",
-            $"listener.security.protocol.map=CONTROLLER:PLAINTEXT,BROKERS:PLAINTEXT,CLIENTS:{(Certificate is null ? "PLAINTEXT" : "SSL")}",
-            "inter.broker.listener.name=BROKERS", "ssl.keystore.type=PEM", $"ssl.keystore.location={Certificate}", $"log.dirs={Folder}/{id}",
-            $"default.replication.factor={replication}", $"min.insync.replicas={inSync}", $"offsets.topic.replication.factor={replication}",
-            $"transaction.state.log.replication.factor={replication}", $"transaction.state.log.min.isr={inSync}",
-            "log.segment.delete.delay.ms=1000",
-        ]);
+        File.WriteAllLines(
+            path,
+            [
+                "process.roles=broker,controller",
+                $"node.id={id}",
+                $"controller.quorum.voters={voters}",
+                $"listeners=CLIENTS://127.0.0.1:{clientPort},BROKERS://127.0.0.1:{peerPort},CONTROLLER://127.0.0.1:{controllerPort}",
+                $"advertised.listeners=CLIENTS://127.0.0.1:{clientPort},BROKERS://127.0.0.1:{peerPort}",
+                "controller.listener.names=CONTROLLER",
+                $"listener.security.protocol.map=CONTROLLER:PLAINTEXT,BROKERS:PLAINTEXT,CLIENTS:{(Certificate is null ? "PLAINTEXT" : "SSL")}",
+                "inter.broker.listener.name=BROKERS",
+                "ssl.keystore.type=PEM",
+                $"ssl.keystore.location={Certificate}",
+                $"log.dirs={Folder}/{id}",
+                $"default.replication.factor={replication}",
+                $"min.insync.replicas={inSync}",
+                $"offsets.topic.replication.factor={replication}",
+                $"transaction.state.log.replication.factor={replication}",
+                $"transaction.state.log.min.isr={inSync}",
+                "log.segment.delete.delay.ms=1000",
+            ]
+        );
         return path;
     }
 
     private static async Task FormatAsync(string kafka, string configuration)
     {
         await using var format = ServerProcess.Start(
-            "java", Java(kafka, "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", configuration), "Formatting");
+            "java",
+            Java(
+                kafka,
+                "-XX:TieredStopAtLevel=1",
+                "kafka.tools.StorageTool",
+                "format",
+                "-t",
+                "MkU3OEVBNTcwNTJENDM2Qg",
+                "-c",
+                configuration
+            ),
+            "Formatting"
+        );
         await format.WaitUntilReadyAsync(StartMax);
-        while (!format.HasExited) await Task.Delay(20);
+        while (!format.HasExited)
+            await Task.Delay(20);
     }
 
     private static List<string> Java(string kafka, string options, string main, params string[] arguments) =>
@@ -79,7 +111,8 @@ internal sealed class KafkaCluster : ServerCluster
             }
             catch (SocketException)
             {
-                if (process.HasExited) break;
+                if (process.HasExited)
+                    break;
                 await Task.Delay(50);
             }
         }

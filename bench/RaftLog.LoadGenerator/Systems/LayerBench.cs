@@ -6,18 +6,27 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>A program that runs three replicas and its own proposers, and prints one line of what it measured: ours or SOFAJRaft's.</summary>
+/// <summary>
+/// A program that runs three replicas and its own proposers, and prints one line of what it measured: ours or
+/// SOFAJRaft's.
+/// </summary>
 internal static partial class LayerBench
 {
     private static readonly TimeSpan SlackMax = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan FirstWarmUpRun = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Finds a run length at which the JVM's cold start no longer matters. The script starts a new JVM for each run and prints one average, so
-    /// the length is doubled until the CPU time per GB is stable. The cold start's remaining share is then as large as the last improvement.
+    /// Finds a run length at which the JVM's cold start no longer matters. The script starts a new JVM for each run and
+    /// prints one average, so the length is doubled until the CPU time per GB is stable. The cold start's remaining
+    /// share is then as large as the last improvement.
     /// </summary>
     /// <returns>The workload with that length.</returns>
-    internal static async Task<Workload> WarmUpAsync(WarmUpCurve curve, SystemSpec spec, SystemPaths paths, Workload workload)
+    internal static async Task<Workload> WarmUpAsync(
+        WarmUpCurve curve,
+        SystemSpec spec,
+        SystemPaths paths,
+        Workload workload
+    )
     {
         workload = workload with { Duration = FirstWarmUpRun / 2 };
         await curve.RunUntilStableAsync(samplesCompared: 1, async () =>
@@ -35,13 +44,20 @@ internal static partial class LayerBench
         var control = DiskControl.MedianMs(paths.Work);
         var flushes = DiskFlushes.Count();
         var directory = Directory.CreateDirectory(Path.Combine(paths.Work, $"layer-{Guid.NewGuid():N}")).FullName;
-        string[] figures = [Text(workload.RecordBytes), Text(workload.InFlight), Text((int)Math.Ceiling(workload.Duration.TotalSeconds))];
-        var line = spec.Kind == SystemKind.SofaJRaft
-            ? await OutputAsync(paths.JRaft!, ["1", .. figures], workload.Duration)
-            : await OutputAsync(Environment.ProcessPath!, ["raft-layer", directory, .. figures], workload.Duration);
+        string[] figures =
+        [
+            Text(workload.RecordBytes),
+            Text(workload.InFlight),
+            Text((int)Math.Ceiling(workload.Duration.TotalSeconds)),
+        ];
+        var line =
+            spec.Kind == SystemKind.SofaJRaft
+                ? await OutputAsync(paths.JRaft!, ["1", .. figures], workload.Duration)
+                : await OutputAsync(Environment.ProcessPath!, ["raft-layer", directory, .. figures], workload.Duration);
         Directory.Delete(directory, recursive: true);
         var match = Line().Match(line);
-        if (!match.Success || match.Groups["failed"].Value != "0") throw new IOException($"{spec} said: {line}");
+        if (!match.Success || match.Groups["failed"].Value != "0")
+            throw new IOException($"{spec} said: {line}");
         var seconds = workload.Duration.TotalSeconds;
         var records = (long)(Number("rate") * seconds);
         Native.SyncAll();
@@ -76,12 +92,15 @@ internal static partial class LayerBench
         }
         finally
         {
-            if (!process.HasExited) process.Kill(entireProcessTree: true);
+            if (!process.HasExited)
+                process.Kill(entireProcessTree: true);
         }
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    [GeneratedRegex(@"(?<rate>[\d.]+) entries/s.* p50 (?<p50>[\d.]+) p99 (?<p99>[\d.]+), (?<cpu>[\d.]+) CPU us/entry, failed (?<failed>\d+)")]
+    [GeneratedRegex(
+        @"(?<rate>[\d.]+) entries/s.* p50 (?<p50>[\d.]+) p99 (?<p99>[\d.]+), (?<cpu>[\d.]+) CPU us/entry, failed (?<failed>\d+)"
+    )]
     private static partial Regex Line();
 }

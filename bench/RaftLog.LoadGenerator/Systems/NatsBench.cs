@@ -7,8 +7,8 @@ using RaftLog.LoadGenerator.Measuring;
 namespace RaftLog.LoadGenerator.Systems;
 
 /// <summary>
-/// Three nats-servers with JetStream, measured by NATS's own command-line client: synchronous publishes to a stream of three replicas. Only the
-/// rate and the latencies are taken; CPU cannot be told apart from the client's other phases.
+/// Three nats-servers with JetStream, measured by NATS's own command-line client: synchronous publishes to a stream of
+/// three replicas. Only the rate and the latencies are taken; CPU cannot be told apart from the client's other phases.
 /// </summary>
 internal static partial class NatsBench
 {
@@ -23,8 +23,14 @@ internal static partial class NatsBench
         string output;
         try
         {
-            await RunScriptAsync(paths.Nats!, spec.Kind == SystemKind.NatsAlways ? ["up", directory, "always"] : ["up", directory]);
-            output = await RunScriptAsync(paths.Nats!, ["bench", workload.RecordBytes.ToString(CultureInfo.InvariantCulture), WarmUpMessages]);
+            await RunScriptAsync(
+                paths.Nats!,
+                spec.Kind == SystemKind.NatsAlways ? ["up", directory, "always"] : ["up", directory]
+            );
+            output = await RunScriptAsync(
+                paths.Nats!,
+                ["bench", workload.RecordBytes.ToString(CultureInfo.InvariantCulture), WarmUpMessages]
+            );
         }
         finally
         {
@@ -33,7 +39,8 @@ internal static partial class NatsBench
 
         await DeleteAsync(directory);
         var match = Synchronous().Match(output);
-        if (!match.Success) throw new IOException($"{spec} said: {output}");
+        if (!match.Success)
+            throw new IOException($"{spec} said: {output}");
         Native.SyncAll();
         return new Measurement
         {
@@ -50,7 +57,12 @@ internal static partial class NatsBench
             LoadAverage = load,
         };
 
-        double Number(string group) => double.Parse(match.Groups[group].Value, NumberStyles.Float | NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
+        double Number(string group) =>
+            double.Parse(
+                match.Groups[group].Value,
+                NumberStyles.Float | NumberStyles.AllowThousands,
+                CultureInfo.InvariantCulture
+            );
     }
 
     /// <summary>The servers may still be at their end.</summary>
@@ -88,6 +100,8 @@ internal static partial class NatsBench
         }
     }
 
-    [GeneratedRegex(@"synchronous publisher stats: (?<rate>[\d,.]+) msgs/sec.*P50: (?<p50>[\d,.]+)us.*P99: (?<p99>[\d,.]+)us.*P99\.9: (?<p999>[\d,.]+)us")]
+    [GeneratedRegex(
+        @"synchronous publisher stats: (?<rate>[\d,.]+) msgs/sec.*P50: (?<p50>[\d,.]+)us.*P99: (?<p99>[\d,.]+)us.*P99\.9: (?<p999>[\d,.]+)us"
+    )]
     private static partial Regex Synchronous();
 }

@@ -9,9 +9,7 @@ internal sealed class PrototypeCluster : ServerCluster
     private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(20);
 
     private PrototypeCluster(SystemSpec spec, string directory, IEnumerable<int> ports)
-        : base(spec, directory, ports)
-    {
-    }
+        : base(spec, directory, ports) { }
 
     internal static async Task<PrototypeCluster> StartAsync(SystemSpec spec, string workDirectory)
     {
@@ -28,7 +26,13 @@ internal sealed class PrototypeCluster : ServerCluster
         foreach (var port in ports)
         {
             int[] ownFirst = [port, .. ports.Where(other => other != port)];
-            string[] arguments = ["prototype", Path.Combine(Folder, $"{port}"), syncs ? "1" : "0", .. ownFirst.Select(static p => p.ToString(CultureInfo.InvariantCulture))];
+            string[] arguments =
+            [
+                "prototype",
+                Path.Combine(Folder, $"{port}"),
+                syncs ? "1" : "0",
+                .. ownFirst.Select(static p => p.ToString(CultureInfo.InvariantCulture)),
+            ];
             Processes.Add(ServerProcess.Start(Environment.ProcessPath!, arguments, PrototypeBroker.ReadyLine));
         }
 

@@ -13,15 +13,22 @@ internal sealed class RaftLogCluster : ServerCluster
     private readonly Dictionary<int, Uri> _metrics = [];
 
     private RaftLogCluster(SystemSpec spec, string directory, IEnumerable<int> ports)
-        : base(spec, directory, ports)
-    {
-    }
+        : base(spec, directory, ports) { }
 
-    internal static async Task<RaftLogCluster> StartAsync(string executable, int brokers, string workDirectory, bool isTls = false)
+    internal static async Task<RaftLogCluster> StartAsync(
+        string executable,
+        int brokers,
+        string workDirectory,
+        bool isTls = false
+    )
     {
         var ports = FreePorts.Take(2 * brokers);
         var (kafka, peers) = (ports.Take(brokers).ToList(), ports.Skip(brokers).ToList());
-        var cluster = new RaftLogCluster(new SystemSpec(SystemKind.RaftLog, brokers, isTls), NewFolder(workDirectory, "raftlog"), kafka);
+        var cluster = new RaftLogCluster(
+            new SystemSpec(SystemKind.RaftLog, brokers, isTls),
+            NewFolder(workDirectory, "raftlog"),
+            kafka
+        );
         await cluster.BeginAsync(() => cluster.StartAsync(executable, kafka, peers));
         return cluster;
     }
@@ -29,24 +36,34 @@ internal sealed class RaftLogCluster : ServerCluster
     public override async Task<BrokerCounters?> ReadCountersAsync()
     {
         var series = new List<string>();
-        foreach (var address in _metrics.Values) series.AddRange((await Http.GetStringAsync(address)).Split('\n'));
+        foreach (var address in _metrics.Values)
+            series.AddRange((await Http.GetStringAsync(address)).Split('\n'));
         return new BrokerCounters(
-            Total(SyncsTotal), Total("dotnet_collection_count_total{generation=\"2\"}"), Total("dotnet_gc_heap_total_allocated_bytes_total"));
+            Total(SyncsTotal),
+            Total("dotnet_collection_count_total{generation=\"2\"}"),
+            Total("dotnet_gc_heap_total_allocated_bytes_total")
+        );
 
         long Total(string name) => RaftLogCluster.Total(series, name);
     }
 
-    internal async Task<long> ReadSyncsAsync(int broker) => Total((await Http.GetStringAsync(_metrics[broker])).Split('\n'), SyncsTotal);
+    internal async Task<long> ReadSyncsAsync(int broker) =>
+        Total((await Http.GetStringAsync(_metrics[broker])).Split('\n'), SyncsTotal);
 
     protected override async Task WaitUntilReadyAsync(int broker)
     {
         var ready = await Processes[broker].WaitUntilReadyAsync(StartMax);
-        var admin = ready.Split(' ').First(static w => w.StartsWith("admin=", StringComparison.Ordinal))["admin=".Length..];
+        var admin = ready.Split(' ').First(static w => w.StartsWith("admin=", StringComparison.Ordinal))[
+            "admin=".Length..
+        ];
         _metrics[broker] = new Uri(new Uri(admin), "/metrics");
     }
 
     private static long Total(IEnumerable<string> series, string name) =>
-        (long)series.Where(s => s.StartsWith(name + " ", StringComparison.Ordinal)).Sum(s => double.Parse(s.AsSpan(name.Length), CultureInfo.InvariantCulture));
+        (long)
+            series
+                .Where(s => s.StartsWith(name + " ", StringComparison.Ordinal))
+                .Sum(s => double.Parse(s.AsSpan(name.Length), CultureInfo.InvariantCulture));
 
     private Task StartAsync(string executable, List<int> kafka, List<int> peers)
     {
@@ -54,10 +71,33 @@ internal sealed class RaftLogCluster : ServerCluster
         var seeds = string.Join(',', peers.Select(static (p, i) => $"{i + 1}@127.0.0.1:{p}"));
         for (var i = 0; i < brokers; i++)
         {
-            List<string> settings = [$"node.id={i + 1}", $"node.dataDir={Folder}/{i + 1}", $"listeners.0.port={kafka[i]}", "admin.port=0", "logging.level=warn"];
-            if (brokers > 1) settings.AddRange([$"cluster.seeds={seeds}", $"topicDefaults.default.replication.factor={brokers}", "topicDefaults.min.insync.replicas=2"]);
-            if (Certificate is { } certificate) settings.AddRange(["listeners.0.security=tls", $"listeners.0.tls.certificate={certificate}", $"listeners.0.tls.key={certificate}"]);
-            Processes.Add(ServerProcess.Start(executable, settings.SelectMany(static s => (string[])["--set", s]), "RaftLog is ready"));
+            List<string> settings =
+            [
+                $"node.id={i + 1}",
+                $"node.dataDir={Folder}/{i + 1}",
+                $"listeners.0.port={kafka[i]}",
+                "admin.port=0",
+                "logging.level=warn",
+            ];
+            if (brokers > 1)
+                settings.AddRange([
+                    $"cluster.seeds={seeds}",
+                    $"topicDefaults.default.replication.factor={brokers}",
+                    "topicDefaults.min.insync.replicas=2",
+                ]);
+            if (Certificate is { } certificate)
+                settings.AddRange([
+                    "listeners.0.security=tls",
+                    $"listeners.0.tls.certificate={certificate}",
+                    $"listeners.0.tls.key={certificate}",
+                ]);
+            Processes.Add(
+                ServerProcess.Start(
+                    executable,
+                    settings.SelectMany(static s => (string[])["--set", s]),
+                    "RaftLog is ready"
+                )
+            );
         }
 
         return Task.CompletedTask;

@@ -24,13 +24,15 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
     /// <summary>Starts a killed broker again, with its data.</summary>
     internal async Task RestartAsync(int broker)
     {
-        await using (var killed = Processes[broker]) Processes[broker] = killed.StartAgain();
+        await using (var killed = Processes[broker])
+            Processes[broker] = killed.StartAgain();
         await WaitUntilReadyAsync(broker);
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var process in Processes) await process.DisposeAsync();
+        foreach (var process in Processes)
+            await process.DisposeAsync();
         Directory.Delete(directory, recursive: true);
     }
 
@@ -45,7 +47,8 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
         try
         {
             await start();
-            for (var i = 0; i < Processes.Count; i++) await WaitUntilReadyAsync(i);
+            for (var i = 0; i < Processes.Count; i++)
+                await WaitUntilReadyAsync(i);
         }
         catch
         {

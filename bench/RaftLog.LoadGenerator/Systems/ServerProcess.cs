@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>A server's process. Its complaints are shown, and its last lines are kept for when it ends too early.</summary>
+/// <summary>
+/// A server's process. Its complaints are shown, and its last lines are kept for when it ends too early.
+/// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
     private const int KeptLinesMax = 20;
@@ -33,24 +35,28 @@ internal sealed class ServerProcess : IAsyncDisposable
         new(new ProcessStartInfo(fileName, arguments), readyPrefix);
 
     /// <summary>Starts a new process with the same command line.</summary>
-    internal ServerProcess StartAgain() => Start(_process.StartInfo.FileName, _process.StartInfo.ArgumentList, _readyPrefix);
+    internal ServerProcess StartAgain() =>
+        Start(_process.StartInfo.FileName, _process.StartInfo.ArgumentList, _readyPrefix);
 
     /// <summary>The line that said so.</summary>
     internal async Task<string> WaitUntilReadyAsync(TimeSpan timeout)
     {
         var ended = _process.WaitForExitAsync();
-        if (await Task.WhenAny(_ready.Task, ended, Task.Delay(timeout)) == _ready.Task) return await _ready.Task;
+        if (await Task.WhenAny(_ready.Task, ended, Task.Delay(timeout)) == _ready.Task)
+            return await _ready.Task;
         throw new InvalidOperationException($"{_process.StartInfo.FileName} did not become ready.\n{LastLines()}");
     }
 
     internal string LastLines()
     {
-        lock (_lastLines) return string.Join('\n', _lastLines);
+        lock (_lastLines)
+            return string.Join('\n', _lastLines);
     }
 
     internal async Task KillAsync()
     {
-        if (!_process.HasExited) _process.Kill();
+        if (!_process.HasExited)
+            _process.Kill();
         await _process.WaitForExitAsync();
     }
 
@@ -62,13 +68,16 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     private void Take(string? line)
     {
-        if (line is null) return;
+        if (line is null)
+            return;
         lock (_lastLines)
         {
             _lastLines.Enqueue(line);
-            if (_lastLines.Count > KeptLinesMax) _lastLines.Dequeue();
+            if (_lastLines.Count > KeptLinesMax)
+                _lastLines.Dequeue();
         }
 
-        if (_readyPrefix is not null && line.StartsWith(_readyPrefix, StringComparison.Ordinal)) _ready.TrySetResult(line);
+        if (_readyPrefix is not null && line.StartsWith(_readyPrefix, StringComparison.Ordinal))
+            _ready.TrySetResult(line);
     }
 }

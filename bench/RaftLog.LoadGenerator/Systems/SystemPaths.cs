@@ -14,26 +14,37 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
         help = "";
         var (path, advice) = kind switch
         {
-            SystemKind.RaftLog => (RaftLog, "--raftlog BROKER: `dotnet publish broker -c Release -o DIR` makes DIR/raftlog-broker."),
-            SystemKind.Kafka => (Kafka is null ? null : Path.Combine(Kafka, "libs"),
-                "--kafka FOLDER: an unpacked Apache Kafka 4.x (the folder that has libs/), from https://kafka.apache.org/downloads. It needs Java 17 or newer."),
-            SystemKind.Nats or SystemKind.NatsAlways => (Nats,
-                "--nats SCRIPT: starts, measures and stops three nats-servers; bench/README.md says what it is called with. Servers and CLI: https://github.com/nats-io."),
-            SystemKind.SofaJRaft => (JRaft,
-                "--jraft SCRIPT: runs three SOFAJRaft replicas and prints a line; bench/README.md says what it is called with. Library: Maven's com.alipay.sofa:jraft-core."),
+            SystemKind.RaftLog => (
+                RaftLog,
+                "--raftlog BROKER: `dotnet publish broker -c Release -o DIR` makes DIR/raftlog-broker."
+            ),
+            SystemKind.Kafka => (
+                Kafka is null ? null : Path.Combine(Kafka, "libs"),
+                "--kafka FOLDER: an unpacked Apache Kafka 4.x (the folder that has libs/), from https://kafka.apache.org/downloads. It needs Java 17 or newer."
+            ),
+            SystemKind.Nats or SystemKind.NatsAlways => (
+                Nats,
+                "--nats SCRIPT: starts, measures and stops three nats-servers; bench/README.md says what it is called with. Servers and CLI: https://github.com/nats-io."
+            ),
+            SystemKind.SofaJRaft => (
+                JRaft,
+                "--jraft SCRIPT: runs three SOFAJRaft replicas and prints a line; bench/README.md says what it is called with. Library: Maven's com.alipay.sofa:jraft-core."
+            ),
             _ => (Environment.ProcessPath, ""),
         };
-        if (path is not null && (File.Exists(path) || Directory.Exists(path))) return true;
+        if (path is not null && (File.Exists(path) || Directory.Exists(path)))
+            return true;
         help = path is null ? advice : $"{path} does not exist. {advice}";
         return false;
     }
 
     /// <summary>Starts a system that the load generator drives over sockets.</summary>
-    internal async Task<ServerCluster> StartAsync(SystemSpec spec) => spec.Kind switch
-    {
-        SystemKind.RaftLog => await RaftLogCluster.StartAsync(RaftLog!, spec.Brokers, Work, spec.IsTls),
-        SystemKind.Kafka => await KafkaCluster.StartAsync(Kafka!, spec, Work),
-        SystemKind.Prototype or SystemKind.PrototypeSynced => await PrototypeCluster.StartAsync(spec, Work),
-        _ => throw new ArgumentException($"{spec} brings its own load.", nameof(spec)),
-    };
+    internal async Task<ServerCluster> StartAsync(SystemSpec spec) =>
+        spec.Kind switch
+        {
+            SystemKind.RaftLog => await RaftLogCluster.StartAsync(RaftLog!, spec.Brokers, Work, spec.IsTls),
+            SystemKind.Kafka => await KafkaCluster.StartAsync(Kafka!, spec, Work),
+            SystemKind.Prototype or SystemKind.PrototypeSynced => await PrototypeCluster.StartAsync(spec, Work),
+            _ => throw new ArgumentException($"{spec} brings its own load.", nameof(spec)),
+        };
 }

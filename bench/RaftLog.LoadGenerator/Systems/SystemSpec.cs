@@ -31,17 +31,18 @@ internal enum SystemKind
 /// <param name="IsTls">Whether clients connect by TLS; between themselves brokers speak plainly.</param>
 internal readonly record struct SystemSpec(SystemKind Kind, int Brokers, bool IsTls = false)
 {
-    internal string Name => Kind switch
-    {
-        SystemKind.RaftLog => "RaftLog",
-        SystemKind.Kafka => "Kafka",
-        SystemKind.Nats => "NATS JetStream",
-        SystemKind.NatsAlways => "NATS JetStream, sync always",
-        SystemKind.RaftLayer => "RaftLog's Raft layer",
-        SystemKind.SofaJRaft => "SOFAJRaft",
-        SystemKind.Prototype => "prototype",
-        _ => "prototype, synced",
-    };
+    internal string Name =>
+        Kind switch
+        {
+            SystemKind.RaftLog => "RaftLog",
+            SystemKind.Kafka => "Kafka",
+            SystemKind.Nats => "NATS JetStream",
+            SystemKind.NatsAlways => "NATS JetStream, sync always",
+            SystemKind.RaftLayer => "RaftLog's Raft layer",
+            SystemKind.SofaJRaft => "SOFAJRaft",
+            SystemKind.Prototype => "prototype",
+            _ => "prototype, synced",
+        };
 
     /// <inheritdoc/>
     public override string ToString() => $"{Name} x {Brokers}{(IsTls ? ", TLS" : "")}";

@@ -1,15 +1,15 @@
-using System.Numerics;
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Numerics;
 using RaftLog.Protocol;
 
 namespace RaftLog.LoadGenerator.Wire;
 
 /// <summary>
-/// A connection to a broker over which frames go as they are. Calls block: a thread that waits in the system for its own response wakes more
-/// cheaply than one that another thread has to wake. One user at a time.
+/// A connection to a broker over which frames go as they are. Calls block: a thread that waits in the system for its
+/// own response wakes more cheaply than one that another thread has to wake. One user at a time.
 /// </summary>
 internal sealed class KafkaConnection : IDisposable
 {
@@ -51,8 +51,11 @@ internal sealed class KafkaConnection : IDisposable
     /// <summary>Sends all of a frame, size included.</summary>
     internal void Send(ReadOnlyMemory<byte> frame)
     {
-        if (_secured is null) while (!frame.IsEmpty) frame = frame[_socket.Send(frame.Span)..];
-        else _secured.Write(frame.Span);
+        if (_secured is null)
+            while (!frame.IsEmpty)
+                frame = frame[_socket.Send(frame.Span)..];
+        else
+            _secured.Write(frame.Span);
     }
 
     /// <summary>Sends one request.</summary>
@@ -68,7 +71,8 @@ internal sealed class KafkaConnection : IDisposable
     {
         if (_secured is not null)
         {
-            foreach (var frame in frames) _secured.Write(frame);
+            foreach (var frame in frames)
+                _secured.Write(frame);
             frames.Clear();
         }
 
@@ -76,22 +80,26 @@ internal sealed class KafkaConnection : IDisposable
         {
             var sent = _socket.Send(frames);
             var whole = 0;
-            while (whole < frames.Count && sent >= frames[whole].Count) sent -= frames[whole++].Count;
+            while (whole < frames.Count && sent >= frames[whole].Count)
+                sent -= frames[whole++].Count;
             frames.RemoveRange(0, whole);
-            if (frames.Count > 0) frames[0] = frames[0][sent..];
+            if (frames.Count > 0)
+                frames[0] = frames[0][sent..];
         }
     }
 
     /// <summary>True when <see cref="Receive"/> has a frame without asking the system.</summary>
     internal bool HasFrame =>
-        _end - _start >= SizeBytes && _end - _start >= SizeBytes + BinaryPrimitives.ReadInt32BigEndian(_received.AsSpan(_start));
+        _end - _start >= SizeBytes
+        && _end - _start >= SizeBytes + BinaryPrimitives.ReadInt32BigEndian(_received.AsSpan(_start));
 
     /// <summary>The next frame without its size; valid until the next call.</summary>
     internal ReadOnlyMemory<byte> Receive()
     {
         Fill(SizeBytes);
         var size = BinaryPrimitives.ReadInt32BigEndian(_received.AsSpan(_start));
-        if (size is < 0 or > FrameBytesMax) throw new IOException($"A frame of {size} bytes.");
+        if (size is < 0 or > FrameBytesMax)
+            throw new IOException($"A frame of {size} bytes.");
         Fill(SizeBytes + size);
         var frame = _received.AsMemory(_start + SizeBytes, size);
         _start += SizeBytes + size;
@@ -110,7 +118,9 @@ internal sealed class KafkaConnection : IDisposable
         where TResponse : class, IWireMessage
     {
         var status = ResponseDecoder.TryDecode(frame, api, version, out _, out var body);
-        return status == DecodeStatus.Done ? (TResponse)body! : throw new IOException($"A response to {api} v{version} that is {status}.");
+        return status == DecodeStatus.Done
+            ? (TResponse)body!
+            : throw new IOException($"A response to {api} v{version} that is {status}.");
     }
 
     public void Dispose()
@@ -124,25 +134,34 @@ internal sealed class KafkaConnection : IDisposable
     {
         var secured = new SslStream(new NetworkStream(socket));
 #pragma warning disable CA5359 // The client's cost is not what is measured, and the broker is a child of this process.
-        secured.AuthenticateAsClient(new SslClientAuthenticationOptions { TargetHost = host, RemoteCertificateValidationCallback = static (_, _, _, _) => true });
+        secured.AuthenticateAsClient(
+            new SslClientAuthenticationOptions
+            {
+                TargetHost = host,
+                RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+            }
+        );
 #pragma warning restore CA5359
         return secured;
     }
 
     private void Fill(int bytes)
     {
-        if (_end - _start >= bytes) return;
+        if (_end - _start >= bytes)
+            return;
         if (_start > 0)
         {
             _received.AsSpan(_start, _end - _start).CopyTo(_received);
             (_start, _end) = (0, _end - _start);
         }
 
-        if (_received.Length < bytes) Array.Resize(ref _received, (int)BitOperations.RoundUpToPowerOf2((uint)bytes));
+        if (_received.Length < bytes)
+            Array.Resize(ref _received, (int)BitOperations.RoundUpToPowerOf2((uint)bytes));
         while (_end < bytes)
         {
             var read = _secured?.Read(_received.AsSpan(_end)) ?? _socket.Receive(_received.AsSpan(_end));
-            if (read == 0) throw new IOException("The broker closed the connection.");
+            if (read == 0)
+                throw new IOException("The broker closed the connection.");
             _end += read;
         }
     }

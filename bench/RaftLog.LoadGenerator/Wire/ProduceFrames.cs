@@ -7,8 +7,9 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Wire;
 
 /// <summary>
-/// Produce requests of one batch each, made before the run: sending one costs no more than the system call. A request carries no sequence
-/// number, so what is measured has no idempotence; the batches of one partition differ from those of another.
+/// Produce requests of one batch each, made before the run: sending one costs no more than the system call. A request
+/// carries no sequence number, so what is measured has no idempotence; the batches of one partition differ from those
+/// of another.
 /// </summary>
 internal sealed class ProduceFrames
 {
@@ -33,7 +34,13 @@ internal sealed class ProduceFrames
         {
             _frames[partition] = new Frame[variants];
             for (var variant = 0; variant < variants; variant++)
-                _frames[partition][variant] = Build(topic.Name, partition, variant, acks, Batch(random, recordBytes, batchBytes));
+                _frames[partition][variant] = Build(
+                    topic.Name,
+                    partition,
+                    variant,
+                    acks,
+                    Batch(random, recordBytes, batchBytes)
+                );
         }
     }
 
@@ -47,8 +54,10 @@ internal sealed class ProduceFrames
         {
             random.NextBytes(value);
             builder.Append(now, NullableBytes.Null, value);
-        }
-        while (builder.UncompressedBytes + recordBytes + (builder.UncompressedBytes / builder.Count - recordBytes) <= batchBytes);
+        } while (
+            builder.UncompressedBytes + recordBytes + (builder.UncompressedBytes / builder.Count - recordBytes)
+            <= batchBytes
+        );
 
         return builder.ToArray();
     }
@@ -63,19 +72,31 @@ internal sealed class ProduceFrames
 
     internal Frame this[int partition, int variant] => _frames[partition][variant];
 
-    /// <summary>What counts in the response, read where it lies: to decode all of it takes the client longer than to receive it.</summary>
+    /// <summary>
+    /// What counts in the response, read where it lies: to decode all of it takes the client longer than to receive it.
+    /// </summary>
     internal static (ErrorCode Error, long BaseOffset) ReadAnswer(ReadOnlySpan<byte> response)
     {
         // Before them: correlation id, one topic, its name, one partition, its number.
         const int NameAt = sizeof(int) + sizeof(int);
-        var errorAt = NameAt + sizeof(short) + BinaryPrimitives.ReadInt16BigEndian(response[NameAt..]) + sizeof(int) + sizeof(int);
-        return ((ErrorCode)BinaryPrimitives.ReadInt16BigEndian(response[errorAt..]), BinaryPrimitives.ReadInt64BigEndian(response[(errorAt + sizeof(short))..]));
+        var errorAt =
+            NameAt
+            + sizeof(short)
+            + BinaryPrimitives.ReadInt16BigEndian(response[NameAt..])
+            + sizeof(int)
+            + sizeof(int);
+        return (
+            (ErrorCode)BinaryPrimitives.ReadInt16BigEndian(response[errorAt..]),
+            BinaryPrimitives.ReadInt64BigEndian(response[(errorAt + sizeof(short))..])
+        );
     }
 
     internal static Frame Build(string topic, int partition, int variant, short acks, byte[] batch)
     {
         var row = new ProduceRequest.TopicProduceData { Name = topic };
-        row.PartitionData.Add(new ProduceRequest.PartitionProduceData { Index = partition, Records = new WireRecords(batch) });
+        row.PartitionData.Add(
+            new ProduceRequest.PartitionProduceData { Index = partition, Records = new WireRecords(batch) }
+        );
         var request = new ProduceRequest { Acks = acks, TimeoutMs = 30_000 };
         request.TopicData.Add(row);
         var frame = new ArrayBufferWriter<byte>(batch.Length + 256);

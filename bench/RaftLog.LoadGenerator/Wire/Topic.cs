@@ -21,7 +21,8 @@ internal sealed class Topic : IDisposable
     private long _lookedAt;
     private volatile BrokerAddress[] _leaders = [];
 
-    private Topic(BrokerAddress bootstrap, string name, int partitions) => (_bootstrap, Name, Partitions) = (bootstrap, name, partitions);
+    private Topic(BrokerAddress bootstrap, string name, int partitions) =>
+        (_bootstrap, Name, Partitions) = (bootstrap, name, partitions);
 
     internal string Name { get; }
 
@@ -33,16 +34,24 @@ internal sealed class Topic : IDisposable
     /// <summary>How long it took from the request until every partition was led and every replica in sync.</summary>
     internal TimeSpan ReadyAfter { get; private set; }
 
-    /// <summary>Makes a topic, with the cluster's default replication, and waits until all its replicas are in sync.</summary>
+    /// <summary>
+    /// Makes a topic, with the cluster's default replication, and waits until all its replicas are in sync.
+    /// </summary>
     internal static async Task<Topic> CreateAsync(string bootstrap, TopicOptions options)
     {
         var clock = Stopwatch.StartNew();
-        var topic = new Topic(BrokerAddress.FirstOf(bootstrap, options.IsTls), $"load-{Guid.NewGuid():N}", options.Partitions);
+        var topic = new Topic(
+            BrokerAddress.FirstOf(bootstrap, options.IsTls),
+            $"load-{Guid.NewGuid():N}",
+            options.Partitions
+        );
         while (true)
         {
             var error = topic.TryCreate(options);
-            if (error == ErrorCode.None) break;
-            if (clock.Elapsed > ReadyMax) throw new TimeoutException($"The topic could not be made: {error}.");
+            if (error == ErrorCode.None)
+                break;
+            if (clock.Elapsed > ReadyMax)
+                throw new TimeoutException($"The topic could not be made: {error}.");
             await Task.Delay(LookInterval);
             clock.Restart();
         }
@@ -54,7 +63,10 @@ internal sealed class Topic : IDisposable
 
     /// <summary>Creates the topic for a workload.</summary>
     internal static Task<Topic> CreateAsync(ISystemUnderTest system, Workload workload) =>
-        CreateAsync(system.Bootstrap, new TopicOptions(workload.Partitions, workload.Configs) { IsTls = system.Certificate is not null });
+        CreateAsync(
+            system.Bootstrap,
+            new TopicOptions(workload.Partitions, workload.Configs) { IsTls = system.Certificate is not null }
+        );
 
     /// <summary>Waits until every partition has a leader and all its replicas are in the ISR.</summary>
     internal async Task WaitUntilInSyncAsync()
@@ -62,7 +74,8 @@ internal sealed class Topic : IDisposable
         var clock = Stopwatch.StartNew();
         while (!Look())
         {
-            if (clock.Elapsed > ReadyMax) throw new TimeoutException("The topic's replicas did not come in sync.");
+            if (clock.Elapsed > ReadyMax)
+                throw new TimeoutException("The topic's replicas did not come in sync.");
             await Task.Delay(LookInterval);
         }
     }
@@ -73,8 +86,10 @@ internal sealed class Topic : IDisposable
         await _looking.WaitAsync();
         try
         {
-            if (Stopwatch.GetElapsedTime(_lookedAt) < LookInterval) await Task.Delay(LookInterval);
-            else Look();
+            if (Stopwatch.GetElapsedTime(_lookedAt) < LookInterval)
+                await Task.Delay(LookInterval);
+            else
+                Look();
         }
         finally
         {
@@ -97,14 +112,28 @@ internal sealed class Topic : IDisposable
     private ErrorCode TryCreate(TopicOptions options)
     {
         using var connection = KafkaConnection.Open(_bootstrap);
-        var row = new CreateTopicsRequest.CreatableTopic { Name = Name, NumPartitions = options.Partitions, ReplicationFactor = -1 };
+        var row = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = Name,
+            NumPartitions = options.Partitions,
+            ReplicationFactor = -1,
+        };
         if (options.Replicas is { } replicas)
         {
             row.NumPartitions = -1;
-            row.Assignments.AddRange(Enumerable.Range(0, options.Partitions).Select(p => new CreateTopicsRequest.CreatableReplicaAssignment { PartitionIndex = p, BrokerIds = [.. replicas] }));
+            row.Assignments.AddRange(
+                Enumerable
+                    .Range(0, options.Partitions)
+                    .Select(p => new CreateTopicsRequest.CreatableReplicaAssignment
+                    {
+                        PartitionIndex = p,
+                        BrokerIds = [.. replicas],
+                    })
+            );
         }
 
-        foreach (var (key, value) in options.Configs) row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = key, Value = value });
+        foreach (var (key, value) in options.Configs)
+            row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = key, Value = value });
         var request = new CreateTopicsRequest { TimeoutMs = CallTimeoutMs };
         request.Topics.Add(row);
         var response = connection.Call<CreateTopicsResponse>(ApiKey.CreateTopics, CreateTopicsVersion, request);
@@ -114,14 +143,23 @@ internal sealed class Topic : IDisposable
     private bool Look()
     {
         using var connection = KafkaConnection.Open(_bootstrap);
-        var request = new MetadataRequest { AllowAutoTopicCreation = false, Topics = [new MetadataRequest.Topic { Name = Name }] };
+        var request = new MetadataRequest
+        {
+            AllowAutoTopicCreation = false,
+            Topics = [new MetadataRequest.Topic { Name = Name }],
+        };
         var response = connection.Call<MetadataResponse>(ApiKey.Metadata, MetadataVersion, request);
         _lookedAt = Stopwatch.GetTimestamp();
-        var brokers = response.Brokers.ToDictionary(static b => b.NodeId, b => _bootstrap with { Host = b.Host, Port = b.Port });
+        var brokers = response.Brokers.ToDictionary(
+            static b => b.NodeId,
+            b => _bootstrap with { Host = b.Host, Port = b.Port }
+        );
         var partitions = response.Topics[0].Partitions;
-        if (partitions.Count != Partitions || partitions.Any(p => !brokers.ContainsKey(p.LeaderId))) return false;
+        if (partitions.Count != Partitions || partitions.Any(p => !brokers.ContainsKey(p.LeaderId)))
+            return false;
         var leaders = new BrokerAddress[Partitions];
-        foreach (var partition in partitions) leaders[partition.PartitionIndex] = brokers[partition.LeaderId];
+        foreach (var partition in partitions)
+            leaders[partition.PartitionIndex] = brokers[partition.LeaderId];
         _leaders = leaders;
         return partitions.All(static p => p.IsrNodes.Count == p.ReplicaNodes.Count);
     }

@@ -9,18 +9,30 @@ namespace RaftLog.LoadGenerator.Witness;
 /// <param name="NetworkBytes">Bytes over the loopback device, of all processes.</param>
 internal readonly record struct ThirdBrokerCost(double CpuSeconds, long BytesWritten, long Syncs, long NetworkBytes)
 {
-    internal static ThirdBrokerCost Read(int processId, long syncs) => new(
-        Measuring.ProcessUsage.Read([processId]).CpuSeconds,
-        Field($"/proc/{processId}/io", "write_bytes:", 0),
-        syncs,
-        Field("/proc/net/dev", "lo:", 0));
+    internal static ThirdBrokerCost Read(int processId, long syncs) =>
+        new(
+            Measuring.ProcessUsage.Read([processId]).CpuSeconds,
+            Field($"/proc/{processId}/io", "write_bytes:", 0),
+            syncs,
+            Field("/proc/net/dev", "lo:", 0)
+        );
 
     internal ThirdBrokerCost Since(in ThirdBrokerCost before) =>
-        new(CpuSeconds - before.CpuSeconds, BytesWritten - before.BytesWritten, Syncs - before.Syncs, NetworkBytes - before.NetworkBytes);
+        new(
+            CpuSeconds - before.CpuSeconds,
+            BytesWritten - before.BytesWritten,
+            Syncs - before.Syncs,
+            NetworkBytes - before.NetworkBytes
+        );
 
     private static long Field(string file, string row, int column)
     {
-        var line = File.ReadLines(file).First(text => text.TrimStart().StartsWith(row, StringComparison.Ordinal)).TrimStart();
-        return long.Parse(line[row.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[column], CultureInfo.InvariantCulture);
+        var line = File.ReadLines(file)
+            .First(text => text.TrimStart().StartsWith(row, StringComparison.Ordinal))
+            .TrimStart();
+        return long.Parse(
+            line[row.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[column],
+            CultureInfo.InvariantCulture
+        );
     }
 }

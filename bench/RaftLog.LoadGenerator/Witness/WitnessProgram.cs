@@ -8,8 +8,8 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Witness;
 
 /// <summary>
-/// What the third broker of a partition costs: as a witness, and as a full replica under the same load. Both once while all brokers are there, and once
-/// after one of the others has gone, when a witness has to acknowledge every entry.
+/// What the third broker of a partition costs: as a witness, and as a full replica under the same load. Both once while
+/// all brokers are there, and once after one of the others has gone, when a witness has to acknowledge every entry.
 /// </summary>
 internal static class WitnessProgram
 {
@@ -28,11 +28,20 @@ internal static class WitnessProgram
     internal static async Task<int> RunAsync(string executable, TimeSpan duration)
     {
         Console.WriteLine($"{Load.Family}, fsynced");
-        Console.WriteLine("| The third broker holds | the others | CPU us/record | written B/record | syncs/s | network B/record, all | control ms |");
+        Console.WriteLine(
+            "| The third broker holds | the others | CPU us/record | written B/record | syncs/s | network B/record, all | control ms |"
+        );
         Console.WriteLine("|---|---|---|---|---|---|---|");
         foreach (var isAlone in (bool[])[false, true])
         {
-            foreach (var copies in (int[][])[[1, 2, 3], [1, 2]]) await MeasureAsync(executable, copies, isAlone, duration);
+            foreach (
+                var copies in (int[][])
+                    [
+                        [1, 2, 3],
+                        [1, 2],
+                    ]
+            )
+                await MeasureAsync(executable, copies, isAlone, duration);
         }
 
         return 0;
@@ -44,8 +53,12 @@ internal static class WitnessProgram
         try
         {
             await using var cluster = await RaftLogCluster.StartAsync(executable, 3, work);
-            using var topic = await Topic.CreateAsync(cluster.Bootstrap, new TopicOptions(Load.Partitions, Load.Configs) { Replicas = copies });
-            if (isAlone) await LoseAsync(cluster, topic);
+            using var topic = await Topic.CreateAsync(
+                cluster.Bootstrap,
+                new TopicOptions(Load.Partitions, Load.Configs) { Replicas = copies }
+            );
+            if (isAlone)
+                await LoseAsync(cluster, topic);
             await using var load = new FanOut(Load, topic);
             await load.DriveAsync(WarmUp);
             var before = await ReadAsync(cluster);
@@ -54,9 +67,12 @@ internal static class WitnessProgram
             var seconds = clock.Elapsed.TotalSeconds;
             var cost = (await ReadAsync(cluster)).Since(before);
             await load.VerifyAsync();
-            Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture,
-                $"| {(copies.Length == 3 ? "a copy" : "a witness")} | {(isAlone ? "one is gone" : "are there")} | {cost.CpuSeconds * 1e6 / load.Records:F2} | {(double)cost.BytesWritten / load.Records:F0} | {cost.Syncs / seconds:F0} | {(double)cost.NetworkBytes / load.Records:F0} | {DiskControl.MedianMs(work):F2} |"));
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"| {(copies.Length == 3 ? "a copy" : "a witness")} | {(isAlone ? "one is gone" : "are there")} | {cost.CpuSeconds * 1e6 / load.Records:F2} | {(double)cost.BytesWritten / load.Records:F0} | {cost.Syncs / seconds:F0} | {(double)cost.NetworkBytes / load.Records:F0} | {DiskControl.MedianMs(work):F2} |"
+                )
+            );
         }
         finally
         {
@@ -74,7 +90,8 @@ internal static class WitnessProgram
         var clock = Stopwatch.StartNew();
         while (topic.Leaders.Contains(gone))
         {
-            if (clock.Elapsed > LeadMax) throw new TimeoutException("The partitions have no leaders.");
+            if (clock.Elapsed > LeadMax)
+                throw new TimeoutException("The partitions have no leaders.");
             await topic.RefreshAsync();
         }
     }

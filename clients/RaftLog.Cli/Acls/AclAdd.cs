@@ -11,28 +11,47 @@ internal sealed class AclAdd : Verb
             "Add ACLs that allow or deny operations on resources.\nOptions that take a value can be repeated.",
             "raftlog acl add --user alice --producer --topic orders",
             "raftlog acl add --user alice --consumer --topic orders --group billing",
-            "raftlog acl add --user alice --operation read --topic eu. --prefixed")
+            "raftlog acl add --user alice --operation read --topic eu. --prefixed"
+        )
     {
-        foreach (var option in _aclOptions.All) Add(option);
+        foreach (var option in _aclOptions.All)
+            Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
         var acls = _aclOptions.BuildAcls(run);
         if (acls.Exists(static acl => acl is { Name: "*", Pattern: AclPattern.Prefixed }))
-            throw run.UsageError("With --prefixed, * matches only names that start with an asterisk. Add the ACLs for * in a separate command.");
-        if (acls.Find(static acl => acl.Name is [_, _, ..] && acl.Name.Contains('*', StringComparison.Ordinal)) is { } withAsterisk)
+            throw run.UsageError(
+                "With --prefixed, * matches only names that start with an asterisk. Add the ACLs for * in a separate command."
+            );
+        if (
+            acls.Find(static acl => acl.Name is [_, _, ..] && acl.Name.Contains('*', StringComparison.Ordinal)) is
+            { } withAsterisk
+        )
         {
-            var hint = $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed.";
-            if (withAsterisk.Resource == AclResource.Topic) throw run.UsageError(hint); // topic names cannot contain *, so the ACL would never match
+            var hint =
+                $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed.";
+            // topic names cannot contain *, so the ACL would never match
+            if (withAsterisk.Resource == AclResource.Topic)
+                throw run.UsageError(hint);
             run.Terminal.WriteInfo(hint);
         }
 
         var admin = (await run.ConnectAsync()).Admin;
         var summary = DisplayFormat.Count(acls.Count, "ACL");
-        var change = new Change($"add {summary}", $"Added {summary}.", new Row { { "rules", Cell.Table(acls.Select(AclCommandOptions.RowOf)) } }, () => admin.CreateAclsAsync(acls, run.Token));
+        var change = new Change(
+            $"add {summary}",
+            $"Added {summary}.",
+            new Row { { "rules", Cell.Table(acls.Select(AclCommandOptions.RowOf)) } },
+            () => admin.CreateAclsAsync(acls, run.Token)
+        );
 
         // Ask for confirmation: a deny ACL blocks running clients immediately.
-        await (acls[0].Permission == AclPermission.Deny ? run.ConfirmAndApplyAsync("AclAdd", change) : run.ApplyAsync("AclAdd", change));
+        await (
+            acls[0].Permission == AclPermission.Deny
+                ? run.ConfirmAndApplyAsync("AclAdd", change)
+                : run.ApplyAsync("AclAdd", change)
+        );
     }
 }

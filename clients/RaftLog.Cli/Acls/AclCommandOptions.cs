@@ -12,65 +12,151 @@ internal sealed class AclCommandOptions
     {
         [AclResource.Topic] =
         [
-            AclOperation.All, AclOperation.Read, AclOperation.Write, AclOperation.Create, AclOperation.Delete, AclOperation.Alter, AclOperation.Describe,
-            AclOperation.DescribeConfigs, AclOperation.AlterConfigs,
+            AclOperation.All,
+            AclOperation.Read,
+            AclOperation.Write,
+            AclOperation.Create,
+            AclOperation.Delete,
+            AclOperation.Alter,
+            AclOperation.Describe,
+            AclOperation.DescribeConfigs,
+            AclOperation.AlterConfigs,
         ],
-        [AclResource.Group] = [AclOperation.All, AclOperation.Read, AclOperation.Delete, AclOperation.Describe, AclOperation.DescribeConfigs, AclOperation.AlterConfigs],
-        [AclResource.TransactionalId] = [AclOperation.All, AclOperation.Write, AclOperation.Describe, AclOperation.TwoPhaseCommit],
+        [AclResource.Group] =
+        [
+            AclOperation.All,
+            AclOperation.Read,
+            AclOperation.Delete,
+            AclOperation.Describe,
+            AclOperation.DescribeConfigs,
+            AclOperation.AlterConfigs,
+        ],
+        [AclResource.TransactionalId] =
+        [
+            AclOperation.All,
+            AclOperation.Write,
+            AclOperation.Describe,
+            AclOperation.TwoPhaseCommit,
+        ],
         [AclResource.Cluster] =
         [
-            AclOperation.All, AclOperation.Create, AclOperation.Alter, AclOperation.Describe, AclOperation.ClusterAction, AclOperation.DescribeConfigs,
-            AclOperation.AlterConfigs, AclOperation.IdempotentWrite,
+            AclOperation.All,
+            AclOperation.Create,
+            AclOperation.Alter,
+            AclOperation.Describe,
+            AclOperation.ClusterAction,
+            AclOperation.DescribeConfigs,
+            AclOperation.AlterConfigs,
+            AclOperation.IdempotentWrite,
         ],
     };
 
-    private readonly Option<string[]> _users = Values.Repeatable("--user", "NAME", "A SASL user name, a client certificate's principal, or * for all users.", ParsePrincipal);
-    private readonly Option<string[]> _topics = Values.Repeatable("--topic", "TOPIC", "A topic, or * for all.", Values.NotEmpty);
-    private readonly Option<string[]> _groups = Values.Repeatable("--group", "GROUP", "A consumer group, or * for all.", Values.NotEmpty);
-    private readonly Option<string[]> _transactionalIds = Values.Repeatable("--transactional-id", "ID", "A transactional id, or * for all.", Values.NotEmpty);
+    private readonly Option<string[]> _users = Values.Repeatable(
+        "--user",
+        "NAME",
+        "A SASL user name, a client certificate's principal, or * for all users.",
+        ParsePrincipal
+    );
+    private readonly Option<string[]> _topics = Values.Repeatable(
+        "--topic",
+        "TOPIC",
+        "A topic, or * for all.",
+        Values.NotEmpty
+    );
+    private readonly Option<string[]> _groups = Values.Repeatable(
+        "--group",
+        "GROUP",
+        "A consumer group, or * for all.",
+        Values.NotEmpty
+    );
+    private readonly Option<string[]> _transactionalIds = Values.Repeatable(
+        "--transactional-id",
+        "ID",
+        "A transactional id, or * for all.",
+        Values.NotEmpty
+    );
     private readonly Option<bool> _cluster = new("--cluster") { Description = "The cluster resource." };
-    private readonly Option<bool> _prefixed = new("--prefixed") { Description = "Treat topic, group and transactional id names as prefixes." };
-    private readonly Option<AclOperation[]> _operations = Values.Repeatable("--operation", "OPERATION", "read, write, create, delete, alter, describe, all, and others.", ParseOperation);
-    private readonly Option<bool> _producer = new("--producer") { Description = "Producer ACLs: write, describe and create on topics, write and describe on transactional ids." };
-    private readonly Option<bool> _consumer = new("--consumer") { Description = "Consumer ACLs: read and describe on topics, read on groups." };
-    private readonly Option<string[]> _hosts = Values.Repeatable("--host", "IP", "Apply only to clients at this IP address.", ParseHost);
-    private readonly Option<bool> _deny = new("--deny") { Description = "Deny ACLs instead of allow ACLs. Deny takes precedence." };
+    private readonly Option<bool> _prefixed = new("--prefixed")
+    {
+        Description = "Treat topic, group and transactional id names as prefixes.",
+    };
+    private readonly Option<AclOperation[]> _operations = Values.Repeatable(
+        "--operation",
+        "OPERATION",
+        "read, write, create, delete, alter, describe, all, and others.",
+        ParseOperation
+    );
+    private readonly Option<bool> _producer = new("--producer")
+    {
+        Description = "Producer ACLs: write, describe and create on topics, write and describe on transactional ids.",
+    };
+    private readonly Option<bool> _consumer = new("--consumer")
+    {
+        Description = "Consumer ACLs: read and describe on topics, read on groups.",
+    };
+    private readonly Option<string[]> _hosts = Values.Repeatable(
+        "--host",
+        "IP",
+        "Apply only to clients at this IP address.",
+        ParseHost
+    );
+    private readonly Option<bool> _deny = new("--deny")
+    {
+        Description = "Deny ACLs instead of allow ACLs. Deny takes precedence.",
+    };
 
     /// <summary>The options that select principals and resources.</summary>
     internal IEnumerable<Option> PrincipalAndResourceOptions => [_users, _topics, _groups, _transactionalIds, _cluster];
 
-    internal IEnumerable<Option> All => [.. PrincipalAndResourceOptions, _prefixed, _operations, _producer, _consumer, _hosts, _deny];
+    internal IEnumerable<Option> All =>
+        [.. PrincipalAndResourceOptions, _prefixed, _operations, _producer, _consumer, _hosts, _deny];
 
-    internal static Row RowOf(AclRule acl) => new()
-    {
-        { "principal", acl.Principal },
-        { "permission", ToKebabCase(acl.Permission) },
-        { "operation", ToKebabCase(acl.Operation) },
-        { "resource", ToKebabCase(acl.Resource) },
-        { "name", acl.Name },
-        { "pattern", ToKebabCase(acl.Pattern) },
-        { "host", acl.Host },
-    };
+    internal static Row RowOf(AclRule acl) =>
+        new()
+        {
+            { "principal", acl.Principal },
+            { "permission", ToKebabCase(acl.Permission) },
+            { "operation", ToKebabCase(acl.Operation) },
+            { "resource", ToKebabCase(acl.Resource) },
+            { "name", acl.Name },
+            { "pattern", ToKebabCase(acl.Pattern) },
+            { "host", acl.Host },
+        };
 
-    /// <summary>Returns a predicate for the ACLs that apply to the given users and resources, including wildcard and prefixed ACLs.</summary>
+    /// <summary>
+    /// Returns a predicate for the ACLs that apply to the given users and resources, including wildcard and prefixed
+    /// ACLs.
+    /// </summary>
     internal Func<AclRule, bool> CreateListFilter(Invocation run)
     {
         var (users, resources) = (run.Get(_users), ResourcesOf(run));
-        return acl => (users.Length == 0 || acl.Principal == UserPrefix + "*" || users.Contains(acl.Principal))
-            && (resources.Count == 0 || resources.Exists(resource => resource.Kind == acl.Resource && Covers(acl, resource.Name)));
+        return acl =>
+            (users.Length == 0 || acl.Principal == UserPrefix + "*" || users.Contains(acl.Principal))
+            && (
+                resources.Count == 0
+                || resources.Exists(resource => resource.Kind == acl.Resource && Covers(acl, resource.Name))
+            );
 
         static bool Covers(AclRule acl, string name) =>
-            acl.Pattern == AclPattern.Prefixed ? name.StartsWith(acl.Name, StringComparison.Ordinal) : acl.Name == name || acl.Name == "*";
+            acl.Pattern == AclPattern.Prefixed
+                ? name.StartsWith(acl.Name, StringComparison.Ordinal)
+                : acl.Name == name || acl.Name == "*";
     }
 
-    /// <summary>Returns a predicate for the ACLs that the options would add. If no operation is given, it matches ACLs with any operation.</summary>
+    /// <summary>
+    /// Returns a predicate for the ACLs that the options would add. If no operation is given, it matches ACLs with any
+    /// operation.
+    /// </summary>
     /// <exception cref="CliException">The combination of options is invalid.</exception>
     internal Func<AclRule, bool> CreateRemoveFilter(Invocation run)
     {
-        if (HasOperations(run)) return BuildAcls(run).Contains;
+        if (HasOperations(run))
+            return BuildAcls(run).Contains;
         var (users, resources, hosts, denies) = (run.Get(_users), ResourcesOf(run), run.Get(_hosts), run.Get(_deny));
-        if (users.Length == 0 && resources.Count == 0) throw run.UsageError("Specify --user, --topic, --group, --transactional-id or --cluster.");
-        return acl => (users.Length == 0 || users.Contains(acl.Principal))
+        if (users.Length == 0 && resources.Count == 0)
+            throw run.UsageError("Specify --user, --topic, --group, --transactional-id or --cluster.");
+        return acl =>
+            (users.Length == 0 || users.Contains(acl.Principal))
             && (resources.Count == 0 || resources.Contains((acl.Resource, acl.Name, acl.Pattern)))
             && (hosts.Length == 0 || hosts.Contains(acl.Host))
             && acl.Permission == (denies ? AclPermission.Deny : AclPermission.Allow);
@@ -80,42 +166,58 @@ internal sealed class AclCommandOptions
     internal List<AclRule> BuildAcls(Invocation run)
     {
         var resources = ResourcesOf(run);
-        if (run.Get(_users).Length == 0) throw run.UsageError("--user is missing.");
-        if (resources.Count == 0) throw run.UsageError("Specify --topic, --group, --transactional-id or --cluster.");
-        if (!HasOperations(run)) throw run.UsageError("Specify --producer, --consumer or --operation.");
-        if ((run.Get(_producer) || run.Get(_consumer)) && run.Get(_topics).Length == 0) throw run.UsageError("--producer and --consumer need a --topic.");
-        if (run.Get(_consumer) && run.Get(_groups).Length == 0) throw run.UsageError("--consumer needs a --group. For a consumer without a group, use --operation read.");
+        if (run.Get(_users).Length == 0)
+            throw run.UsageError("--user is missing.");
+        if (resources.Count == 0)
+            throw run.UsageError("Specify --topic, --group, --transactional-id or --cluster.");
+        if (!HasOperations(run))
+            throw run.UsageError("Specify --producer, --consumer or --operation.");
+        if ((run.Get(_producer) || run.Get(_consumer)) && run.Get(_topics).Length == 0)
+            throw run.UsageError("--producer and --consumer need a --topic.");
+        if (run.Get(_consumer) && run.Get(_groups).Length == 0)
+            throw run.UsageError("--consumer needs a --group. For a consumer without a group, use --operation read.");
         var acls =
             from user in run.Get(_users)
             from resource in resources
             from operation in ExpandOperations(run, resource.Kind)
             from host in run.Get(_hosts).DefaultIfEmpty("*")
             select new AclRule(user, operation, resource.Kind, resource.Name)
-            { Pattern = resource.Pattern, Host = host, Permission = run.Get(_deny) ? AclPermission.Deny : AclPermission.Allow };
+            {
+                Pattern = resource.Pattern,
+                Host = host,
+                Permission = run.Get(_deny) ? AclPermission.Deny : AclPermission.Allow,
+            };
         return [.. acls.Distinct()];
     }
 
     private static string ToKebabCase<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
-    private static string ParsePrincipal(string text) => UserPrefix + Values.NotEmpty(text.StartsWith(UserPrefix, StringComparison.Ordinal) ? text[UserPrefix.Length..] : text);
+    private static string ParsePrincipal(string text) =>
+        UserPrefix
+        + Values.NotEmpty(text.StartsWith(UserPrefix, StringComparison.Ordinal) ? text[UserPrefix.Length..] : text);
 
     /// <summary>Also accepts the spellings of Kafka's tools: <c>DescribeConfigs</c>, <c>DESCRIBE_CONFIGS</c>.</summary>
     private static AclOperation ParseOperation(string text)
     {
         var known = OperationsByResource.Values.SelectMany(static operations => operations).Distinct().ToList();
         var letters = string.Concat(text.Where(static c => c is not ('-' or '_')));
-        return known.Find(operation => letters.Equals(operation.ToString(), StringComparison.OrdinalIgnoreCase)) is not AclOperation.Unknown and var found
+        return
+            known.Find(operation => letters.Equals(operation.ToString(), StringComparison.OrdinalIgnoreCase))
+                is not AclOperation.Unknown
+                    and var found
             ? found
             : throw new FormatException($"one of {string.Join(", ", known.Select(ToKebabCase))}");
     }
 
     /// <summary>Rejects host names and subnets, because such an ACL would silently never match.</summary>
-    private static string ParseHost(string text) => text == "*" || (IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text))
-        ? text
-        : throw new FormatException("an IP address, not a host name or subnet");
+    private static string ParseHost(string text) =>
+        text == "*" || (IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text))
+            ? text
+            : throw new FormatException("an IP address, not a host name or subnet");
 
-    private bool HasOperations(Invocation run) => run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);
+    private bool HasOperations(Invocation run) =>
+        run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);
 
     private List<(AclResource Kind, string Name, AclPattern Pattern)> ResourcesOf(Invocation run)
     {
@@ -126,21 +228,33 @@ internal sealed class AclCommandOptions
             .. run.Get(_groups).Select(name => (AclResource.Group, name, pattern)),
             .. run.Get(_transactionalIds).Select(name => (AclResource.TransactionalId, name, pattern)),
         ];
-        if (pattern == AclPattern.Prefixed && resources.Count == 0) throw run.UsageError("--prefixed needs a --topic, a --group or a --transactional-id.");
-        if (run.Get(_cluster)) resources.Add((AclResource.Cluster, AclRule.ClusterName, AclPattern.Literal));
+        if (pattern == AclPattern.Prefixed && resources.Count == 0)
+            throw run.UsageError("--prefixed needs a --topic, a --group or a --transactional-id.");
+        if (run.Get(_cluster))
+            resources.Add((AclResource.Cluster, AclRule.ClusterName, AclPattern.Literal));
         return resources;
     }
 
-    /// <summary>Expands --producer and --consumer as kafka-acls does, so that either tool can remove ACLs added by the other.</summary>
+    /// <summary>
+    /// Expands --producer and --consumer as kafka-acls does, so that either tool can remove ACLs added by the other.
+    /// </summary>
     private List<AclOperation> ExpandOperations(Invocation run, AclResource kind)
     {
         List<AclOperation> operations = [.. run.Get(_operations)];
         if (operations.Except(OperationsByResource[kind]).ToList() is [var unsupported, ..])
-            throw run.UsageError($"Operation {ToKebabCase(unsupported)} does not apply to a {ToKebabCase(kind)}. Valid operations: {string.Join(", ", OperationsByResource[kind].Select(ToKebabCase))}.");
-        if (run.Get(_producer) && kind is AclResource.Topic or AclResource.TransactionalId) operations.AddRange(AclOperation.Write, AclOperation.Describe);
-        if (run.Get(_producer) && kind == AclResource.Topic) operations.Add(AclOperation.Create);
-        if (run.Get(_consumer) && kind is AclResource.Topic or AclResource.Group) operations.Add(AclOperation.Read);
-        if (run.Get(_consumer) && kind == AclResource.Topic) operations.Add(AclOperation.Describe);
-        return operations.Count > 0 ? operations : throw run.UsageError($"No operation is specified for the {ToKebabCase(kind)}.");
+            throw run.UsageError(
+                $"Operation {ToKebabCase(unsupported)} does not apply to a {ToKebabCase(kind)}. Valid operations: {string.Join(", ", OperationsByResource[kind].Select(ToKebabCase))}."
+            );
+        if (run.Get(_producer) && kind is AclResource.Topic or AclResource.TransactionalId)
+            operations.AddRange(AclOperation.Write, AclOperation.Describe);
+        if (run.Get(_producer) && kind == AclResource.Topic)
+            operations.Add(AclOperation.Create);
+        if (run.Get(_consumer) && kind is AclResource.Topic or AclResource.Group)
+            operations.Add(AclOperation.Read);
+        if (run.Get(_consumer) && kind == AclResource.Topic)
+            operations.Add(AclOperation.Describe);
+        return operations.Count > 0
+            ? operations
+            : throw run.UsageError($"No operation is specified for the {ToKebabCase(kind)}.");
     }
 }

@@ -10,9 +10,11 @@ internal sealed class AclRemove : Verb
             "remove",
             "Remove the ACLs that acl add would create with the same options.\nWithout an operation, removes all allow ACLs for the given users and resources, or all deny ACLs with --deny.",
             "raftlog acl remove --user alice --producer --topic orders",
-            "raftlog acl remove --user alice --dry-run")
+            "raftlog acl remove --user alice --dry-run"
+        )
     {
-        foreach (var option in _aclOptions.All) Add(option);
+        foreach (var option in _aclOptions.All)
+            Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
@@ -21,11 +23,23 @@ internal sealed class AclRemove : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var acls = await admin.ListAclsAsync(ct: run.Token).Where(matches).ToListAsync(run.Token);
         if (acls.Count == 0)
-            throw new CliException(ExitCode.NotFound, "Nothing was removed.", "No ACL matches these names, pattern type and permission exactly.", "raftlog acl list");
+            throw new CliException(
+                ExitCode.NotFound,
+                "Nothing was removed.",
+                "No ACL matches these names, pattern type and permission exactly.",
+                "raftlog acl list"
+            );
 
         // Use one exact filter per ACL, so that only the displayed ACLs are deleted.
         var summary = DisplayFormat.Count(acls.Count, "ACL");
-        await run.ConfirmAndApplyAsync("AclRemove", new Change(
-            $"remove {summary}", $"Removed {summary}.", new Row { { "rules", Cell.Table(acls.Select(AclCommandOptions.RowOf)) } }, () => admin.DeleteAclsAsync([.. acls.Select(AclFilter.Of)], run.Token)));
+        await run.ConfirmAndApplyAsync(
+            "AclRemove",
+            new Change(
+                $"remove {summary}",
+                $"Removed {summary}.",
+                new Row { { "rules", Cell.Table(acls.Select(AclCommandOptions.RowOf)) } },
+                () => admin.DeleteAclsAsync([.. acls.Select(AclFilter.Of)], run.Token)
+            )
+        );
     }
 }

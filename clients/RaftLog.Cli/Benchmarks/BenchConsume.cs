@@ -3,11 +3,25 @@ namespace RaftLog.Cli.Benchmarks;
 /// <summary><c>raftlog bench consume</c></summary>
 internal sealed class BenchConsume : Verb
 {
-    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic. No consumer group is used, so no offsets are committed.");
-    private readonly Option<int?> _records = Values.Number("--records", "Stop after N records. Default: stop at the end of the topic.", 1, int.MaxValue, "-n");
+    private readonly Argument<string> _topic = Values.NameArgument(
+        "topic",
+        "The topic. No consumer group is used, so no offsets are committed."
+    );
+    private readonly Option<int?> _records = Values.Number(
+        "--records",
+        "Stop after N records. Default: stop at the end of the topic.",
+        1,
+        int.MaxValue,
+        "-n"
+    );
 
     public BenchConsume()
-        : base("consume", "Measure the throughput of one consumer.", "raftlog bench consume orders", "raftlog bench consume orders -n 1000000")
+        : base(
+            "consume",
+            "Measure the throughput of one consumer.",
+            "raftlog bench consume orders",
+            "raftlog bench consume orders -n 1000000"
+        )
     {
         Add(_topic, NameKind.Topic);
         Add(_records);
@@ -21,7 +35,8 @@ internal sealed class BenchConsume : Verb
         var statistics = new BenchStatistics(run.Terminal);
         await foreach (var record in reader.ReadAsync(Position.Earliest, Position.End, run.Token))
         {
-            if (statistics.Record(record.Key.Bytes + record.Value.Bytes, scheduledAt: null) == limit) break;
+            if (statistics.Record(record.Key.Bytes + record.Value.Bytes, scheduledAt: null) == limit)
+                break;
         }
 
         run.Output.Item("BenchConsume", statistics.ToRow());

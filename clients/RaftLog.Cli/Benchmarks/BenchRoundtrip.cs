@@ -1,16 +1,23 @@
 namespace RaftLog.Cli.Benchmarks;
 
 /// <summary><c>raftlog bench roundtrip</c></summary>
-internal sealed class BenchRoundtrip() : WritingBench(
-    "roundtrip",
-    "Measure end-to-end latency from producer to consumer at a fixed rate.",
-    (10_000, 1000, TimeSpan.Zero),
-    "raftlog bench roundtrip",
-    "raftlog bench roundtrip --rate 10000 --replicas 3")
+internal sealed class BenchRoundtrip()
+    : WritingBench(
+        "roundtrip",
+        "Measure end-to-end latency from producer to consumer at a fixed rate.",
+        (10_000, 1000, TimeSpan.Zero),
+        "raftlog bench roundtrip",
+        "raftlog bench roundtrip --rate 10000 --replicas 3"
+    )
 {
     protected override string Kind => "BenchRoundtrip";
 
-    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload workload)
+    protected override async Task<Row> MeasureAsync(
+        Invocation run,
+        RaftLogClient client,
+        Producer<byte[]?, byte[]> producer,
+        BenchWorkload workload
+    )
     {
         await using var reader = SizeAndTimeDeserializer.CreateReader(client, workload.Topic);
         var warmedUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -32,7 +39,8 @@ internal sealed class BenchRoundtrip() : WritingBench(
             {
                 if (statistics is null)
                 {
-                    if (--warmUpRecordsLeft > 0) continue;
+                    if (--warmUpRecordsLeft > 0)
+                        continue;
                     statistics = new BenchStatistics(run.Terminal);
                     warmedUp.SetResult();
                 }

@@ -16,16 +16,22 @@ internal sealed class BenchStatistics(Terminal terminal)
     private long _bytes;
 
     /// <param name="bytes">The size of the record's value.</param>
-    /// <param name="scheduledAt">The scheduled send time as a <see cref="Stopwatch"/> timestamp, or null if only throughput is measured.</param>
+    /// <param name="scheduledAt">
+    /// The scheduled send time as a <see cref="Stopwatch"/> timestamp, or null if only throughput is measured.
+    /// </param>
     /// <returns>The number of records counted so far.</returns>
     internal long Record(int bytes, long? scheduledAt)
     {
-        var latency = scheduledAt is { } due ? Math.Clamp((long)Stopwatch.GetElapsedTime(due).TotalMicroseconds, 1, MicrosecondsMax) : 0;
+        var latency = scheduledAt is { } due
+            ? Math.Clamp((long)Stopwatch.GetElapsedTime(due).TotalMicroseconds, 1, MicrosecondsMax)
+            : 0;
         lock (_gate)
         {
-            if (latency > 0) _microseconds.RecordValue(latency);
+            if (latency > 0)
+                _microseconds.RecordValue(latency);
             (_records, _bytes) = (_records + 1, _bytes + bytes);
-            if (_records % 64 == 0) terminal.Progress(() => DisplayFormat.Count(_records, "record"));
+            if (_records % 64 == 0)
+                terminal.Progress(() => DisplayFormat.Count(_records, "record"));
             return _records;
         }
     }
@@ -43,9 +49,13 @@ internal sealed class BenchStatistics(Terminal terminal)
             { "recordsPerSecond", Math.Round(_records / elapsed.TotalSeconds, 1) },
             { "bytesPerSecond", ((Cell)bytesPerSecond).WithText(DisplayFormat.Bytes(bytesPerSecond)) },
         };
-        if (_microseconds.TotalCount == 0) return row;
-        var percentiles = ((double[])[50, 90, 99, 99.9, 100]).Select(percentile =>
-            new Row { { "percentile", percentile }, { "latencyMs", TimeSpan.FromMicroseconds(_microseconds.GetValueAtPercentile(percentile)) } });
+        if (_microseconds.TotalCount == 0)
+            return row;
+        var percentiles = ((double[])[50, 90, 99, 99.9, 100]).Select(percentile => new Row
+        {
+            { "percentile", percentile },
+            { "latencyMs", TimeSpan.FromMicroseconds(_microseconds.GetValueAtPercentile(percentile)) },
+        });
         row.Add("latencies", Cell.Table(percentiles));
         return row;
     }

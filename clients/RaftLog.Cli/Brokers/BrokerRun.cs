@@ -10,8 +10,8 @@ internal sealed class BrokerRun : Verb
             "run",
             "Run a broker, exactly as raftlog-broker does.\nEnvironment variables, ready line, log, signals and exit codes are the same. --output is ignored.",
             "raftlog broker run --config broker.yaml",
-            "raftlog broker run --set topicDefaults.retention.ms=30d") =>
-        _sources = new ConfigSources(this);
+            "raftlog broker run --set topicDefaults.retention.ms=30d"
+        ) => _sources = new ConfigSources(this);
 
     internal override async Task RunAsync(Invocation run)
     {
@@ -22,6 +22,7 @@ internal sealed class BrokerRun : Verb
         }
 
         run.ExitCode = (ExitCode)await run.CliEnvironment.RunBroker(_sources.ArgumentsOf(run), run.Token);
-        if (!run.IsInterrupted) run.Token.ThrowIfCancellationRequested();
+        if (!run.IsInterrupted)
+            run.Token.ThrowIfCancellationRequested();
     }
 }

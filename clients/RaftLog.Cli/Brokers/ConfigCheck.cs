@@ -8,19 +8,28 @@ internal sealed class ConfigCheck : Verb
     private readonly ConfigSources _sources;
 
     public ConfigCheck()
-        : base("check", "Validate a broker configuration without starting the broker.", "raftlog broker config check --config broker.yaml") =>
-        _sources = new ConfigSources(this);
+        : base(
+            "check",
+            "Validate a broker configuration without starting the broker.",
+            "raftlog broker config check --config broker.yaml"
+        ) => _sources = new ConfigSources(this);
 
     /// <exception cref="CliException">The configuration is invalid.</exception>
     internal static void Check(Invocation run, ConfigSources sources)
     {
         var configuration = sources.Load(run);
         run.Output.Begin("ConfigFindingList");
-        foreach (var error in configuration.Errors) run.Output.AddWithMessage(RowOf("error", error), error.ToString());
-        if (!configuration.IsValid) throw ConfigSources.InvalidConfigError(configuration);
+        foreach (var error in configuration.Errors)
+            run.Output.AddWithMessage(RowOf("error", error), error.ToString());
+        if (!configuration.IsValid)
+            throw ConfigSources.InvalidConfigError(configuration);
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(configuration.Options)))
             run.Output.AddWithMessage(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
-        run.Terminal.WriteInfo(sources.FileOf(run) is { } file ? $"{file} is valid." : $"No {BrokerConfiguration.DefaultFileName} found in the current directory. The configuration is valid without it.");
+        run.Terminal.WriteInfo(
+            sources.FileOf(run) is { } file
+                ? $"{file} is valid."
+                : $"No {BrokerConfiguration.DefaultFileName} found in the current directory. The configuration is valid without it."
+        );
     }
 
     internal override Task RunAsync(Invocation run)
@@ -30,5 +39,11 @@ internal sealed class ConfigCheck : Verb
     }
 
     private static Row RowOf(string severity, ConfigError finding) =>
-        new() { { "severity", severity }, { "source", finding.Origin }, { "key", finding.Path.Length > 0 ? finding.Path : null }, { "problem", finding.Problem } };
+        new()
+        {
+            { "severity", severity },
+            { "source", finding.Origin },
+            { "key", finding.Path.Length > 0 ? finding.Path : null },
+            { "problem", finding.Problem },
+        };
 }

@@ -13,7 +13,8 @@ internal sealed class ConfigShow : Verb
             "show",
             "Show the effective broker configuration and the source of each value.\nPasswords are hidden.",
             "raftlog broker config show --config broker.yaml",
-            "raftlog broker config show --all --set node.rack=zone-a")
+            "raftlog broker config show --all --set node.rack=zone-a"
+        )
     {
         _sources = new ConfigSources(this);
         Add(_all);
@@ -21,9 +22,15 @@ internal sealed class ConfigShow : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var rows = ConfigListing.Of(ConfigSources.EnsureValid(run, _sources.Load(run)))
+        var rows = ConfigListing
+            .Of(ConfigSources.EnsureValid(run, _sources.Load(run)))
             .Where(entry => entry.Source is not null || run.Get(_all))
-            .Select(static entry => new Row { { "key", entry.Key }, { "value", entry.Value }, { "source", entry.Source ?? "default" } });
+            .Select(static entry => new Row
+            {
+                { "key", entry.Key },
+                { "value", entry.Value },
+                { "source", entry.Source ?? "default" },
+            });
         run.Output.List("BrokerConfigList", rows, "All keys have their default values. To see them, add --all.");
         return Task.CompletedTask;
     }

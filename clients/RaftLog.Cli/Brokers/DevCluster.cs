@@ -6,7 +6,8 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Cli.Brokers;
 
 /// <summary>
-/// An in-process cluster. The brokers replicate through memory, so they need no peer ports and can restart with the same data on any ports.
+/// An in-process cluster. The brokers replicate through memory, so they need no peer ports and can restart with the
+/// same data on any ports.
 /// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
@@ -18,7 +19,11 @@ internal sealed class DevCluster : IAsyncDisposable
     internal IReadOnlyList<BrokerServer> Brokers { get; }
 
     /// <exception cref="CliException">A broker failed to start. The others have been stopped.</exception>
-    internal static async Task<DevCluster> StartAsync(IReadOnlyList<BrokerOptions> options, Terminal terminal, CancellationToken ct)
+    internal static async Task<DevCluster> StartAsync(
+        IReadOnlyList<BrokerOptions> options,
+        Terminal terminal,
+        CancellationToken ct
+    )
     {
         var peers = new MemoryPeers();
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -29,15 +34,25 @@ internal sealed class DevCluster : IAsyncDisposable
         }
         catch (Exception e)
         {
-            await new DevCluster(starts.Where(static start => start.IsCompletedSuccessfully).Select(static start => start.Result)).DisposeAsync();
-            if (e is not BrokerStartException) throw;
+            await new DevCluster(
+                starts.Where(static start => start.IsCompletedSuccessfully).Select(static start => start.Result)
+            ).DisposeAsync();
+            if (e is not BrokerStartException)
+                throw;
             throw new CliException(
-                ExitCode.Failed, "The broker cannot start.", e.Message, "If another broker is already running, stop it, or use a different --port, --admin-port and --data-dir.");
+                ExitCode.Failed,
+                "The broker cannot start.",
+                e.Message,
+                "If another broker is already running, stop it, or use a different --port, --admin-port and --data-dir."
+            );
         }
 
         async Task<BrokerServer> StartOneAsync(BrokerOptions broker)
         {
-            var level = terminal.IsVerbose && broker.Logging.Level > LogLevel.Information ? LogLevel.Information : broker.Logging.Level;
+            var level =
+                terminal.IsVerbose && broker.Logging.Level > LogLevel.Information
+                    ? LogLevel.Information
+                    : broker.Logging.Level;
             var dependencies = new BrokerDependencies
             {
                 LoggerFactory = new TerminalLog(terminal, level, $"broker {broker.Node.Id}: "),
@@ -62,8 +77,14 @@ internal sealed class DevCluster : IAsyncDisposable
     internal async Task WaitForFailureAsync(CancellationToken ct)
     {
         var ended = await Task.WhenAny(Brokers.Select(static broker => broker.Completion)).WaitAsync(ct);
-        throw new CliException(ExitCode.Failed, "A broker has failed.", ended.Exception?.InnerException?.Message ?? "The broker stopped unexpectedly.", "Fix the problem, then run the command again.");
+        throw new CliException(
+            ExitCode.Failed,
+            "A broker has failed.",
+            ended.Exception?.InnerException?.Message ?? "The broker stopped unexpectedly.",
+            "Fix the problem, then run the command again."
+        );
     }
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(DrainTimeout)));
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(DrainTimeout)));
 }

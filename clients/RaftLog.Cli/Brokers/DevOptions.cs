@@ -5,8 +5,8 @@ using RaftLog.Server.Hosting;
 namespace RaftLog.Cli.Brokers;
 
 /// <summary>
-/// The broker configuration for <c>raftlog dev</c>. It ignores broker.yaml and environment variables, so the command behaves the same in every
-/// folder.
+/// The broker configuration for <c>raftlog dev</c>. It ignores broker.yaml and environment variables, so the command
+/// behaves the same in every folder.
 /// </summary>
 /// <param name="Nodes">The number of brokers.</param>
 /// <param name="Ports">The Kafka listener ports.</param>
@@ -16,7 +16,9 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
 {
     private const int ReplicasMax = 3;
 
-    /// <summary>Sections that --set cannot override, because they define the brokers' identity and network exposure.</summary>
+    /// <summary>
+    /// Sections that --set cannot override, because they define the brokers' identity and network exposure.
+    /// </summary>
     private static readonly string[] FixedSections = ["node", "cluster", "listeners", "admin"];
 
     /// <param name="run">Used to report errors.</param>
@@ -24,12 +26,24 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
     /// <exception cref="CliException">An override is invalid.</exception>
     internal List<BrokerOptions> Read(Invocation run, string[] settings)
     {
-        if (settings.Select(static setting => setting.Split('.', '=')[0].Trim()).Intersect(FixedSections, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } section)
-            throw run.UsageError($"--set cannot override the {section} section of a development broker. For a fully configurable broker, use: raftlog broker run");
-        return [.. Enumerable.Range(1, Nodes).Select(node => ConfigSources.EnsureValid(run, Parse(node, settings)).Options)];
+        if (
+            settings
+                .Select(static setting => setting.Split('.', '=')[0].Trim())
+                .Intersect(FixedSections, StringComparer.OrdinalIgnoreCase)
+                .FirstOrDefault() is
+            { } section
+        )
+            throw run.UsageError(
+                $"--set cannot override the {section} section of a development broker. For a fully configurable broker, use: raftlog broker run"
+            );
+        return
+        [
+            .. Enumerable.Range(1, Nodes).Select(node => ConfigSources.EnsureValid(run, Parse(node, settings)).Options),
+        ];
     }
 
-    internal BrokerConfiguration Parse(int node, string[] settings) => BrokerConfiguration.Parse("", "", [], [.. SettingsOf(node), .. settings], new KafkaConfigRules());
+    internal BrokerConfiguration Parse(int node, string[] settings) =>
+        BrokerConfiguration.Parse("", "", [], [.. SettingsOf(node), .. settings], new KafkaConfigRules());
 
     private IEnumerable<string> SettingsOf(int node)
     {
@@ -46,6 +60,8 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
         yield return $"transactions.{BrokerConfigs.TransactionStateLogReplicationFactor}={replicas}";
 
         // These addresses are placeholders: the brokers communicate in-process.
-        if (Nodes > 1) yield return "cluster.seeds=" + string.Join(',', Enumerable.Range(1, Nodes).Select(static id => $"{id}@127.0.0.1:{id}"));
+        if (Nodes > 1)
+            yield return "cluster.seeds="
+                + string.Join(',', Enumerable.Range(1, Nodes).Select(static id => $"{id}@127.0.0.1:{id}"));
     }
 }

@@ -17,19 +17,23 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
     internal bool Overlaps(DevPorts other) => Fixed.Intersect(other.Fixed).Any();
 
     /// <summary>
-    /// Checks the ports up front. A broker would fail only after creating its data directory, and its error would name a key that <c>dev</c> does not
-    /// accept.
+    /// Checks the ports up front. A broker would fail only after creating its data directory, and its error would name
+    /// a key that <c>dev</c> does not accept.
     /// </summary>
     /// <exception cref="CliException">A port cannot be bound.</exception>
     internal static void RequireFree(params DevPorts[] all)
     {
-        var problems = all.Select(static ports => (ports.Option, Why: ports.FindProblem())).Where(static each => each.Why is not null).ToList();
-        if (problems.Count == 0) return;
+        var problems = all.Select(static ports => (ports.Option, Why: ports.FindProblem()))
+            .Where(static each => each.Why is not null)
+            .ToList();
+        if (problems.Count == 0)
+            return;
         throw new CliException(
             ExitCode.Failed,
             "The broker cannot start.",
             string.Join(' ', problems.Select(static each => each.Why)),
-            $"Stop the process that uses the port, or choose a different {string.Join(" and ", problems.Select(static each => each.Option))}; 0 picks a free port.");
+            $"Stop the process that uses the port, or choose a different {string.Join(" and ", problems.Select(static each => each.Option))}; 0 picks a free port."
+        );
     }
 
     private string? FindProblem()
@@ -43,8 +47,13 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
             }
             catch (ListenException e)
             {
-                var why = e.Error == SocketError.AddressAlreadyInUse ? "is in use" : $"cannot be opened ({e.InnerException?.Message})";
-                return Nodes == 1 ? $"Port {port}, for {Purpose}, {why}." : $"Port {port} {why}, and {Nodes} brokers need ports {First} to {PortOf(Nodes)} for {Purpose}.";
+                var why =
+                    e.Error == SocketError.AddressAlreadyInUse
+                        ? "is in use"
+                        : $"cannot be opened ({e.InnerException?.Message})";
+                return Nodes == 1
+                    ? $"Port {port}, for {Purpose}, {why}."
+                    : $"Port {port} {why}, and {Nodes} brokers need ports {First} to {PortOf(Nodes)} for {Purpose}.";
             }
         }
 

@@ -12,7 +12,9 @@ internal static class MetadataFolders
     internal static MetadataCopy Inspect(string folder)
     {
         var disk = StorageFolders.OpenDataDirectory(folder);
-        return StorageFolders.IsInUse(folder) ? throw InUseError(folder) : TranslateErrors(folder, () => MetadataRecovery.Inspect(disk, folder));
+        return StorageFolders.IsInUse(folder)
+            ? throw InUseError(folder)
+            : TranslateErrors(folder, () => MetadataRecovery.Inspect(disk, folder));
     }
 
     /// <summary>Runs <paramref name="action"/>, and turns storage failures into the command's errors.</summary>
@@ -28,33 +30,59 @@ internal static class MetadataFolders
         }
         catch (Exception e) when (e is DataDirectoryException or StateJournalCorruptException or InvalidDataException)
         {
-            throw new CliException(ExitCode.Failed, $"{folder} cannot be used.", e.Message, "Use the data directory of another broker.");
+            throw new CliException(
+                ExitCode.Failed,
+                $"{folder} cannot be used.",
+                e.Message,
+                "Use the data directory of another broker."
+            );
         }
-        catch (Exception e) when (e is Storage.Disks.DiskException or StorageFailedException or StateJournalFailedException)
+        catch (Exception e)
+            when (e is Storage.Disks.DiskException or StorageFailedException or StateJournalFailedException)
         {
-            throw new CliException(ExitCode.Failed, $"{folder} cannot be used.", e.Message, "Check its permissions and free space, then repeat the command.");
+            throw new CliException(
+                ExitCode.Failed,
+                $"{folder} cannot be used.",
+                e.Message,
+                "Check its permissions and free space, then repeat the command."
+            );
         }
     }
 
-    internal static Row RowOf(MetadataCopy copy) => new()
-    {
-        { "folder", copy.Location },
-        { "broker", copy.Node.Value },
-        { "state", JsonNamingPolicy.KebabCaseLower.ConvertName(copy.State.ToString()) },
-        { "lastTerm", copy.IsUsable ? copy.LastTerm.Value : (long?)null },
-        { "lastIndex", copy.IsUsable ? copy.LastIndex.Value : (long?)null },
-        { "lastChange", copy.LastChange },
-        { "voters", Cell.List(copy.Voters) },
-        { "topicCount", copy.Image.TopicsById.Count },
-        { "clusterId", copy.ClusterId, ColumnVisibility.Wide },
-        { "brokers", Cell.List(copy.Image.Brokers.Keys), ColumnVisibility.Wide },
-        { "topics", Cell.List(copy.Image.TopicsByName.Keys), ColumnVisibility.Wide },
-        { "problem", copy.Problem, ColumnVisibility.Wide },
-    };
+    internal static Row RowOf(MetadataCopy copy) =>
+        new()
+        {
+            { "folder", copy.Location },
+            { "broker", copy.Node.Value },
+            { "state", JsonNamingPolicy.KebabCaseLower.ConvertName(copy.State.ToString()) },
+            { "lastTerm", copy.IsUsable ? copy.LastTerm.Value : (long?)null },
+            { "lastIndex", copy.IsUsable ? copy.LastIndex.Value : (long?)null },
+            { "lastChange", copy.LastChange },
+            { "voters", Cell.List(copy.Voters) },
+            { "topicCount", copy.Image.TopicsById.Count },
+            { "clusterId", copy.ClusterId, ColumnVisibility.Wide },
+            { "brokers", Cell.List(copy.Image.Brokers.Keys), ColumnVisibility.Wide },
+            { "topics", Cell.List(copy.Image.TopicsByName.Keys), ColumnVisibility.Wide },
+            { "problem", copy.Problem, ColumnVisibility.Wide },
+        };
 
-    /// <summary>The partitions that have a folder in one of the data directories <paramref name="folders"/>, and that <paramref name="copy"/> does not list.</summary>
+    /// <summary>
+    /// The partitions that have a folder in one of the data directories <paramref name="folders"/>, and that
+    /// <paramref name="copy"/> does not list.
+    /// </summary>
     internal static List<string> UnknownPartitions(MetadataCopy copy, params IEnumerable<string> folders) =>
-        [.. folders.SelectMany(folder => UnknownReplicas.List(StorageFolders.OpenDataDirectory(folder), copy.Image)).Distinct().Order(StringComparer.Ordinal)];
+        [
+            .. folders
+                .SelectMany(folder => UnknownReplicas.List(StorageFolders.OpenDataDirectory(folder), copy.Image))
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+        ];
 
-    private static CliException InUseError(string folder) => new(ExitCode.Conflict, $"{folder} is in use.", "A broker is running in this directory.", "Stop the broker first.");
+    private static CliException InUseError(string folder) =>
+        new(
+            ExitCode.Conflict,
+            $"{folder} is in use.",
+            "A broker is running in this directory.",
+            "Stop the broker first."
+        );
 }

@@ -5,16 +5,19 @@ namespace RaftLog.Cli.Brokers;
 /// <summary><c>raftlog broker metadata recover</c></summary>
 internal sealed class MetadataRecover : Verb
 {
-    private readonly Argument<string> _folder = Values.NameArgument("folder", "The data directory of a stopped broker.");
+    private readonly Argument<string> _folder = Values.NameArgument(
+        "folder",
+        "The data directory of a stopped broker."
+    );
 
     public MetadataRecover()
         : base(
             "recover",
             "Recover the cluster metadata from one data directory after losing a majority of the voters.\n"
-            + "Metadata changes that this directory lacks are lost. Run it on one directory only: see docs/operating/lost-majority.md.",
+                + "Metadata changes that this directory lacks are lost. Run it on one directory only: see docs/operating/lost-majority.md.",
             "raftlog broker metadata recover .raftlog/node-1 --dry-run",
-            "raftlog broker metadata recover .raftlog/node-1") =>
-        Add(_folder);
+            "raftlog broker metadata recover .raftlog/node-1"
+        ) => Add(_folder);
 
     internal override Task RunAsync(Invocation run)
     {
@@ -26,23 +29,34 @@ internal sealed class MetadataRecover : Verb
                 copy.State == MetadataCopyState.Empty ? ExitCode.Conflict : ExitCode.Failed,
                 $"The metadata cannot be recovered from {folder}.",
                 copy.Problem is { } problem ? $"Its metadata log is corrupt: {problem}." : "It holds no metadata.",
-                "Use the data directory of another broker.");
+                "Use the data directory of another broker."
+            );
         }
 
         var unknown = MetadataFolders.UnknownPartitions(copy, folder);
         var row = MetadataFolders.RowOf(copy);
         row.Add("unknownPartitions", Cell.List(unknown));
         run.Terminal.WriteInfo(Risks(copy, unknown));
-        return run.ConfirmAndApplyAsync("MetadataRecovery", new Change(
-            $"make broker {copy.Node} the only metadata voter of cluster {copy.ClusterId}, and discard all metadata changes after index {copy.LastIndex} of term {copy.LastTerm}",
-            $"Recovered the metadata in {folder}. Start broker {copy.Node} first, then the other brokers: they rejoin automatically.",
-            row,
-            () =>
-            {
-                var term = MetadataFolders.TranslateErrors(folder, () => MetadataRecovery.Recover(StorageFolders.OpenDataDirectory(folder), folder, TimeProvider.System.GetUtcNow()));
-                row.Add("term", term.Value);
-                return Task.CompletedTask;
-            }));
+        return run.ConfirmAndApplyAsync(
+            "MetadataRecovery",
+            new Change(
+                $"make broker {copy.Node} the only metadata voter of cluster {copy.ClusterId}, and discard all metadata changes after index {copy.LastIndex} of term {copy.LastTerm}",
+                $"Recovered the metadata in {folder}. Start broker {copy.Node} first, then the other brokers: they rejoin automatically.",
+                row,
+                () =>
+                {
+                    var term = MetadataFolders.TranslateErrors(folder, () =>
+                        MetadataRecovery.Recover(
+                            StorageFolders.OpenDataDirectory(folder),
+                            folder,
+                            TimeProvider.System.GetUtcNow()
+                        )
+                    );
+                    row.Add("term", term.Value);
+                    return Task.CompletedTask;
+                }
+            )
+        );
     }
 
     private static IEnumerable<string> Risks(MetadataCopy copy, List<string> unknown)
@@ -50,8 +64,11 @@ internal sealed class MetadataRecover : Verb
         var since = copy.LastChange is { } time ? $"after {DisplayFormat.Time(time)}" : $"after index {copy.LastIndex}";
         yield return $"This copy lists {DisplayFormat.Count(copy.Image.TopicsById.Count, "topic")} and {DisplayFormat.Count(copy.Image.Brokers.Count, "broker")}. Its voters are {string.Join(", ", copy.Voters)}.";
         yield return $"Changes {since} are lost: topics, partitions, reassignments, configs, quotas, users and ACLs. Deleted users and ACLs come back. No records are deleted.";
-        if (unknown.Count > 0) yield return $"These partitions are on this disk but not in its metadata, and will not be served: {string.Join(", ", unknown)}.";
-        if (copy.State == MetadataCopyState.Refilling) yield return "This copy was still being rebuilt from other replicas, and may be much older than the other brokers' copies.";
-        if (copy.State == MetadataCopyState.Superseded) yield return "Another directory was recovered before. This recovery replaces that one, and all changes since.";
+        if (unknown.Count > 0)
+            yield return $"These partitions are on this disk but not in its metadata, and will not be served: {string.Join(", ", unknown)}.";
+        if (copy.State == MetadataCopyState.Refilling)
+            yield return "This copy was still being rebuilt from other replicas, and may be much older than the other brokers' copies.";
+        if (copy.State == MetadataCopyState.Superseded)
+            yield return "Another directory was recovered before. This recovery replaces that one, and all changes since.";
     }
 }

@@ -10,11 +10,29 @@ internal sealed class ClusterCommand : Command
         Add(new ClusterHealth());
         Add(new ClusterNodes());
         Add(new ClusterRaft());
-        Add(new Command("node", "Drain or remove a broker, or make it a metadata voter.") { new NodeDrain(), new NodeRemove(), new NodePromote() });
+        Add(
+            new Command("node", "Drain or remove a broker, or make it a metadata voter.")
+            {
+                new NodeDrain(),
+                new NodeRemove(),
+                new NodePromote(),
+            }
+        );
         Add(new ClusterRebalance());
-        var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.") { new ReassignmentsList(), new ReassignmentsThrottle(), new ReassignmentsCancel() };
+        var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.")
+        {
+            new ReassignmentsList(),
+            new ReassignmentsThrottle(),
+            new ReassignmentsCancel(),
+        };
         reassignments.Aliases.Add("moves");
         Add(reassignments);
-        Add(new Command("features", "List or upgrade cluster-wide feature levels.") { new FeaturesList(), new FeaturesUpgrade() });
+        Add(
+            new Command("features", "List or upgrade cluster-wide feature levels.")
+            {
+                new FeaturesList(),
+                new FeaturesUpgrade(),
+            }
+        );
     }
 }

@@ -5,11 +5,18 @@ internal sealed class ClusterHealth : Verb
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the health check passes, for example during a rolling restart." };
+    private readonly Option<bool> _wait = new("--wait")
+    {
+        Description = "Wait until the health check passes, for example during a rolling restart.",
+    };
 
     public ClusterHealth()
-        : base("health", "Report cluster problems and how to fix them.\nExits with 1 if there is any problem other than the early warning for low disk space.", "raftlog cluster health", "raftlog cluster health --wait --timeout 10m") =>
-        Add(_wait);
+        : base(
+            "health",
+            "Report cluster problems and how to fix them.\nExits with 1 if there is any problem other than the early warning for low disk space.",
+            "raftlog cluster health",
+            "raftlog cluster health --wait --timeout 10m"
+        ) => Add(_wait);
 
     internal override async Task RunAsync(Invocation run)
     {
@@ -28,9 +35,16 @@ internal sealed class ClusterHealth : Verb
         {
             // Also print the remaining problems if the wait is interrupted or times out.
             diagnosis = diagnosis.For(run);
-            run.Output.ItemWithMessage("ClusterHealth", diagnosis.ToRow(), diagnosis.Lines.Prepend($"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."));
+            run.Output.ItemWithMessage(
+                "ClusterHealth",
+                diagnosis.ToRow(),
+                diagnosis.Lines.Prepend(
+                    $"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."
+                )
+            );
         }
 
-        if (diagnosis.Failure is not null) run.ExitCode = ExitCode.Failed;
+        if (diagnosis.Failure is not null)
+            run.ExitCode = ExitCode.Failed;
     }
 }

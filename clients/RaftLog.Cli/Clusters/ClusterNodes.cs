@@ -1,8 +1,18 @@
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster nodes</c></summary>
-internal sealed class ClusterNodes() : Verb("nodes", "List the brokers with their voter status, partition counts and disk usage.", "raftlog cluster nodes", "raftlog cluster nodes -o wide")
+internal sealed class ClusterNodes()
+    : Verb(
+        "nodes",
+        "List the brokers with their voter status, partition counts and disk usage.",
+        "raftlog cluster nodes",
+        "raftlog cluster nodes -o wide"
+    )
 {
     internal override async Task RunAsync(Invocation run) =>
-        run.Output.List("NodeList", ClusterRows.Nodes(await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token)), "No broker has registered yet.");
+        run.Output.List(
+            "NodeList",
+            ClusterRows.Nodes(await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token)),
+            "No broker has registered yet."
+        );
 }

@@ -1,8 +1,12 @@
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster raft</c></summary>
-internal sealed class ClusterRaft() : Verb("raft", "Show the metadata quorum: leader, voters, observers and their lag.", "raftlog cluster raft")
+internal sealed class ClusterRaft()
+    : Verb("raft", "Show the metadata quorum: leader, voters, observers and their lag.", "raftlog cluster raft")
 {
     internal override async Task RunAsync(Invocation run) =>
-        run.Output.Item("ClusterRaft", ClusterRows.Raft(await (await run.ConnectAsync()).Admin.DescribeQuorumAsync(run.Token)));
+        run.Output.Item(
+            "ClusterRaft",
+            ClusterRows.Raft(await (await run.ConnectAsync()).Admin.DescribeQuorumAsync(run.Token))
+        );
 }

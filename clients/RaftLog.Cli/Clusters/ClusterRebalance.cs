@@ -3,16 +3,31 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster rebalance</c></summary>
 internal sealed class ClusterRebalance : Verb
 {
-    private readonly Option<string[]> _topics = Values.Repeatable("--topic", "TOPIC", "Rebalance only this topic; can be repeated.", Values.NotEmpty);
-    private readonly Option<int?> _replicas = Values.Number("--replicas", "Set the replication factor of these topics.", 1, short.MaxValue, "-r");
-    private readonly Option<bool> _leadersOnly = new("--leaders-only") { Description = "Rebalance only leaders, without copying data." };
+    private readonly Option<string[]> _topics = Values.Repeatable(
+        "--topic",
+        "TOPIC",
+        "Rebalance only this topic; can be repeated.",
+        Values.NotEmpty
+    );
+    private readonly Option<int?> _replicas = Values.Number(
+        "--replicas",
+        "Set the replication factor of these topics.",
+        1,
+        short.MaxValue,
+        "-r"
+    );
+    private readonly Option<bool> _leadersOnly = new("--leaders-only")
+    {
+        Description = "Rebalance only leaders, without copying data.",
+    };
 
     public ClusterRebalance()
         : base(
             "rebalance",
             "Spread replicas and leaders evenly over the brokers, and wait for completion.",
             "raftlog cluster rebalance --topic orders --replicas 3",
-            "raftlog cluster rebalance --leaders-only --dry-run")
+            "raftlog cluster rebalance --leaders-only --dry-run"
+        )
     {
         Add(_topics, NameKind.Topic);
         Add(_replicas);
@@ -22,44 +37,78 @@ internal sealed class ClusterRebalance : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (topics, replicas) = (run.Get(_topics), run.Get(_replicas));
-        if (replicas is not null && topics.Length == 0) throw run.UsageError("--replicas needs a --topic.");
-        if (replicas is not null && run.Get(_leadersOnly)) throw run.UsageError("--replicas cannot be combined with --leaders-only.");
+        if (replicas is not null && topics.Length == 0)
+            throw run.UsageError("--replicas needs a --topic.");
+        if (replicas is not null && run.Get(_leadersOnly))
+            throw run.UsageError("--replicas cannot be combined with --leaders-only.");
         var admin = (await run.ConnectAsync()).Admin;
-        foreach (var topic in topics) await admin.DescribeTopicAsync(topic, run.Token);
+        foreach (var topic in topics)
+            await admin.DescribeTopicAsync(topic, run.Token);
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
         snapshot.RequireController();
 
         // With a broker down, the plan could remove live replicas and rely on offline ones.
         if (snapshot.Cluster.Brokers.FirstOrDefault(static broker => broker.IsFenced) is { } down)
-            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {down.Id} is down.", $"Start the broker, or drain it: raftlog cluster node drain {down.Id}");
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Broker {down.Id} is down.",
+                $"Start the broker, or drain it: raftlog cluster node drain {down.Id}"
+            );
 
         var partitions = snapshot.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
-        var placement = new Placement(snapshot.Running, partitions.Select(p => (p.Name, snapshot.TargetReplicasOf(p.Name, p.State))));
-        if (replicas is { } count) placement.SetReplicationFactor(count);
-        if (!run.Get(_leadersOnly)) placement.BalanceReplicas();
+        var placement = new Placement(
+            snapshot.Running,
+            partitions.Select(p => (p.Name, snapshot.TargetReplicasOf(p.Name, p.State)))
+        );
+        if (replicas is { } count)
+            placement.SetReplicationFactor(count);
+        if (!run.Get(_leadersOnly))
+            placement.BalanceReplicas();
         placement.BalanceLeaders();
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
 
         var planned = runner.Planned;
-        var moving = partitions.Select(static p => p.Name).Where(name => snapshot.Reassignments?.ContainsKey(name) == true).ToList();
-        var needingElection = partitions.Where(p => p.State.Leader >= 0 && p.State.Leader != (planned.GetValueOrDefault(p.Name) ?? snapshot.TargetReplicasOf(p.Name, p.State))[0])
-            .Select(static p => p.Name).ToList();
+        var moving = partitions
+            .Select(static p => p.Name)
+            .Where(name => snapshot.Reassignments?.ContainsKey(name) == true)
+            .ToList();
+        var needingElection = partitions
+            .Where(p =>
+                p.State.Leader >= 0
+                && p.State.Leader
+                    != (planned.GetValueOrDefault(p.Name) ?? snapshot.TargetReplicasOf(p.Name, p.State))[0]
+            )
+            .Select(static p => p.Name)
+            .ToList();
         var row = new Row { { "leaderChanges", needingElection.Count }, { "moves", runner.Table } };
         if (planned.Count + moving.Count + needingElection.Count == 0)
         {
-            await run.ApplyAsync("ClusterRebalance", new Change("change nothing: replicas and leaders are already balanced", "Replicas and leaders are already balanced.", row, static () => Task.CompletedTask));
+            await run.ApplyAsync(
+                "ClusterRebalance",
+                new Change(
+                    "change nothing: replicas and leaders are already balanced",
+                    "Replicas and leaders are already balanced.",
+                    row,
+                    static () => Task.CompletedTask
+                )
+            );
             return;
         }
 
         var leaders = DisplayFormat.Count(needingElection.Count, "leader");
-        await run.ConfirmAndApplyAsync("ClusterRebalance", new Change(
-            $"reassign {runner.Summary}, and change {leaders}",
-            $"Reassigned {DisplayFormat.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.",
-            row,
-            async () =>
-            {
-                await runner.RunAsync(run, admin, moving);
-                await admin.ElectPreferredLeadersAsync(needingElection, run.Token);
-            }));
+        await run.ConfirmAndApplyAsync(
+            "ClusterRebalance",
+            new Change(
+                $"reassign {runner.Summary}, and change {leaders}",
+                $"Reassigned {DisplayFormat.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.",
+                row,
+                async () =>
+                {
+                    await runner.RunAsync(run, admin, moving);
+                    await admin.ElectPreferredLeadersAsync(needingElection, run.Token);
+                }
+            )
+        );
     }
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>A snapshot of cluster state. It is needed most during outages, so parts whose requests time out are omitted.</summary>
+/// <summary>
+/// A snapshot of cluster state. It is needed most during outages, so parts whose requests time out are omitted.
+/// </summary>
 /// <param name="Cluster">The cluster and its brokers.</param>
 /// <param name="Topics">The topics that the user may describe.</param>
 /// <param name="Quorum">The metadata quorum, or null if the controller did not respond.</param>
@@ -11,7 +13,8 @@ internal sealed record ClusterStateSnapshot(
     IReadOnlyList<TopicDescription> Topics,
     QuorumDescription? Quorum,
     IReadOnlyDictionary<TopicPartition, Reassignment>? Reassignments,
-    IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> LogDirs)
+    IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> LogDirs
+)
 {
     /// <summary>The timeout for each optional request. It is long enough for a leader election.</summary>
     internal static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
@@ -20,7 +23,9 @@ internal sealed record ClusterStateSnapshot(
     internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(static broker => !broker.IsFenced);
 
     internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
-        Topics.SelectMany(static topic => topic.Partitions.Select((state, index) => (new TopicPartition(topic.Name, index), state)));
+        Topics.SelectMany(static topic =>
+            topic.Partitions.Select((state, index) => (new TopicPartition(topic.Name, index), state))
+        );
 
     /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
     internal static async Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct)
@@ -28,16 +33,27 @@ internal sealed record ClusterStateSnapshot(
         var cluster = await admin.DescribeClusterAsync(ct);
         var quorum = TryQueryAsync(admin.DescribeQuorumAsync, ct);
         var moves = TryQueryAsync(admin.ListReassignmentsAsync, ct);
-        var logDirs = cluster.Brokers.Where(static broker => !broker.IsFenced)
-            .ToDictionary(static broker => broker.Id, broker => TryQueryAsync(timeout => admin.DescribeLogDirsAsync(broker.Id, timeout), ct));
+        var logDirs = cluster
+            .Brokers.Where(static broker => !broker.IsFenced)
+            .ToDictionary(
+                static broker => broker.Id,
+                broker => TryQueryAsync(timeout => admin.DescribeLogDirsAsync(broker.Id, timeout), ct)
+            );
         await Task.WhenAll([quorum, moves, .. logDirs.Values]);
         var answered = new Dictionary<int, IReadOnlyList<LogDirDescription>>();
         foreach (var (broker, asked) in logDirs)
         {
-            if (await asked is { } directories) answered[broker] = directories;
+            if (await asked is { } directories)
+                answered[broker] = directories;
         }
 
-        return new ClusterStateSnapshot(cluster, await admin.DescribeTopicsAsync(ct).ToListAsync(ct), await quorum, await moves, answered);
+        return new ClusterStateSnapshot(
+            cluster,
+            await admin.DescribeTopicsAsync(ct).ToListAsync(ct),
+            await quorum,
+            await moves,
+            answered
+        );
     }
 
     /// <summary>Returns a partition's replicas, or its target replicas during a reassignment.</summary>
@@ -45,33 +61,65 @@ internal sealed record ClusterStateSnapshot(
         Reassignments?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
 
     /// <summary>Returns the size of a partition's largest replica, or null if no broker reported it.</summary>
-    internal long? BytesOf(TopicPartition name) => LogDirs.Values.SelectMany(static all => all).Max(directory => directory.Replicas.GetValueOrDefault(name)?.Bytes);
+    internal long? BytesOf(TopicPartition name) =>
+        LogDirs
+            .Values.SelectMany(static all => all)
+            .Max(directory => directory.Replicas.GetValueOrDefault(name)?.Bytes);
 
     /// <exception cref="CliException">The cluster has no such broker.</exception>
-    internal BrokerDescription BrokerOf(int id) => Cluster.Brokers.FirstOrDefault(broker => broker.Id == id) ?? throw new CliException(
-        ExitCode.NotFound, $"There is no broker {id}.", $"The broker ids are {string.Join(", ", Cluster.Brokers.Select(static broker => broker.Id))}.", "raftlog cluster nodes");
-
-    /// <summary>Returns the quorum. Commands that change the cluster call this so that they never plan from incomplete state.</summary>
-    /// <exception cref="CliException">The metadata has no leader.</exception>
-    internal QuorumDescription RequireController() => Quorum is not null && Reassignments is not null ? Quorum : throw new CliException(
-        ExitCode.Conflict, "Nothing was changed.", $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.", "raftlog cluster health");
+    internal BrokerDescription BrokerOf(int id) =>
+        Cluster.Brokers.FirstOrDefault(broker => broker.Id == id)
+        ?? throw new CliException(
+            ExitCode.NotFound,
+            $"There is no broker {id}.",
+            $"The broker ids are {string.Join(", ", Cluster.Brokers.Select(static broker => broker.Id))}.",
+            "raftlog cluster nodes"
+        );
 
     /// <summary>
-    /// Checks that all topics are visible. Metadata silently omits topics that the user may not describe, but the log directories list them.
+    /// Returns the quorum. Commands that change the cluster call this so that they never plan from incomplete state.
     /// </summary>
-    /// <exception cref="CliException">Some topics are hidden, or an unfenced broker did not report its log directories.</exception>
+    /// <exception cref="CliException">The metadata has no leader.</exception>
+    internal QuorumDescription RequireController() =>
+        Quorum is not null && Reassignments is not null
+            ? Quorum
+            : throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.",
+                "raftlog cluster health"
+            );
+
+    /// <summary>
+    /// Checks that all topics are visible. Metadata silently omits topics that the user may not describe, but the log
+    /// directories list them.
+    /// </summary>
+    /// <exception cref="CliException">
+    /// Some topics are hidden, or an unfenced broker did not report its log directories.
+    /// </exception>
     internal void RequireAllTopics()
     {
         if (Running.FirstOrDefault(broker => !LogDirs.ContainsKey(broker.Id)) is { } silent)
-            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {silent.Id} did not report its replicas within {DisplayFormat.Duration(QueryTimeout)}.", "raftlog cluster health");
-        var hidden = LogDirs.Values.SelectMany(static all => all).SelectMany(static directory => directory.Replicas.Keys).Select(static name => name.Topic)
-            .Except(Topics.Select(static topic => topic.Name)).Count();
-        if (hidden == 0) return;
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Broker {silent.Id} did not report its replicas within {DisplayFormat.Duration(QueryTimeout)}.",
+                "raftlog cluster health"
+            );
+        var hidden = LogDirs
+            .Values.SelectMany(static all => all)
+            .SelectMany(static directory => directory.Replicas.Keys)
+            .Select(static name => name.Topic)
+            .Except(Topics.Select(static topic => topic.Name))
+            .Count();
+        if (hidden == 0)
+            return;
         throw new CliException(
             ExitCode.NotAuthorized,
             "Nothing was changed.",
             $"The brokers hold {DisplayFormat.Count(hidden, "topic")} that you are not authorized to describe, or a topic was just created or deleted.",
-            "Run the command as a user with Describe on all topics.");
+            "Run the command as a user with Describe on all topics."
+        );
     }
 
     private static async Task<T?> TryQueryAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken ct)

@@ -7,6 +7,7 @@ internal sealed class ClusterStatus() : Verb("status", "Show the cluster at a gl
     {
         var snapshot = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
         run.Output.Item("ClusterStatus", ClusterRows.Status(snapshot));
-        if (run.Output.IsHumanReadable && new Diagnosis(snapshot).Findings.Count > 0) run.Terminal.WriteInfo(run.WithConnectionFlags("To see what is wrong: raftlog cluster health"));
+        if (run.Output.IsHumanReadable && new Diagnosis(snapshot).Findings.Count > 0)
+            run.Terminal.WriteInfo(run.WithConnectionFlags("To see what is wrong: raftlog cluster health"));
     }
 }

@@ -4,8 +4,16 @@ namespace RaftLog.Cli.Clusters;
 internal sealed class FeaturesList : Verb
 {
     public FeaturesList()
-        : base("list", "List the features with their finalized and supported levels.", "raftlog cluster features list") => Aliases.Add("ls");
+        : base(
+            "list",
+            "List the features with their finalized and supported levels.",
+            "raftlog cluster features list"
+        ) => Aliases.Add("ls");
 
     internal override async Task RunAsync(Invocation run) =>
-        run.Output.List("FeatureList", ClusterRows.Features(await (await run.ConnectAsync()).Admin.DescribeFeaturesAsync(run.Token)), "The cluster has no features.");
+        run.Output.List(
+            "FeatureList",
+            ClusterRows.Features(await (await run.ConnectAsync()).Admin.DescribeFeaturesAsync(run.Token)),
+            "The cluster has no features."
+        );
 }

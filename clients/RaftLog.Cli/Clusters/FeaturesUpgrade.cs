@@ -3,14 +3,19 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster features upgrade</c></summary>
 internal sealed class FeaturesUpgrade : Verb
 {
-    private readonly Argument<(string Name, short? Level)[]> _features = Values.ListArgument("feature", "NAME for its highest level, or NAME=LEVEL.", Parse);
+    private readonly Argument<(string Name, short? Level)[]> _features = Values.ListArgument(
+        "feature",
+        "NAME for its highest level, or NAME=LEVEL.",
+        Parse
+    );
 
     public FeaturesUpgrade()
         : base(
             "upgrade",
             "Upgrade feature levels, once all brokers run a release that supports them.",
             "raftlog cluster features upgrade group.version",
-            "raftlog cluster features upgrade transaction.version=2 --dry-run") => Add(_features);
+            "raftlog cluster features upgrade transaction.version=2 --dry-run"
+        ) => Add(_features);
 
     internal override async Task RunAsync(Invocation run)
     {
@@ -20,8 +25,14 @@ internal sealed class FeaturesUpgrade : Verb
         foreach (var (name, level) in run.Get(_features))
         {
             if (!features.TryGetValue(name, out var feature))
-                throw new CliException(ExitCode.NotFound, $"There is no feature {name}.", $"The cluster has {string.Join(", ", features.Keys.Order())}.", "raftlog cluster features list");
-            if (!levels.TryAdd(name, level ?? Math.Max(feature.Level, feature.LevelMax))) throw run.UsageError($"{name} is given twice.");
+                throw new CliException(
+                    ExitCode.NotFound,
+                    $"There is no feature {name}.",
+                    $"The cluster has {string.Join(", ", features.Keys.Order())}.",
+                    "raftlog cluster features list"
+                );
+            if (!levels.TryAdd(name, level ?? Math.Max(feature.Level, feature.LevelMax)))
+                throw run.UsageError($"{name} is given twice.");
         }
 
         // Only the controller knows which levels all brokers support.
@@ -34,18 +45,28 @@ internal sealed class FeaturesUpgrade : Verb
         }
 
         var what = DisplayFormat.Count(raised.Count, "feature");
-        var rows = raised.Select(level => new Row { { "name", level.Key }, { "from", features[level.Key].Level }, { "to", level.Value } });
-        await run.ConfirmAndApplyAsync("FeatureUpgrade", new Change(
-            $"upgrade {what}, after which brokers of older releases may be rejected",
-            $"Upgraded {what}.",
-            new Row { { "features", Cell.Table(rows) } },
-            () => admin.UpgradeFeaturesAsync(raised, ct: run.Token)));
+        var rows = raised.Select(level => new Row
+        {
+            { "name", level.Key },
+            { "from", features[level.Key].Level },
+            { "to", level.Value },
+        });
+        await run.ConfirmAndApplyAsync(
+            "FeatureUpgrade",
+            new Change(
+                $"upgrade {what}, after which brokers of older releases may be rejected",
+                $"Upgraded {what}.",
+                new Row { { "features", Cell.Table(rows) } },
+                () => admin.UpgradeFeaturesAsync(raised, ct: run.Token)
+            )
+        );
     }
 
-    private static (string Name, short? Level) Parse(string text) => text.Split('=', 2) switch
-    {
-        [{ Length: > 0 } name] => (name, null),
-        [{ Length: > 0 } name, var level] => (name, (short)Values.ParseNumber(level, 0, short.MaxValue)),
-        _ => throw new FormatException("NAME or NAME=LEVEL"),
-    };
+    private static (string Name, short? Level) Parse(string text) =>
+        text.Split('=', 2) switch
+        {
+            [{ Length: > 0 } name] => (name, null),
+            [{ Length: > 0 } name, var level] => (name, (short)Values.ParseNumber(level, 0, short.MaxValue)),
+            _ => throw new FormatException("NAME or NAME=LEVEL"),
+        };
 }

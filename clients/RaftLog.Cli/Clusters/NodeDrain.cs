@@ -1,36 +1,65 @@
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster node drain</c></summary>
-internal sealed class NodeDrain() : NodeVerb(
-    "drain",
-    "Reassign a broker's replicas and remove it from the metadata voters.\nWaits for completion. The broker may be down. A restart does not require draining.",
-    "raftlog cluster node drain 4")
+internal sealed class NodeDrain()
+    : NodeVerb(
+        "drain",
+        "Reassign a broker's replicas and remove it from the metadata voters.\nWaits for completion. The broker may be down. A restart does not require draining.",
+        "raftlog cluster node drain 4"
+    )
 {
-    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot snapshot, BrokerDescription broker)
+    protected override async Task RunAsync(
+        Invocation run,
+        AdminClient admin,
+        ClusterStateSnapshot snapshot,
+        BrokerDescription broker
+    )
     {
         var id = broker.Id;
         var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
         snapshot.RequireAllTopics();
-        var placement = new Placement(snapshot.Running, snapshot.Partitions.Select(p => (p.Name, snapshot.TargetReplicasOf(p.Name, p.State))));
+        var placement = new Placement(
+            snapshot.Running,
+            snapshot.Partitions.Select(p => (p.Name, snapshot.TargetReplicasOf(p.Name, p.State)))
+        );
         placement.Drain(id);
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
         var leaving = snapshot.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 
         // A new broker is indistinguishable from one that was just drained.
-        run.Terminal.WriteInfo(runner.EmptyTargets.Select(static target => $"Broker {target} has no replicas and will receive some. If you plan to remove it too, stop it first."));
+        run.Terminal.WriteInfo(
+            runner.EmptyTargets.Select(static target =>
+                $"Broker {target} has no replicas and will receive some. If you plan to remove it too, stop it first."
+            )
+        );
 
-        var moving = runner.Reassignments.Count > 0 ? $"reassign {runner.Summary}" : leaving.Count > 0 ? "wait for the ongoing reassignments" : "reassign nothing";
+        var moving =
+            runner.Reassignments.Count > 0 ? $"reassign {runner.Summary}"
+            : leaving.Count > 0 ? "wait for the ongoing reassignments"
+            : "reassign nothing";
         var change = new Change(
             $"drain broker {id}: {moving}{(vote is null ? "" : $", and {vote.Plan}")}",
-            run.WithConnectionFlags($"Broker {id} is drained. {(broker.IsFenced ? "Now run" : "Stop it, then run")}: raftlog cluster node remove {id}"),
-            new Row { { "broker", id }, { "vote", vote?.ToRow() }, { "moves", runner.Table } },
+            run.WithConnectionFlags(
+                $"Broker {id} is drained. {(broker.IsFenced ? "Now run" : "Stop it, then run")}: raftlog cluster node remove {id}"
+            ),
+            new Row
+            {
+                { "broker", id },
+                { "vote", vote?.ToRow() },
+                { "moves", runner.Table },
+            },
             async () =>
             {
                 await runner.RunAsync(run, admin, leaving);
 
                 // Plan again: the reassignments may have taken hours, and the voters may have changed.
-                if (vote is not null && VoterPlanner.Plan(await ClusterStateSnapshot.TakeAsync(admin, run.Token), id) is { } now) await now.RunAsync(admin, run.Token);
-            });
+                if (
+                    vote is not null
+                    && VoterPlanner.Plan(await ClusterStateSnapshot.TakeAsync(admin, run.Token), id) is { } now
+                )
+                    await now.RunAsync(admin, run.Token);
+            }
+        );
         await run.ConfirmAndApplyAsync("NodeDrain", change);
     }
 }

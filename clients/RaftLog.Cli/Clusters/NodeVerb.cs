@@ -3,7 +3,9 @@ namespace RaftLog.Cli.Clusters;
 /// <summary>Base class for commands that change one broker's role in the cluster.</summary>
 internal abstract class NodeVerb : Verb
 {
-    private readonly Argument<int> _broker = Values.SingleArgument("broker", "The broker id.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue));
+    private readonly Argument<int> _broker = Values.SingleArgument("broker", "The broker id.", static text =>
+        (int)Values.ParseNumber(text, 0, int.MaxValue)
+    );
 
     protected NodeVerb(string name, string description, params string[] examples)
         : base(name, description, examples) => Add(_broker);
@@ -15,5 +17,10 @@ internal abstract class NodeVerb : Verb
         await RunAsync(run, admin, snapshot, snapshot.BrokerOf(run.Get(_broker)));
     }
 
-    protected abstract Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot snapshot, BrokerDescription broker);
+    protected abstract Task RunAsync(
+        Invocation run,
+        AdminClient admin,
+        ClusterStateSnapshot snapshot,
+        BrokerDescription broker
+    );
 }

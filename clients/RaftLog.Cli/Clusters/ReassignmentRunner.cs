@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>Displays and executes a reassignment plan. The cluster continues the reassignments if this program exits.</summary>
+/// <summary>
+/// Displays and executes a reassignment plan. The cluster continues the reassignments if this program exits.
+/// </summary>
 internal sealed class ReassignmentRunner
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
@@ -17,9 +19,17 @@ internal sealed class ReassignmentRunner
     {
         (_snapshot, Reassignments) = (snapshot, [.. moves]);
         Planned = Reassignments.ToDictionary(static move => move.Partition, static move => move.To);
-        var leaderless = snapshot.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToHashSet();
+        var leaderless = snapshot
+            .Partitions.Where(static p => p.State.Leader < 0)
+            .Select(static p => p.Name)
+            .ToHashSet();
         if (Reassignments.FirstOrDefault(move => move.Copies > 0 && leaderless.Contains(move.Partition)) is { } stuck)
-            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Partition {stuck.Partition} has no leader to copy it from.", "raftlog cluster health");
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Partition {stuck.Partition} has no leader to copy it from.",
+                "raftlog cluster health"
+            );
     }
 
     internal IReadOnlyList<PlannedReassignment> Reassignments { get; }
@@ -28,19 +38,27 @@ internal sealed class ReassignmentRunner
     internal IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> Planned { get; }
 
     /// <summary>For example <c>6 partitions, copying 1.5 GiB</c>.</summary>
-    internal string Summary => $"{DisplayFormat.Count(Reassignments.Count, "partition")}, copying {(Reassignments.Any(static move => move.Copies > 0) ? DisplayFormat.Bytes(Reassignments.Sum(BytesOf) ?? 0) : "nothing")}";
+    internal string Summary =>
+        $"{DisplayFormat.Count(Reassignments.Count, "partition")}, copying {(Reassignments.Any(static move => move.Copies > 0) ? DisplayFormat.Bytes(Reassignments.Sum(BytesOf) ?? 0) : "nothing")}";
 
-    internal Cell Table => Cell.Table(Reassignments.Select(move => new Row
-    {
-        { "topic", move.Partition.Topic },
-        { "partition", move.Partition.Partition },
-        { "from", Cell.List(move.From) },
-        { "to", Cell.List(move.To) },
-        { "copyBytes", Cell.Bytes(BytesOf(move)) },
-    }));
+    internal Cell Table =>
+        Cell.Table(
+            Reassignments.Select(move => new Row
+            {
+                { "topic", move.Partition.Topic },
+                { "partition", move.Partition.Partition },
+                { "from", Cell.List(move.From) },
+                { "to", Cell.List(move.To) },
+                { "copyBytes", Cell.Bytes(BytesOf(move)) },
+            })
+        );
 
     /// <summary>Target brokers that currently have no replicas.</summary>
-    internal IEnumerable<int> EmptyTargets => Reassignments.SelectMany(static move => move.To).Except(_snapshot.Partitions.SelectMany(static p => p.State.Replicas)).Order();
+    internal IEnumerable<int> EmptyTargets =>
+        Reassignments
+            .SelectMany(static move => move.To)
+            .Except(_snapshot.Partitions.SelectMany(static p => p.State.Replicas))
+            .Order();
 
     /// <summary>Starts the reassignments and waits for them to complete.</summary>
     /// <param name="run">The current invocation.</param>
@@ -51,35 +69,58 @@ internal sealed class ReassignmentRunner
     {
         await admin.ReassignPartitionsAsync(Planned, run.Token);
         var awaited = Planned.Keys.Concat(earlier).ToHashSet();
-        if (awaited.Count > 0) run.Terminal.WriteInfo(run.WithConnectionFlags("The reassignments continue if you stop this command. To see them: raftlog cluster reassignments list"));
+        if (awaited.Count > 0)
+            run.Terminal.WriteInfo(
+                run.WithConnectionFlags(
+                    "The reassignments continue if you stop this command. To see them: raftlog cluster reassignments list"
+                )
+            );
         while ((await admin.ListReassignmentsAsync(run.Token)).Keys.Count(awaited.Contains) is > 0 and var left)
         {
-            run.Terminal.Progress(() => $"{awaited.Count - left} of {DisplayFormat.Count(awaited.Count, "partition")} reassigned");
+            run.Terminal.Progress(() =>
+                $"{awaited.Count - left} of {DisplayFormat.Count(awaited.Count, "partition")} reassigned"
+            );
             await Task.Delay(PollInterval, run.Token);
         }
 
         var ended = Stopwatch.GetTimestamp();
-        while (FindMisplaced(awaited, await admin.DescribeTopicsAsync(run.Token).ToListAsync(run.Token)) is { } misplaced)
+        while (
+            FindMisplaced(awaited, await admin.DescribeTopicsAsync(run.Token).ToListAsync(run.Token)) is { } misplaced
+        )
         {
             if (Stopwatch.GetElapsedTime(ended) > MetadataPropagationTimeout)
-                throw new CliException(ExitCode.Conflict, $"Partition {misplaced} is not on its target brokers.", "Another client cancelled or changed its reassignment.", "Run the command again.");
+                throw new CliException(
+                    ExitCode.Conflict,
+                    $"Partition {misplaced} is not on its target brokers.",
+                    "Another client cancelled or changed its reassignment.",
+                    "Run the command again."
+                );
             await Task.Delay(PollInterval, run.Token);
         }
     }
 
     /// <summary>
-    /// Returns a partition whose replicas differ from the target of this plan or of its earlier reassignment, or null if there is none.
+    /// Returns a partition whose replicas differ from the target of this plan or of its earlier reassignment, or null
+    /// if there is none.
     /// </summary>
     /// <param name="awaited">The partitions to check.</param>
     /// <param name="topics">The current assignments.</param>
     internal TopicPartition? FindMisplaced(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
     {
-        var targets = _snapshot.Partitions.ToDictionary(static p => p.Name, p => _snapshot.TargetReplicasOf(p.Name, p.State));
-        foreach (var (name, state) in (_snapshot with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name)))
+        var targets = _snapshot.Partitions.ToDictionary(
+            static p => p.Name,
+            p => _snapshot.TargetReplicasOf(p.Name, p.State)
+        );
+        foreach (
+            var (name, state) in (_snapshot with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name))
+        )
         {
             // The target order of an earlier reassignment is not reported, so ignore the order there.
-            var isThere = Planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : targets[name].Order().SequenceEqual(state.Replicas.Order());
-            if (!isThere) return name;
+            var isThere = Planned.TryGetValue(name, out var replicas)
+                ? replicas.SequenceEqual(state.Replicas)
+                : targets[name].Order().SequenceEqual(state.Replicas.Order());
+            if (!isThere)
+                return name;
         }
 
         return null;

@@ -3,16 +3,27 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster reassignments cancel</c></summary>
 internal sealed class ReassignmentsCancel : Verb
 {
-    private readonly Argument<string[]> _topics = Values.NamesArgument("topic", "The topics whose reassignments to cancel; all topics by default.", isOptional: true);
+    private readonly Argument<string[]> _topics = Values.NamesArgument(
+        "topic",
+        "The topics whose reassignments to cancel; all topics by default.",
+        isOptional: true
+    );
 
     public ReassignmentsCancel()
-        : base("cancel", "Cancel ongoing reassignments, and keep the original replicas.", "raftlog cluster reassignments cancel orders") => Add(_topics, NameKind.Topic);
+        : base(
+            "cancel",
+            "Cancel ongoing reassignments, and keep the original replicas.",
+            "raftlog cluster reassignments cancel orders"
+        ) => Add(_topics, NameKind.Topic);
 
     internal override async Task RunAsync(Invocation run)
     {
         var (admin, topics) = ((await run.ConnectAsync()).Admin, run.Get(_topics));
-        var moves = (await admin.ListReassignmentsAsync(run.Token)).Where(move => topics.Length == 0 || topics.Contains(move.Key.Topic)).ToList();
-        foreach (var topic in topics) await admin.DescribeTopicAsync(topic, run.Token);
+        var moves = (await admin.ListReassignmentsAsync(run.Token))
+            .Where(move => topics.Length == 0 || topics.Contains(move.Key.Topic))
+            .ToList();
+        foreach (var topic in topics)
+            await admin.DescribeTopicAsync(topic, run.Token);
         if (moves.Count == 0)
         {
             run.Output.List("MoveCancel", [], "There is no reassignment to cancel.");
@@ -20,15 +31,22 @@ internal sealed class ReassignmentsCancel : Verb
         }
 
         var what = DisplayFormat.Count(moves.Count, "reassignment");
-        await run.ConfirmAndApplyAsync("MoveCancel", new Change(
-            $"cancel {what}, and discard the data copied so far",
-            $"Cancelled {what}.",
-            new Row { { "moves", Cell.Table(ClusterRows.Reassignments(moves)) } },
-            async () =>
-            {
-                // Some reassignments may have completed during the confirmation prompt.
-                var still = await admin.ListReassignmentsAsync(run.Token);
-                await admin.CancelReassignmentsAsync([.. moves.Select(static move => move.Key).Where(still.ContainsKey)], run.Token);
-            }));
+        await run.ConfirmAndApplyAsync(
+            "MoveCancel",
+            new Change(
+                $"cancel {what}, and discard the data copied so far",
+                $"Cancelled {what}.",
+                new Row { { "moves", Cell.Table(ClusterRows.Reassignments(moves)) } },
+                async () =>
+                {
+                    // Some reassignments may have completed during the confirmation prompt.
+                    var still = await admin.ListReassignmentsAsync(run.Token);
+                    await admin.CancelReassignmentsAsync(
+                        [.. moves.Select(static move => move.Key).Where(still.ContainsKey)],
+                        run.Token
+                    );
+                }
+            )
+        );
     }
 }

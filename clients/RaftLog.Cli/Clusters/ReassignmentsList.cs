@@ -4,8 +4,13 @@ namespace RaftLog.Cli.Clusters;
 internal sealed class ReassignmentsList : Verb
 {
     public ReassignmentsList()
-        : base("list", "List ongoing partition reassignments.", "raftlog cluster reassignments list") => Aliases.Add("ls");
+        : base("list", "List ongoing partition reassignments.", "raftlog cluster reassignments list") =>
+        Aliases.Add("ls");
 
     internal override async Task RunAsync(Invocation run) =>
-        run.Output.List("MoveList", ClusterRows.Reassignments(await (await run.ConnectAsync()).Admin.ListReassignmentsAsync(run.Token)), "No reassignments are in progress.");
+        run.Output.List(
+            "MoveList",
+            ClusterRows.Reassignments(await (await run.ConnectAsync()).Admin.ListReassignmentsAsync(run.Token)),
+            "No reassignments are in progress."
+        );
 }

@@ -10,27 +10,49 @@ internal sealed class DebugPing : Verb
 {
     private const int CountDefault = 5;
 
-    private readonly Option<int?> _count = Values.Number("--count", $"The number of requests per broker. Default: {CountDefault}.", 1, 100_000, "-n");
+    private readonly Option<int?> _count = Values.Number(
+        "--count",
+        $"The number of requests per broker. Default: {CountDefault}.",
+        1,
+        100_000,
+        "-n"
+    );
 
     public DebugPing()
-        : base("ping", "Measure the round-trip time to each broker's advertised address.", "raftlog debug ping", "raftlog debug ping -n 100") => Add(_count);
+        : base(
+            "ping",
+            "Measure the round-trip time to each broker's advertised address.",
+            "raftlog debug ping",
+            "raftlog debug ping -n 100"
+        ) => Add(_count);
 
     internal override async Task RunAsync(Invocation run)
     {
         var client = await run.ConnectAsync();
         var brokers = (await client.Admin.DescribeClusterAsync(run.Token)).Brokers;
-        var results = await Task.WhenAll(brokers.Select(broker => PingAsync(client, broker, run.Get(_count) ?? CountDefault, run.Token)));
+        var results = await Task.WhenAll(
+            brokers.Select(broker => PingAsync(client, broker, run.Get(_count) ?? CountDefault, run.Token))
+        );
         run.Output.List("PingList", results.Select(RowOf), "No broker has registered yet.");
-        if (results.Where(static result => result.Problem is not null).ToList() is not [var first, ..] failed) return;
+        if (results.Where(static result => result.Problem is not null).ToList() is not [var first, ..] failed)
+            return;
         throw new CliException(
             ExitCode.CannotConnect,
             $"{failed.Count} of {DisplayFormat.Count(brokers.Count, "broker")} cannot be reached.",
             $"Broker {first.Broker.Id}: {first.Problem}",
-            first.Broker.IsFenced ? "Start the broker." : "Clients connect to a broker's advertised address, not to --bootstrap-servers. Check that the address is reachable from this machine.");
+            first.Broker.IsFenced
+                ? "Start the broker."
+                : "Clients connect to a broker's advertised address, not to --bootstrap-servers. Check that the address is reachable from this machine."
+        );
     }
 
     /// <summary>Bypasses the client's retries, which would hide connection problems.</summary>
-    private static async Task<PingResult> PingAsync(RaftLogClient client, BrokerDescription broker, int count, CancellationToken ct)
+    private static async Task<PingResult> PingAsync(
+        RaftLogClient client,
+        BrokerDescription broker,
+        int count,
+        CancellationToken ct
+    )
     {
         var (address, times) = (new BrokerAddress(broker.Host, broker.Port), new List<TimeSpan>());
         try
@@ -39,8 +61,14 @@ internal sealed class DebugPing : Verb
             for (var i = 0; i <= count; i++)
             {
                 var start = Stopwatch.GetTimestamp();
-                using var response = await client.Calls.RequestAsync<ApiVersionsRequest, ApiVersionsResponse>(address, BrokerApiVersions.NewRequest(), client.Options.ConnectTimeout, ct);
-                if (i > 0) times.Add(Stopwatch.GetElapsedTime(start));
+                using var response = await client.Calls.RequestAsync<ApiVersionsRequest, ApiVersionsResponse>(
+                    address,
+                    BrokerApiVersions.NewRequest(),
+                    client.Options.ConnectTimeout,
+                    ct
+                );
+                if (i > 0)
+                    times.Add(Stopwatch.GetElapsedTime(start));
             }
 
             return new PingResult(broker, [.. times.Order()], null);

@@ -8,35 +8,45 @@ namespace RaftLog.Cli.Explaining;
 /// <summary><c>raftlog explain partition</c></summary>
 internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
 {
-    private readonly Argument<TopicPartition> _partition = Values.SingleArgument("partition", "The partition, as TOPIC/NUMBER.", Parse);
+    private readonly Argument<TopicPartition> _partition = Values.SingleArgument(
+        "partition",
+        "The partition, as TOPIC/NUMBER.",
+        Parse
+    );
 
     public ExplainPartition()
         : base(
             "partition",
             "Diagnose a missing leader, rejected writes, blocked consumers or a stalled reassignment.",
             "2s by default.",
-            "raftlog explain partition orders/2") => Add(_partition, NameKind.Topic);
+            "raftlog explain partition orders/2"
+        ) => Add(_partition, NameKind.Topic);
 
     protected override string Kind => "PartitionExplanation";
 
     protected override JsonTypeInfo<Explanation<ReplicaLook>> ResponseType => ApiJson.Default.ExplanationReplicaLook;
 
     protected override string PathOf(Invocation run) =>
-        string.Create(CultureInfo.InvariantCulture, $"partitions/{Uri.EscapeDataString(run.Get(_partition).Topic)}/{run.Get(_partition).Partition}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"partitions/{Uri.EscapeDataString(run.Get(_partition).Topic)}/{run.Get(_partition).Partition}"
+        );
 
-    protected override Row RowOf(ReplicaLook figures) => new()
-    {
-        { "broker", figures.Broker },
-        { "role", CamelCase(figures.Role) },
-        { "state", CamelCase(figures.State) },
-        { "term", figures.Term },
-        { "endOffset", figures.EndOffset?.Value },
-        { "sizeBytes", Cell.Bytes(figures.Bytes) },
-        { "syncMs", Milliseconds(figures.SyncMs) },
-    };
+    protected override Row RowOf(ReplicaLook figures) =>
+        new()
+        {
+            { "broker", figures.Broker },
+            { "role", CamelCase(figures.Role) },
+            { "state", CamelCase(figures.State) },
+            { "term", figures.Term },
+            { "endOffset", figures.EndOffset?.Value },
+            { "sizeBytes", Cell.Bytes(figures.Bytes) },
+            { "syncMs", Milliseconds(figures.SyncMs) },
+        };
 
     private static TopicPartition Parse(string text) =>
-        text.Split('/') is [{ Length: > 0 } topic, var number] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+        text.Split('/') is [{ Length: > 0 } topic, var number]
+        && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
             ? new TopicPartition(topic, partition)
             : throw new FormatException("a topic and a partition number, such as orders/0");
 }

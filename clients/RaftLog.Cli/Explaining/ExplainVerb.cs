@@ -5,10 +5,14 @@ using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Explaining;
 
-/// <summary>Base class of the <c>raftlog explain</c> commands. Calls the admin API and prints the conclusion, causes and measurements.</summary>
+/// <summary>
+/// Base class of the <c>raftlog explain</c> commands. Calls the admin API and prints the conclusion, causes and
+/// measurements.
+/// </summary>
 internal abstract class ExplainVerb<TFigures> : Verb
 {
-    private static readonly TimeSpan SampleTimeMin = TimeSpan.FromMilliseconds(100), SampleTimeMax = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan SampleTimeMin = TimeSpan.FromMilliseconds(100),
+        SampleTimeMax = TimeSpan.FromMinutes(2);
 
     private readonly Option<TimeSpan?> _sampleTime;
 
@@ -18,7 +22,11 @@ internal abstract class ExplainVerb<TFigures> : Verb
     /// <param name="examples">Examples shown in the help.</param>
     protected ExplainVerb(string name, string description, string watchHelp, params string[] examples)
         : base(name, description, examples) =>
-        Add(_sampleTime = Values.Of<TimeSpan?>("--for", "DURATION", $"The sampling time; {watchHelp}", static text => ParseSampleTime(text)));
+        Add(
+            _sampleTime = Values.Of<TimeSpan?>("--for", "DURATION", $"The sampling time; {watchHelp}", static text =>
+                ParseSampleTime(text)
+            )
+        );
 
     /// <summary>The <c>kind</c> that identifies the result in machine-readable output.</summary>
     protected abstract string Kind { get; }
@@ -28,11 +36,22 @@ internal abstract class ExplainVerb<TFigures> : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (path, watch) = (PathOf(run), run.Get(_sampleTime));
-        if (watch is { } time) path += string.Create(CultureInfo.InvariantCulture, $"{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watchMs={(long)time.TotalMilliseconds}");
-        if (run.CliEnvironment.IsStderrTerminal) run.Terminal.WriteInfo("Sampling the brokers...");
+        if (watch is { } time)
+            path += string.Create(
+                CultureInfo.InvariantCulture,
+                $"{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watchMs={(long)time.TotalMilliseconds}"
+            );
+        if (run.CliEnvironment.IsStderrTerminal)
+            run.Terminal.WriteInfo("Sampling the brokers...");
         var explanation = await AdminApiCall.GetAsync(run, $"explain/{path}", ResponseType, watch.GetValueOrDefault());
-        var causes = explanation.Causes
-            .Select(cause => cause with { Advice = run.WithConnectionFlags(cause.Advice), Command = cause.Command is { } command ? run.WithConnectionFlags(command) : null })
+        var causes = explanation
+            .Causes.Select(cause =>
+                cause with
+                {
+                    Advice = run.WithConnectionFlags(cause.Advice),
+                    Command = cause.Command is { } command ? run.WithConnectionFlags(command) : null,
+                }
+            )
             .ToList();
         var figures = explanation.Figures.Select(RowOf).ToList();
         var item = new Row
@@ -43,16 +62,30 @@ internal abstract class ExplainVerb<TFigures> : Verb
             { "watchedMs", TimeSpan.FromMilliseconds(explanation.WatchedMs) },
             { "missing", Cell.List(explanation.Missing.Select(static gap => gap.Reason)) },
         };
-        var table = Table.Format(Shorten(explanation.Figures, run) is { } some ? [.. some.Select(RowOf)] : figures, run.Output.IsWide).ToList();
-        run.Output.ItemWithMessage(Kind, item, [explanation.Answer, .. causes.SelectMany(LinesOf), .. table.Count > 0 ? table.Prepend("") : []]);
-        if (!run.Output.IsHumanReadable) return;
+        var table = Table
+            .Format(
+                Shorten(explanation.Figures, run) is { } some ? [.. some.Select(RowOf)] : figures,
+                run.Output.IsWide
+            )
+            .ToList();
+        run.Output.ItemWithMessage(
+            Kind,
+            item,
+            [explanation.Answer, .. causes.SelectMany(LinesOf), .. table.Count > 0 ? table.Prepend("") : []]
+        );
+        if (!run.Output.IsHumanReadable)
+            return;
         if (NamesOnlyEndpoint(run) && causes.Exists(static cause => cause.Command is not null))
-            run.Terminal.WriteInfo($"These commands go to {run.Connection.Settings.BootstrapServers}. If that is not the cluster of --admin-url, add -b.");
-        foreach (var gap in explanation.Missing) run.Terminal.WriteInfo($"The result is incomplete. {gap.Reason}");
+            run.Terminal.WriteInfo(
+                $"These commands go to {run.Connection.Settings.BootstrapServers}. If that is not the cluster of --admin-url, add -b."
+            );
+        foreach (var gap in explanation.Missing)
+            run.Terminal.WriteInfo($"The result is incomplete. {gap.Reason}");
     }
 
     /// <summary>Converts an API duration to an output cell.</summary>
-    protected static Cell Milliseconds(double? milliseconds) => milliseconds is { } known ? TimeSpan.FromMilliseconds(known) : (TimeSpan?)null;
+    protected static Cell Milliseconds(double? milliseconds) =>
+        milliseconds is { } known ? TimeSpan.FromMilliseconds(known) : (TimeSpan?)null;
 
     /// <summary>Formats an enum value in camel case, as the API does.</summary>
     protected static string CamelCase<TEnum>(TEnum value)
@@ -67,31 +100,38 @@ internal abstract class ExplainVerb<TFigures> : Verb
     protected virtual IEnumerable<TFigures>? Shorten(IReadOnlyList<TFigures> figures, Invocation run) => null;
 
     /// <summary>
-    /// True if only --admin-url identifies the cluster. Suggested commands use the bootstrap servers, which may be another cluster.
+    /// True if only --admin-url identifies the cluster. Suggested commands use the bootstrap servers, which may be
+    /// another cluster.
     /// </summary>
     private static bool NamesOnlyEndpoint(Invocation run) =>
-        run.Root.Connection is var options && run.Has(options.AdminUrl.Option) && !run.Has(options.BootstrapServers.Option) && !run.Has(options.Profile);
+        run.Root.Connection is var options
+        && run.Has(options.AdminUrl.Option)
+        && !run.Has(options.BootstrapServers.Option)
+        && !run.Has(options.Profile);
 
     private static TimeSpan ParseSampleTime(string text) =>
-        Values.ParseDuration(text) is var time && time >= SampleTimeMin && time <= SampleTimeMax ? time : throw new FormatException("a duration from 100ms to 2m");
+        Values.ParseDuration(text) is var time && time >= SampleTimeMin && time <= SampleTimeMax
+            ? time
+            : throw new FormatException("a duration from 100ms to 2m");
 
-    private static Row RowOf(Cause cause) => new()
-    {
-        { "severity", CamelCase(cause.Severity) },
-        { "code", cause.Code },
-        { "problem", cause.Message },
-        { "evidence", Cell.List(cause.Evidence) },
-        { "try", cause.Advice },
-        { "command", cause.Command },
-        { "broker", cause.Broker },
-    };
+    private static Row RowOf(Cause cause) =>
+        new()
+        {
+            { "severity", CamelCase(cause.Severity) },
+            { "code", cause.Code },
+            { "problem", cause.Message },
+            { "evidence", Cell.List(cause.Evidence) },
+            { "try", cause.Advice },
+            { "command", cause.Command },
+            { "broker", cause.Broker },
+        };
 
     private static IEnumerable<string> LinesOf(Cause cause) =>
-    [
-        "",
-        $"{CamelCase(cause.Severity)}: {cause.Message}",
-        .. cause.Evidence.Select(static (sentence, i) => $"{(i == 0 ? "  why:" : "      ")} {sentence}"),
-        $"  try: {cause.Advice}",
-        .. cause.Command is { } command ? [$"       $ {command}"] : Array.Empty<string>(),
-    ];
+        [
+            "",
+            $"{CamelCase(cause.Severity)}: {cause.Message}",
+            .. cause.Evidence.Select(static (sentence, i) => $"{(i == 0 ? "  why:" : "      ")} {sentence}"),
+            $"  try: {cause.Advice}",
+            .. cause.Command is { } command ? [$"       $ {command}"] : Array.Empty<string>(),
+        ];
 }

@@ -10,12 +10,22 @@ internal static class Changes
         {
             var others = changes.Count > 1 ? $", and {DisplayFormat.Count(changes.Count - 1, "more change")}" : "";
             throw new CliException(
-                ExitCode.UsageError, "Nothing was changed.", $"This would {changes[0].Plan}{others}. Confirmation is required, but stdin is not a terminal.", "Add --yes to confirm, or --dry-run to preview.");
+                ExitCode.UsageError,
+                "Nothing was changed.",
+                $"This would {changes[0].Plan}{others}. Confirmation is required, but stdin is not a terminal.",
+                "Add --yes to confirm, or --dry-run to preview."
+            );
         }
 
-        foreach (var change in changes) run.Terminal.WriteLines([$"This will {change.Plan}.", .. Table.FormatNested(change.Row, isWide: false)]);
+        foreach (var change in changes)
+            run.Terminal.WriteLines([$"This will {change.Plan}.", .. Table.FormatNested(change.Row, isWide: false)]);
         if (!await run.Terminal.ConfirmAsync(cluster is null ? "Continue?" : $"Continue on {cluster}?", run.Token))
-            throw new CliException(ExitCode.Failed, "Nothing was changed.", "The change was not confirmed.", "Answer y, or add --yes.");
+            throw new CliException(
+                ExitCode.Failed,
+                "Nothing was changed.",
+                "The change was not confirmed.",
+                "Answer y, or add --yes."
+            );
     }
 
     internal static async Task ApplyAsync(Invocation run, string kind, IReadOnlyList<Change> changes)
@@ -43,12 +53,20 @@ internal static class Changes
             }
         }
 
-        if (failures.Count == 0) return;
-        if (changes.Count == 1) throw failures[0];
-        foreach (var failure in failures) run.Terminal.WriteError(run.WithConnectionFlags(failure));
-        var allFailedAlike = failures.Count == changes.Count && failures.TrueForAll(failure => failure.ExitCode == failures[0].ExitCode);
+        if (failures.Count == 0)
+            return;
+        if (changes.Count == 1)
+            throw failures[0];
+        foreach (var failure in failures)
+            run.Terminal.WriteError(run.WithConnectionFlags(failure));
+        var allFailedAlike =
+            failures.Count == changes.Count && failures.TrueForAll(failure => failure.ExitCode == failures[0].ExitCode);
         throw new CliException(
-            allFailedAlike ? failures[0].ExitCode : ExitCode.Failed, $"{failures.Count} of {changes.Count} changes failed.", "See the errors above.", "Retry only the failed changes.");
+            allFailedAlike ? failures[0].ExitCode : ExitCode.Failed,
+            $"{failures.Count} of {changes.Count} changes failed.",
+            "See the errors above.",
+            "Retry only the failed changes."
+        );
     }
 
     private static async Task<CliException?> TryApplyAsync(Change change)

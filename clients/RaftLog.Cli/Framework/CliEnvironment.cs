@@ -1,6 +1,9 @@
 namespace RaftLog.Cli;
 
-/// <summary>The program's dependencies on its process. Tests supply their own streams, environment variables and working directory.</summary>
+/// <summary>
+/// The program's dependencies on its process. Tests supply their own streams, environment variables and working
+/// directory.
+/// </summary>
 internal sealed record CliEnvironment
 {
     public required Stream In { get; init; }

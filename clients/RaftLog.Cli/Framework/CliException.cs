@@ -16,5 +16,13 @@ internal sealed class CliException(ExitCode exitCode, string message, string rea
     /// <summary>The Kafka error code name, or null if no broker was involved.</summary>
     internal string? Code { get; init; }
 
-    internal Row ToRow() => new() { { "exitCode", (int)exitCode }, { "code", Code }, { "what", Message }, { "why", reason }, { "try", advice } };
+    internal Row ToRow() =>
+        new()
+        {
+            { "exitCode", (int)exitCode },
+            { "code", Code },
+            { "what", Message },
+            { "why", reason },
+            { "try", advice },
+        };
 }

@@ -6,7 +6,10 @@ internal static class Failures
     /// <summary>Maps client option names in error messages to CLI flags. Longer phrases come first.</summary>
     private static readonly (string Option, string Flag)[] Flags =
     [
-        ("Check Sasl in the client's options: the mechanism, the user and the password or token", "Check --sasl-mechanism, --sasl-user and the password or token"),
+        (
+            "Check Sasl in the client's options: the mechanism, the user and the password or token",
+            "Check --sasl-mechanism, --sasl-user and the password or token"
+        ),
         ("Sasl out of the client's options", "--sasl-user out"),
         ("Tls out of the client's options", "--tls out"),
         ("Sasl in the client's options", "--sasl-user"),
@@ -23,50 +26,84 @@ internal static class Failures
     ];
 
     /// <summary>Returns the user-facing error, or null if the exception indicates a bug in this program.</summary>
-    internal static CliException? Translate(Exception exception) => exception switch
-    {
-        CliException explained => explained,
-        RaftLogException failure => Translate(failure),
-        IOException or UnauthorizedAccessException =>
-            new CliException(ExitCode.Failed, "A file operation failed.", exception.Message, "Check the path, the file permissions and the free disk space."),
-        _ => null,
-    };
+    internal static CliException? Translate(Exception exception) =>
+        exception switch
+        {
+            CliException explained => explained,
+            RaftLogException failure => Translate(failure),
+            IOException or UnauthorizedAccessException => new CliException(
+                ExitCode.Failed,
+                "A file operation failed.",
+                exception.Message,
+                "Check the path, the file permissions and the free disk space."
+            ),
+            _ => null,
+        };
 
     internal static CliException Translate(RaftLogException failure)
     {
         var (code, name) = (failure.ErrorCode, failure.ErrorCode.ProtocolName());
         var advice = failure.Problem.Remedy ?? AdviceFor(code) ?? ErrorRemedies.For(code);
-        var what = failure.Where is null ? $"{failure.Operation} failed." : $"{failure.Operation} failed at {failure.Where}.";
-        return new CliException(ExitCodeOf(code), what, $"{ReplaceOptionNames(failure.Problem.Description)} ({name})", ReplaceOptionNames(advice)) { Code = name };
+        var what = failure.Where is null
+            ? $"{failure.Operation} failed."
+            : $"{failure.Operation} failed at {failure.Where}.";
+        return new CliException(
+            ExitCodeOf(code),
+            what,
+            $"{ReplaceOptionNames(failure.Problem.Description)} ({name})",
+            ReplaceOptionNames(advice)
+        )
+        {
+            Code = name,
+        };
     }
 
     /// <summary>Replaces client option names in a message with CLI flags.</summary>
     internal static string ReplaceOptionNames(string message) =>
         Flags.Aggregate(message, static (text, pair) => text.Replace(pair.Option, pair.Flag, StringComparison.Ordinal));
 
-    private static ExitCode ExitCodeOf(ErrorCode code) => code switch
-    {
-        ErrorCode.NetworkException => ExitCode.CannotConnect,
-        ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism or ErrorCode.IllegalSaslState or ErrorCode.TopicAuthorizationFailed
-            or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed => ExitCode.NotAuthorized,
-        ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.GroupIdNotFound or ErrorCode.UnknownMemberId
-            or ErrorCode.TransactionalIdNotFound or ErrorCode.ResourceNotFound or ErrorCode.BrokerIdNotRegistered or ErrorCode.BrokerNotAvailable => ExitCode.NotFound,
-        ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic or ErrorCode.ReassignmentInProgress => ExitCode.Conflict,
-        _ => ExitCode.Failed,
-    };
+    private static ExitCode ExitCodeOf(ErrorCode code) =>
+        code switch
+        {
+            ErrorCode.NetworkException => ExitCode.CannotConnect,
+            ErrorCode.SaslAuthenticationFailed
+            or ErrorCode.UnsupportedSaslMechanism
+            or ErrorCode.IllegalSaslState
+            or ErrorCode.TopicAuthorizationFailed
+            or ErrorCode.GroupAuthorizationFailed
+            or ErrorCode.ClusterAuthorizationFailed
+            or ErrorCode.TransactionalIdAuthorizationFailed => ExitCode.NotAuthorized,
+            ErrorCode.UnknownTopicOrPartition
+            or ErrorCode.UnknownTopicId
+            or ErrorCode.GroupIdNotFound
+            or ErrorCode.UnknownMemberId
+            or ErrorCode.TransactionalIdNotFound
+            or ErrorCode.ResourceNotFound
+            or ErrorCode.BrokerIdNotRegistered
+            or ErrorCode.BrokerNotAvailable => ExitCode.NotFound,
+            ErrorCode.TopicAlreadyExists
+            or ErrorCode.NonEmptyGroup
+            or ErrorCode.GroupSubscribedToTopic
+            or ErrorCode.ReassignmentInProgress => ExitCode.Conflict,
+            _ => ExitCode.Failed,
+        };
 
     /// <summary>Returns CLI-specific advice for an error code, or null if there is none.</summary>
-    private static string? AdviceFor(ErrorCode code) => code switch
-    {
-        ErrorCode.NetworkException => "Check --bootstrap-servers, and that a broker is running at that address. To start one on this machine: raftlog dev",
-        ErrorCode.UnknownTopicOrPartition => "List the topics: raftlog topic list",
-        ErrorCode.BrokerNotAvailable => "List the brokers: raftlog cluster nodes",
-        ErrorCode.TransactionalIdNotFound => "List the transactional ids: raftlog txn list",
-        ErrorCode.GroupIdNotFound => "List the groups: raftlog group list",
-        ErrorCode.TopicAlreadyExists => "Choose another name, or keep the existing topic: raftlog topic create --if-not-exists",
-        ErrorCode.InvalidConfig => "List a topic's configs and their values: raftlog topic config get TOPIC --all",
-        ErrorCode.InvalidReplicationFactor => "Use a replication factor that does not exceed the number of brokers.",
-        ErrorCode.NonEmptyGroup => "Stop the group's consumers first. List them: raftlog group describe GROUP",
-        _ => null,
-    };
+    private static string? AdviceFor(ErrorCode code) =>
+        code switch
+        {
+            ErrorCode.NetworkException =>
+                "Check --bootstrap-servers, and that a broker is running at that address. To start one on this machine: raftlog dev",
+            ErrorCode.UnknownTopicOrPartition => "List the topics: raftlog topic list",
+            ErrorCode.BrokerNotAvailable => "List the brokers: raftlog cluster nodes",
+            ErrorCode.TransactionalIdNotFound => "List the transactional ids: raftlog txn list",
+            ErrorCode.GroupIdNotFound => "List the groups: raftlog group list",
+            ErrorCode.TopicAlreadyExists =>
+                "Choose another name, or keep the existing topic: raftlog topic create --if-not-exists",
+            ErrorCode.InvalidConfig => "List a topic's configs and their values: raftlog topic config get TOPIC --all",
+            ErrorCode.InvalidReplicationFactor =>
+                "Use a replication factor that does not exceed the number of brokers.",
+            ErrorCode.NonEmptyGroup => "Stop the group's consumers first. List them: raftlog group describe GROUP",
+            _ => null,
+        };
 }

@@ -3,15 +3,20 @@ namespace RaftLog.Cli;
 /// <summary>The options shared by all commands, apart from <see cref="ConnectionOptions"/>.</summary>
 internal sealed class GlobalOptions
 {
-    internal Option<OutputFormat> Output { get; } = Values.Choice<OutputFormat>("--output", "The output format. Default: table.", "-o");
+    internal Option<OutputFormat> Output { get; } =
+        Values.Choice<OutputFormat>("--output", "The output format. Default: table.", "-o");
 
-    internal Option<bool> Quiet { get; } = new("--quiet", "-q") { Description = "Print only the first column of a table, and no informational messages." };
+    internal Option<bool> Quiet { get; } =
+        new("--quiet", "-q") { Description = "Print only the first column of a table, and no informational messages." };
 
-    internal Option<bool> Verbose { get; } = new("--verbose", "-v") { Description = "Print diagnostic details to stderr." };
+    internal Option<bool> Verbose { get; } =
+        new("--verbose", "-v") { Description = "Print diagnostic details to stderr." };
 
-    internal Option<bool> NoColor { get; } = new("--no-color") { Description = "Disable colors. Same as setting NO_COLOR." };
+    internal Option<bool> NoColor { get; } =
+        new("--no-color") { Description = "Disable colors. Same as setting NO_COLOR." };
 
-    internal Option<TimeSpan?> Timeout { get; } = Values.Duration("--timeout", "Exit with code 124 if the command takes longer than this, for example 10s.");
+    internal Option<TimeSpan?> Timeout { get; } =
+        Values.Duration("--timeout", "Exit with code 124 if the command takes longer than this, for example 10s.");
 
     internal Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Skip confirmation prompts." };
 

@@ -10,15 +10,29 @@ internal sealed class Invocation : IAsyncDisposable
     private readonly CancellationToken _interrupt;
     private Connection? _connection;
 
-    internal Invocation(CliRootCommand root, ParseResult parseResult, CliEnvironment cliEnvironment, CancellationToken interrupt)
+    internal Invocation(
+        CliRootCommand root,
+        ParseResult parseResult,
+        CliEnvironment cliEnvironment,
+        CancellationToken interrupt
+    )
     {
         (Root, _parseResult, CliEnvironment, _interrupt) = (root, parseResult, cliEnvironment, interrupt);
         var globals = root.Globals;
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
         Timeout = GetIfValid(globals.Timeout);
-        if (Timeout is { } timeout) _cancellation.CancelAfter(timeout);
-        var hasColor = !GetIfValid(globals.NoColor) && cliEnvironment.Variable("NO_COLOR") is null && cliEnvironment.Variable("TERM") != "dumb";
-        Terminal = new Terminal(cliEnvironment) { IsQuiet = GetIfValid(globals.Quiet), IsVerbose = GetIfValid(globals.Verbose), HasColor = hasColor };
+        if (Timeout is { } timeout)
+            _cancellation.CancelAfter(timeout);
+        var hasColor =
+            !GetIfValid(globals.NoColor)
+            && cliEnvironment.Variable("NO_COLOR") is null
+            && cliEnvironment.Variable("TERM") != "dumb";
+        Terminal = new Terminal(cliEnvironment)
+        {
+            IsQuiet = GetIfValid(globals.Quiet),
+            IsVerbose = GetIfValid(globals.Verbose),
+            HasColor = hasColor,
+        };
         Output = new Printer(cliEnvironment, GetIfValid(globals.Output), Terminal);
     }
 
@@ -63,38 +77,53 @@ internal sealed class Invocation : IAsyncDisposable
     internal CliException UsageError(string why) => UsageErrors.Create(_parseResult.CommandResult.Command, why);
 
     /// <summary>Adds this invocation's connection flags to the suggested command at the end of the text.</summary>
-    internal string WithConnectionFlags(string text) => SuggestedCommands.InsertFlags(SuggestedCommands.FlagsOf(this), text);
+    internal string WithConnectionFlags(string text) =>
+        SuggestedCommands.InsertFlags(SuggestedCommands.FlagsOf(this), text);
 
     /// <summary>Adds this invocation's connection flags to a failure's advice.</summary>
-    internal CliException WithConnectionFlags(CliException failure) => SuggestedCommands.InsertFlags(SuggestedCommands.FlagsOf(this), failure);
+    internal CliException WithConnectionFlags(CliException failure) =>
+        SuggestedCommands.InsertFlags(SuggestedCommands.FlagsOf(this), failure);
 
     /// <summary>
-    /// Applies the changes and prints each outcome; with <c>--dry-run</c>, only prints the plans. A failed change does not stop the others.
+    /// Applies the changes and prints each outcome; with <c>--dry-run</c>, only prints the plans. A failed change does
+    /// not stop the others.
     /// </summary>
     /// <param name="kind">The <c>kind</c> that identifies the result in machine-readable output.</param>
     /// <param name="changes">The changes, applied in order.</param>
-    internal Task ApplyAsync(string kind, params IReadOnlyList<Change> changes) => Changes.ApplyAsync(this, kind, changes);
+    internal Task ApplyAsync(string kind, params IReadOnlyList<Change> changes) =>
+        Changes.ApplyAsync(this, kind, changes);
 
     /// <summary>
-    /// Like <see cref="ApplyAsync"/>, for irreversible changes: first shows the plans and asks for confirmation, unless <c>--yes</c> is given.
+    /// Like <see cref="ApplyAsync"/>, for irreversible changes: first shows the plans and asks for confirmation, unless
+    /// <c>--yes</c> is given.
     /// </summary>
-    internal Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<Change> changes) => ConfirmAndApplyAtAsync(_connection?.Settings.BootstrapServers, kind, changes);
+    internal Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<Change> changes) =>
+        ConfirmAndApplyAtAsync(_connection?.Settings.BootstrapServers, kind, changes);
 
     /// <summary>Like <see cref="ConfirmAndApplyAsync"/>, but the prompt shows the given address.</summary>
     internal async Task ConfirmAndApplyAtAsync(string? address, string kind, params IReadOnlyList<Change> changes)
     {
-        if (changes.Count > 0 && !IsDryRun && !Get(Root.Globals.Yes)) await Changes.ConfirmAsync(this, changes, address);
+        if (changes.Count > 0 && !IsDryRun && !Get(Root.Globals.Yes))
+            await Changes.ConfirmAsync(this, changes, address);
         await ApplyAsync(kind, changes);
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (_connection is not null) await _connection.DisposeAsync();
+        if (_connection is not null)
+            await _connection.DisposeAsync();
         Output.Dispose();
         _cancellation.Dispose();
     }
 
-    /// <summary>Returns an option's value, or the default if it failed to parse. This lets usage errors honor the requested output format.</summary>
+    /// <summary>
+    /// Returns an option's value, or the default if it failed to parse. This lets usage errors honor the requested
+    /// output format.
+    /// </summary>
     private T? GetIfValid<T>(Option<T> option) =>
-        _parseResult.Errors.Any(error => (error.SymbolResult as OptionResult ?? error.SymbolResult?.Parent as OptionResult)?.Option == option) ? default : _parseResult.GetValue(option);
+        _parseResult.Errors.Any(error =>
+            (error.SymbolResult as OptionResult ?? error.SymbolResult?.Parent as OptionResult)?.Option == option
+        )
+            ? default
+            : _parseResult.GetValue(option);
 }

@@ -4,8 +4,8 @@ namespace RaftLog.Cli;
 
 /// <summary>Prints a command's single result to stdout in the requested format.</summary>
 /// <remarks>
-/// On a broken pipe, <see cref="Raw"/>, <see cref="Add"/> and <see cref="Flush"/> throw, which ends a stream of records. All other members ignore it,
-/// so a command's changes and exit code do not depend on its output being read.
+/// On a broken pipe, <see cref="Raw"/>, <see cref="Add"/> and <see cref="Flush"/> throw, which ends a stream of
+/// records. All other members ignore it, so a command's changes and exit code do not depend on its output being read.
 /// </remarks>
 internal sealed class Printer : IDisposable
 {
@@ -25,7 +25,11 @@ internal sealed class Printer : IDisposable
     internal Printer(CliEnvironment cliEnvironment, OutputFormat format, Terminal terminal)
     {
         _output = new BufferedStream(cliEnvironment.Out, BufferBytes);
-        (_terminal, _isWide, _isStyled) = (terminal, format == OutputFormat.Wide, terminal.HasColor && cliEnvironment.IsStdoutTerminal);
+        (_terminal, _isWide, _isStyled) = (
+            terminal,
+            format == OutputFormat.Wide,
+            terminal.HasColor && cliEnvironment.IsStdoutTerminal
+        );
         _document = format switch
         {
             OutputFormat.Json or OutputFormat.Jsonl => new JsonResult(_output, isLines: format == OutputFormat.Jsonl),
@@ -39,7 +43,9 @@ internal sealed class Printer : IDisposable
 
     internal bool IsWide => _isWide;
 
-    /// <summary>The output stream, for commands with a custom text format. The caller must escape control characters.</summary>
+    /// <summary>
+    /// The output stream, for commands with a custom text format. The caller must escape control characters.
+    /// </summary>
     internal Stream Raw => _output;
 
     internal static bool IsBrokenPipe(Exception exception) => exception is IOException { HResult: BrokenPipe };
@@ -48,48 +54,69 @@ internal sealed class Printer : IDisposable
     /// <param name="kind">Identifies the result type for scripts, such as <c>TopicList</c>.</param>
     /// <param name="rows">The items.</param>
     /// <param name="whenEmpty">The note printed to stderr instead of an empty table.</param>
-    internal void List(string kind, IEnumerable<Row> rows, string whenEmpty) => IgnoreBrokenPipe(() =>
-    {
-        List<Row> all = [.. rows];
-        Begin(kind, isList: true);
-        if (_document is not null) all.ForEach(_document.Add);
-        else if (all.Count == 0) _terminal.WriteInfo(whenEmpty);
-        else if (_terminal.IsQuiet) WriteLines(all.Select(static row => SafeText.Escape(row.First().Value.Text)));
-        else WriteLines(Table.Format(all, _isWide).Select((line, i) => i == 0 && _isStyled ? $"\e[1m{line}\e[0m" : line));
-    });
+    internal void List(string kind, IEnumerable<Row> rows, string whenEmpty) =>
+        IgnoreBrokenPipe(() =>
+        {
+            List<Row> all = [.. rows];
+            Begin(kind, isList: true);
+            if (_document is not null)
+                all.ForEach(_document.Add);
+            else if (all.Count == 0)
+                _terminal.WriteInfo(whenEmpty);
+            else if (_terminal.IsQuiet)
+                WriteLines(all.Select(static row => SafeText.Escape(row.First().Value.Text)));
+            else
+                WriteLines(
+                    Table.Format(all, _isWide).Select((line, i) => i == 0 && _isStyled ? $"\e[1m{line}\e[0m" : line)
+                );
+        });
 
     /// <summary>Prints one item with its nested tables.</summary>
-    internal void Item(string kind, Row item) => IgnoreBrokenPipe(() =>
-    {
-        Begin(kind, isList: false);
-        if (_document is not null) _document.Add(item);
-        else WriteLines(Table.Format(item, _isWide));
-    });
+    internal void Item(string kind, Row item) =>
+        IgnoreBrokenPipe(() =>
+        {
+            Begin(kind, isList: false);
+            if (_document is not null)
+                _document.Add(item);
+            else
+                WriteLines(Table.Format(item, _isWide));
+        });
 
-    /// <summary>Prints one item, or the given lines in human-readable output. Flushes immediately, since the command may keep running.</summary>
-    internal void ItemWithMessage(string kind, Row item, params IEnumerable<string> lines) => IgnoreBrokenPipe(() =>
-    {
-        Begin(kind, isList: false);
-        if (_document is not null) _document.Add(item);
-        else WriteLines(lines.Select(SafeText.Escape));
-        Flush();
-    });
+    /// <summary>
+    /// Prints one item, or the given lines in human-readable output. Flushes immediately, since the command may keep
+    /// running.
+    /// </summary>
+    internal void ItemWithMessage(string kind, Row item, params IEnumerable<string> lines) =>
+        IgnoreBrokenPipe(() =>
+        {
+            Begin(kind, isList: false);
+            if (_document is not null)
+                _document.Add(item);
+            else
+                WriteLines(lines.Select(SafeText.Escape));
+            Flush();
+        });
 
-    /// <summary>Begins a list whose items are streamed with <see cref="AddWithMessage"/> or <see cref="Add"/>.</summary>
+    /// <summary>
+    /// Begins a list whose items are streamed with <see cref="AddWithMessage"/> or <see cref="Add"/>.
+    /// </summary>
     internal void Begin(string kind) => IgnoreBrokenPipe(() => Begin(kind, isList: true));
 
     /// <summary>Adds an item to machine-readable output only.</summary>
     internal void Add(Row item) => _document?.Add(item);
 
     /// <summary>
-    /// Adds an item. Human-readable output shows the sentence and the item's nested tables, unless the sentence is null or <c>--quiet</c> is given.
+    /// Adds an item. Human-readable output shows the sentence and the item's nested tables, unless the sentence is null
+    /// or <c>--quiet</c> is given.
     /// </summary>
-    internal void AddWithMessage(Row item, string? message) => IgnoreBrokenPipe(() =>
-    {
-        Add(item);
-        if (IsHumanReadable && message is not null && !_terminal.IsQuiet) WriteLines(Table.FormatNested(item, _isWide).Prepend(SafeText.Escape(message)));
-        Flush();
-    });
+    internal void AddWithMessage(Row item, string? message) =>
+        IgnoreBrokenPipe(() =>
+        {
+            Add(item);
+            if (IsHumanReadable && message is not null && !_terminal.IsQuiet)
+                WriteLines(Table.FormatNested(item, _isWide).Prepend(SafeText.Escape(message)));
+            Flush();
+        });
 
     /// <summary>Flushes buffered output. Call this before the command waits.</summary>
     internal void Flush()
@@ -99,12 +126,15 @@ internal sealed class Printer : IDisposable
     }
 
     /// <summary>Completes the document. Called by <c>CliProgram</c>.</summary>
-    internal void End(CliException? failure) => IgnoreBrokenPipe(() =>
-    {
-        if (!_hasBegun && failure is not null) Begin("Error", isList: false);
-        if (_hasBegun) _document?.End(failure?.ToRow());
-        Flush();
-    });
+    internal void End(CliException? failure) =>
+        IgnoreBrokenPipe(() =>
+        {
+            if (!_hasBegun && failure is not null)
+                Begin("Error", isList: false);
+            if (_hasBegun)
+                _document?.End(failure?.ToRow());
+            Flush();
+        });
 
     /// <summary>Neither closes nor flushes stdout, since writing to it may have caused the failure.</summary>
     public void Dispose() => (_document as IDisposable)?.Dispose();
@@ -113,7 +143,8 @@ internal sealed class Printer : IDisposable
     {
         try
         {
-            if (!_isPipeBroken) print();
+            if (!_isPipeBroken)
+                print();
         }
         catch (IOException e) when (IsBrokenPipe(e))
         {
@@ -131,7 +162,8 @@ internal sealed class Printer : IDisposable
     private void WriteLines(IEnumerable<string> lines)
     {
         _terminal.EndProgress();
-        foreach (var line in lines) _output.Write(Encoding.UTF8.GetBytes(line + "\n"));
+        foreach (var line in lines)
+            _output.Write(Encoding.UTF8.GetBytes(line + "\n"));
         Flush();
     }
 }

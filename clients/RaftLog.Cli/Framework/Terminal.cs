@@ -3,7 +3,9 @@ using System.Text;
 
 namespace RaftLog.Cli;
 
-/// <summary>Writes notes, progress, prompts and errors to stderr, with control characters escaped. Thread-safe.</summary>
+/// <summary>
+/// Writes notes, progress, prompts and errors to stderr, with control characters escaped. Thread-safe.
+/// </summary>
 internal sealed class Terminal(CliEnvironment cliEnvironment)
 {
     private const string ClearLine = "\r\e[K";
@@ -24,27 +26,34 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     private bool IsStyled => HasColor && cliEnvironment.IsStderrTerminal;
 
     /// <summary>Prints lines, even with <c>--quiet</c>.</summary>
-    internal void WriteLines(params IEnumerable<string> lines) => Write(string.Concat(lines.Select(static line => SafeText.Escape(line) + "\n")));
+    internal void WriteLines(params IEnumerable<string> lines) =>
+        Write(string.Concat(lines.Select(static line => SafeText.Escape(line) + "\n")));
 
     /// <summary>Prints lines unless <c>--quiet</c> is given.</summary>
     internal void WriteInfo(params IEnumerable<string> lines)
     {
-        if (!IsQuiet) WriteLines(lines);
+        if (!IsQuiet)
+            WriteLines(lines);
     }
 
     /// <summary>Prints lines only with <c>--verbose</c>.</summary>
     internal void WriteVerbose(params IEnumerable<string> lines)
     {
-        if (IsVerbose) WriteLines(lines);
+        if (IsVerbose)
+            WriteLines(lines);
     }
 
     /// <summary>
-    /// Reports progress. Output is rate-limited, so this may be called often. A terminal shows one updating line; a log gets a new line every ten
-    /// seconds.
+    /// Reports progress. Output is rate-limited, so this may be called often. A terminal shows one updating line; a log
+    /// gets a new line every ten seconds.
     /// </summary>
     internal void Progress(Func<string> line)
     {
-        if (IsQuiet || Stopwatch.GetElapsedTime(Volatile.Read(ref _lastProgress)) < (IsStyled ? RedrawInterval : LogInterval)) return;
+        if (
+            IsQuiet
+            || Stopwatch.GetElapsedTime(Volatile.Read(ref _lastProgress)) < (IsStyled ? RedrawInterval : LogInterval)
+        )
+            return;
         lock (_gate)
         {
             _lastProgress = Stopwatch.GetTimestamp();
@@ -59,7 +68,9 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     internal void WriteError(CliException failure)
     {
         var label = IsStyled ? "\e[1;31merror:\e[0m" : "error:";
-        Write($"{label} {SafeText.Escape(failure.Message)}\n  why: {SafeText.Escape(failure.Reason)}\n  try: {SafeText.Escape(failure.Advice)}\n");
+        Write(
+            $"{label} {SafeText.Escape(failure.Message)}\n  why: {SafeText.Escape(failure.Reason)}\n  try: {SafeText.Escape(failure.Advice)}\n"
+        );
     }
 
     internal async Task<bool> ConfirmAsync(string question, CancellationToken ct)
@@ -71,7 +82,8 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     /// <summary>Prompts for a secret without echo. If stdin is not a terminal, reads its next line instead.</summary>
     internal async Task<string> PromptSecretAsync(string prompt, CancellationToken ct)
     {
-        if (!cliEnvironment.IsStdinTerminal) return await Task.Run(ReadLine, ct).WaitAsync(ct);
+        if (!cliEnvironment.IsStdinTerminal)
+            return await Task.Run(ReadLine, ct).WaitAsync(ct);
         Write($"{SafeText.Escape(prompt)}: ");
         var secret = await Task.Run(cliEnvironment.ReadHidden, ct).WaitAsync(ct);
         Write("\n");
@@ -82,7 +94,8 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     private string ReadLine()
     {
         var line = new List<byte>();
-        while (cliEnvironment.In.ReadByte() is >= 0 and not '\n' and var next) line.Add((byte)next);
+        while (cliEnvironment.In.ReadByte() is >= 0 and not '\n' and var next)
+            line.Add((byte)next);
         return Encoding.UTF8.GetString([.. line]).TrimStart('\uFEFF').TrimEnd('\r');
     }
 

@@ -6,10 +6,14 @@ namespace RaftLog.Cli;
 /// <param name="terminal">The destination.</param>
 /// <param name="minimumLevel">The minimum log level.</param>
 /// <param name="prefix">The prefix of each line.</param>
-internal sealed class TerminalLog(Terminal terminal, LogLevel minimumLevel, string prefix = "") : ILoggerFactory, ILogger
+internal sealed class TerminalLog(Terminal terminal, LogLevel minimumLevel, string prefix = "")
+    : ILoggerFactory,
+        ILogger
 {
     public ILogger CreateLogger(string categoryName) =>
-        categoryName.StartsWith("Microsoft.", StringComparison.Ordinal) && minimumLevel < LogLevel.Warning ? new TerminalLog(terminal, LogLevel.Warning, prefix) : this;
+        categoryName.StartsWith("Microsoft.", StringComparison.Ordinal) && minimumLevel < LogLevel.Warning
+            ? new TerminalLog(terminal, LogLevel.Warning, prefix)
+            : this;
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
@@ -18,11 +22,20 @@ internal sealed class TerminalLog(Terminal terminal, LogLevel minimumLevel, stri
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= minimumLevel;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
-        if (!IsEnabled(logLevel)) return;
+        if (!IsEnabled(logLevel))
+            return;
         var level = logLevel >= LogLevel.Warning ? $"{logLevel.ToString().ToLowerInvariant()}: " : "";
-        terminal.WriteLines($"{prefix}{level}{formatter(state, exception)}{(exception is null ? "" : $" ({exception.Message})")}");
+        terminal.WriteLines(
+            $"{prefix}{level}{formatter(state, exception)}{(exception is null ? "" : $" ({exception.Message})")}"
+        );
     }
 
     public void Dispose()

@@ -2,7 +2,9 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Cli;
 
-/// <summary>Reads small user-written files as the broker does: as UTF-8, unless a byte order mark selects another encoding.</summary>
+/// <summary>
+/// Reads small user-written files as the broker does: as UTF-8, unless a byte order mark selects another encoding.
+/// </summary>
 internal static class UserFile
 {
     private const int BytesMax = 4 << 20;
@@ -15,7 +17,8 @@ internal static class UserFile
         using var file = Open(description, path);
         var bytes = GC.AllocateUninitializedArray<byte>(BytesMax + 1);
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        if (length > BytesMax) throw FileError(description, $"{path} is larger than {DisplayFormat.Bytes(BytesMax)}.");
+        if (length > BytesMax)
+            throw FileError(description, $"{path} is larger than {DisplayFormat.Bytes(BytesMax)}.");
         try
         {
             return TextDecoder.Decode(bytes.AsSpan(0, length));
@@ -23,27 +26,44 @@ internal static class UserFile
         catch (UnreadableTextException e)
         {
             // Omit the exception's message: it quotes a byte that may be part of a secret.
-            throw FileError(description, $"{path}:{e.Line}:{e.Column} is not valid UTF-8, or does not match the file's byte order mark. Save the file as UTF-8.");
+            throw FileError(
+                description,
+                $"{path}:{e.Line}:{e.Column} is not valid UTF-8, or does not match the file's byte order mark. Save the file as UTF-8."
+            );
         }
     }
 
     /// <summary>Reads a password or token and trims surrounding whitespace.</summary>
     /// <inheritdoc cref="ReadText"/>
     internal static string ReadSecret(string description, string path) =>
-        ReadText(description, path).Trim() is { Length: > 0 } secret ? secret : throw FileError(description, $"{path} is empty.");
+        ReadText(description, path).Trim() is { Length: > 0 } secret
+            ? secret
+            : throw FileError(description, $"{path} is empty.");
 
     /// <inheritdoc cref="ReadText"/>
     internal static FileStream Open(string description, string path)
     {
         try
         {
-            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+            return new FileStream(
+                path,
+                FileMode.Open,
+                FileAccess.Read,
+                FileShare.ReadWrite | FileShare.Delete,
+                bufferSize: 0
+            );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw FileError(description, e is FileNotFoundException or DirectoryNotFoundException ? $"File not found: {path}." : Directory.Exists(path) ? $"{path} is a directory." : e.Message);
+            throw FileError(
+                description,
+                e is FileNotFoundException or DirectoryNotFoundException ? $"File not found: {path}."
+                    : Directory.Exists(path) ? $"{path} is a directory."
+                    : e.Message
+            );
         }
     }
 
-    private static CliException FileError(string description, string why) => new(ExitCode.UsageError, $"Cannot read the file for {description}.", why, "Check that it is the right file.");
+    private static CliException FileError(string description, string why) =>
+        new(ExitCode.UsageError, $"Cannot read the file for {description}.", why, "Check that it is the right file.");
 }

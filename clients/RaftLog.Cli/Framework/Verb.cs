@@ -1,6 +1,8 @@
 namespace RaftLog.Cli;
 
-/// <summary>An executable command. It prints through its <see cref="Invocation"/> and reports failure by throwing.</summary>
+/// <summary>
+/// An executable command. It prints through its <see cref="Invocation"/> and reports failure by throwing.
+/// </summary>
 /// <param name="name">The command name.</param>
 /// <param name="description">The help text. Command lists show only its first line.</param>
 /// <param name="examples">One or more example command lines for the help. The tests run them.</param>

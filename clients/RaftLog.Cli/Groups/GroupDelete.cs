@@ -5,11 +5,24 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group delete</c></summary>
 internal sealed class GroupDelete : Verb
 {
-    private readonly Argument<string[]> _groups = Values.NamesArgument("group", "The groups. Their consumers must be stopped.");
-    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "Delete only the committed offsets for this topic. No member may be subscribed to it.", "-t");
+    private readonly Argument<string[]> _groups = Values.NamesArgument(
+        "group",
+        "The groups. Their consumers must be stopped."
+    );
+    private readonly Option<string?> _topic = Values.Text(
+        "--topic",
+        "TOPIC",
+        "Delete only the committed offsets for this topic. No member may be subscribed to it.",
+        "-t"
+    );
 
     public GroupDelete()
-        : base("delete", "Delete consumer groups and their committed offsets.", "raftlog group delete billing", "raftlog group delete billing -t orders")
+        : base(
+            "delete",
+            "Delete consumer groups and their committed offsets.",
+            "raftlog group delete billing",
+            "raftlog group delete billing -t orders"
+        )
     {
         Add(_groups, NameKind.Group);
         Add(_topic, NameKind.Topic);
@@ -22,14 +35,36 @@ internal sealed class GroupDelete : Verb
         foreach (var group in run.Get(_groups).Distinct())
         {
             await admin.DescribeGroupAsync(group, run.Token);
-            TopicPartition[] partitions = [.. (await admin.ListGroupOffsetsAsync(group, run.Token)).Keys.Where(partition => topic is null || partition.Topic == topic)];
+            TopicPartition[] partitions =
+            [
+                .. (await admin.ListGroupOffsetsAsync(group, run.Token)).Keys.Where(partition =>
+                    topic is null || partition.Topic == topic
+                ),
+            ];
             if (topic is not null && partitions.Length == 0)
-                throw new CliException(ExitCode.NotFound, "Nothing was deleted.", $"Group {group} has no committed offsets for topic {topic}.", $"raftlog group describe {Phrases.ShellArgument(group)}");
+                throw new CliException(
+                    ExitCode.NotFound,
+                    "Nothing was deleted.",
+                    $"Group {group} has no committed offsets for topic {topic}.",
+                    $"raftlog group describe {Phrases.ShellArgument(group)}"
+                );
             var offsets = DisplayFormat.Count(partitions.Length, "offset");
-            var summary = topic is null ? $"group {group} with {offsets}" : $"{offsets} of group {group} in topic {topic}";
-            var row = new Row { { "group", group }, { "topic", topic }, { "offsets", partitions.Length } };
-            changes.Add(new Change(
-                $"delete {summary}", $"Deleted {summary}.", row, () => topic is null ? admin.DeleteGroupAsync(group, run.Token) : admin.DeleteGroupOffsetsAsync(group, partitions, run.Token)));
+            var summary = topic is null
+                ? $"group {group} with {offsets}"
+                : $"{offsets} of group {group} in topic {topic}";
+            var row = new Row
+            {
+                { "group", group },
+                { "topic", topic },
+                { "offsets", partitions.Length },
+            };
+            changes.Add(
+                new Change($"delete {summary}", $"Deleted {summary}.", row, () =>
+                    topic is null
+                        ? admin.DeleteGroupAsync(group, run.Token)
+                        : admin.DeleteGroupOffsetsAsync(group, partitions, run.Token)
+                )
+            );
         }
 
         await run.ConfirmAndApplyAsync("GroupDelete", changes);

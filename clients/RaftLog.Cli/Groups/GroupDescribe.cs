@@ -6,7 +6,8 @@ internal sealed class GroupDescribe : Verb
     private readonly Argument<string> _group = Values.NameArgument("group", "The group.");
 
     public GroupDescribe()
-        : base("describe", "Show a group's members, committed offsets and lag.", "raftlog group describe billing") => Add(_group, NameKind.Group);
+        : base("describe", "Show a group's members, committed offsets and lag.", "raftlog group describe billing") =>
+        Add(_group, NameKind.Group);
 
     internal override async Task RunAsync(Invocation run)
     {
@@ -20,16 +21,24 @@ internal sealed class GroupDescribe : Verb
             { "client", member.ClientId },
             { "host", member.Host },
             { "partitions", member.Partitions.Count },
-            { "lag", member.Partitions.Count == 0 ? 0 : PartitionLag.Total(partitions.Where(partition => ReferenceEquals(partition.Member, member))) },
+            {
+                "lag",
+                member.Partitions.Count == 0
+                    ? 0
+                    : PartitionLag.Total(partitions.Where(partition => ReferenceEquals(partition.Member, member)))
+            },
         });
-        run.Output.Item("Group", new Row
-        {
-            { "group", group.GroupId },
-            { "state", group.State },
-            { "assignor", group.Assignor },
-            { "lag", PartitionLag.Total(partitions) },
-            { "members", Cell.Table(members) },
-            { "partitions", Cell.Table(partitions.Select(static partition => partition.AddTo([]))) },
-        });
+        run.Output.Item(
+            "Group",
+            new Row
+            {
+                { "group", group.GroupId },
+                { "state", group.State },
+                { "assignor", group.Assignor },
+                { "lag", PartitionLag.Total(partitions) },
+                { "members", Cell.Table(members) },
+                { "partitions", Cell.Table(partitions.Select(static partition => partition.AddTo([]))) },
+            }
+        );
     }
 }

@@ -6,13 +6,17 @@ namespace RaftLog.Cli.Groups;
 internal sealed class GroupRemoveMember : Verb
 {
     private readonly Argument<string> _group = Values.NameArgument("group", "The group.");
-    private readonly Argument<string[]> _members = Values.NamesArgument("member", "Member ids or instance ids, as group describe shows them.");
+    private readonly Argument<string[]> _members = Values.NamesArgument(
+        "member",
+        "Member ids or instance ids, as group describe shows them."
+    );
 
     public GroupRemoveMember()
         : base(
             "remove-member",
             "Remove members from a group to trigger a rebalance.\nUse this for a stopped consumer whose session has not timed out yet. A running consumer rejoins.",
-            "raftlog group remove-member billing worker-1")
+            "raftlog group remove-member billing worker-1"
+        )
     {
         Add(_group, NameKind.Group);
         Add(_members);
@@ -22,15 +26,31 @@ internal sealed class GroupRemoveMember : Verb
     {
         var admin = (await run.ConnectAsync()).Admin;
         var group = await admin.DescribeGroupAsync(run.Get(_group), run.Token);
-        await run.ConfirmAndApplyAsync("GroupMemberRemove", [.. run.Get(_members).Select(Find).DistinctBy(static member => member.MemberId).Select(Plan)]);
+        await run.ConfirmAndApplyAsync(
+            "GroupMemberRemove",
+            [.. run.Get(_members).Select(Find).DistinctBy(static member => member.MemberId).Select(Plan)]
+        );
 
-        GroupMember Find(string name) => group.Members.FirstOrDefault(member => member.MemberId == name || member.InstanceId == name) ?? throw new CliException(
-            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {DisplayFormat.Count(group.Members.Count, "member")}, but none with that id.", $"raftlog group describe {Phrases.ShellArgument(group.GroupId)}");
+        GroupMember Find(string name) =>
+            group.Members.FirstOrDefault(member => member.MemberId == name || member.InstanceId == name)
+            ?? throw new CliException(
+                ExitCode.NotFound,
+                $"Group {group.GroupId} has no member {name}.",
+                $"It has {DisplayFormat.Count(group.Members.Count, "member")}, but none with that id.",
+                $"raftlog group describe {Phrases.ShellArgument(group.GroupId)}"
+            );
 
-        Change Plan(GroupMember member) => new(
-            $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {DisplayFormat.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",
-            $"Removed member {member.InstanceId ?? member.MemberId} from group {group.GroupId}.",
-            new Row { { "group", group.GroupId }, { "member", member.MemberId }, { "instance", member.InstanceId } },
-            () => admin.RemoveGroupMembersAsync(group.GroupId, [member], run.Token));
+        Change Plan(GroupMember member) =>
+            new(
+                $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {DisplayFormat.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",
+                $"Removed member {member.InstanceId ?? member.MemberId} from group {group.GroupId}.",
+                new Row
+                {
+                    { "group", group.GroupId },
+                    { "member", member.MemberId },
+                    { "instance", member.InstanceId },
+                },
+                () => admin.RemoveGroupMembersAsync(group.GroupId, [member], run.Token)
+            );
     }
 }

@@ -6,10 +6,23 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group seek</c></summary>
 internal sealed class GroupSeek : Verb
 {
-    private readonly Argument<string> _group = Values.NameArgument("group", "The group. It is created if it does not exist.");
+    private readonly Argument<string> _group = Values.NameArgument(
+        "group",
+        "The group. It is created if it does not exist."
+    );
     private readonly Option<PositionSpec?> _to = PositionSpec.Option("--to", $"The new position: {PositionSpec.Help}");
-    private readonly Option<int?> _by = Values.Number("--by", "Shift the committed offsets by N instead. A negative value rewinds.", -int.MaxValue);
-    private readonly Option<string[]> _topics = Values.Repeatable("--topic", "TOPIC", "Reset only this topic. Can be repeated. Default: all topics with committed offsets.", Values.NotEmpty, "-t");
+    private readonly Option<int?> _by = Values.Number(
+        "--by",
+        "Shift the committed offsets by N instead. A negative value rewinds.",
+        -int.MaxValue
+    );
+    private readonly Option<string[]> _topics = Values.Repeatable(
+        "--topic",
+        "TOPIC",
+        "Reset only this topic. Can be repeated. Default: all topics with committed offsets.",
+        Values.NotEmpty,
+        "-t"
+    );
     private readonly Option<int[]> _partitions = Partitions.Option("Reset only this partition.");
 
     public GroupSeek()
@@ -18,7 +31,8 @@ internal sealed class GroupSeek : Verb
             "Reset a group's offsets.\nThe group's consumers must be stopped. A preview shows how many records will be skipped or reprocessed.",
             "raftlog group seek billing --to start",
             "raftlog group seek billing --to -2h --dry-run",
-            "raftlog group seek billing --by 1 -t orders -p 2")
+            "raftlog group seek billing --by 1 -t orders -p 2"
+        )
     {
         Add(_group, NameKind.Group);
         Add(_to);
@@ -29,32 +43,68 @@ internal sealed class GroupSeek : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        if (run.Has(_to) == run.Has(_by)) throw run.UsageError("Specify either --to or --by.");
+        if (run.Has(_to) == run.Has(_by))
+            throw run.UsageError("Specify either --to or --by.");
         var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
         await EnsureNoMembersAsync(run, admin, group);
         var committed = await admin.ListGroupOffsetsAsync(group, run.Token);
         var resets = new List<PlannedOffsetReset>();
         var topics = run.Has(_topics) ? run.Get(_topics) : committed.Keys.Select(static partition => partition.Topic);
-        foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal)) resets.AddRange(await PlanAsync(run, admin, topic, committed));
-        if (resets.Count == 0) throw new CliException(ExitCode.NotFound, $"Cannot reset the offsets of group {group}.", "The group has no committed offsets for the selected partitions.", "Set initial offsets with --topic and --to.");
+        foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal))
+            resets.AddRange(await PlanAsync(run, admin, topic, committed));
+        if (resets.Count == 0)
+            throw new CliException(
+                ExitCode.NotFound,
+                $"Cannot reset the offsets of group {group}.",
+                "The group has no committed offsets for the selected partitions.",
+                "Set initial offsets with --topic and --to."
+            );
 
-        var (skipped, repeated) = (resets.Sum(static reset => reset.Skipped), resets.Sum(static reset => reset.Repeated));
+        var (skipped, repeated) = (
+            resets.Sum(static reset => reset.Skipped),
+            resets.Sum(static reset => reset.Repeated)
+        );
         var summary = $"group {group} in {DisplayFormat.Count(resets.Count, "partition")}";
-        var row = new Row { { "group", group }, { "skipped", skipped }, { "repeated", repeated }, { "partitions", Cell.Table(resets.Select(static reset => reset.ToRow())) } };
-        await run.ConfirmAndApplyAsync("GroupSeek", new Change(
-            $"reset the offsets of {summary}, skipping {DisplayFormat.Count(skipped, "record")} and reprocessing {repeated:N0}",
-            $"Reset the offsets of {summary}.",
-            row,
-            () => admin.AlterGroupOffsetsAsync(group, resets.ToDictionary(static reset => reset.Name, static reset => reset.To), run.Token)));
+        var row = new Row
+        {
+            { "group", group },
+            { "skipped", skipped },
+            { "repeated", repeated },
+            { "partitions", Cell.Table(resets.Select(static reset => reset.ToRow())) },
+        };
+        await run.ConfirmAndApplyAsync(
+            "GroupSeek",
+            new Change(
+                $"reset the offsets of {summary}, skipping {DisplayFormat.Count(skipped, "record")} and reprocessing {repeated:N0}",
+                $"Reset the offsets of {summary}.",
+                row,
+                () =>
+                    admin.AlterGroupOffsetsAsync(
+                        group,
+                        resets.ToDictionary(static reset => reset.Name, static reset => reset.To),
+                        run.Token
+                    )
+            )
+        );
     }
 
     private async Task EnsureNoMembersAsync(Invocation run, AdminClient admin, string group)
     {
         try
         {
-            if ((await admin.DescribeGroupAsync(group, run.Token)).Members.Count is not (> 0 and var members)) return;
-            if (run.IsDryRun) run.Terminal.WriteInfo($"Group {group} has {DisplayFormat.Count(members, "member")}, which would have to be stopped first.");
-            else throw new CliException(ExitCode.Conflict, $"Cannot reset the offsets of group {group}.", $"The group has {DisplayFormat.Count(members, "active member")}.", $"Stop the group's consumers first. List them: raftlog group describe {Phrases.ShellArgument(group)}");
+            if ((await admin.DescribeGroupAsync(group, run.Token)).Members.Count is not (> 0 and var members))
+                return;
+            if (run.IsDryRun)
+                run.Terminal.WriteInfo(
+                    $"Group {group} has {DisplayFormat.Count(members, "member")}, which would have to be stopped first."
+                );
+            else
+                throw new CliException(
+                    ExitCode.Conflict,
+                    $"Cannot reset the offsets of group {group}.",
+                    $"The group has {DisplayFormat.Count(members, "active member")}.",
+                    $"Stop the group's consumers first. List them: raftlog group describe {Phrases.ShellArgument(group)}"
+                );
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && run.Has(_topics))
         {
@@ -62,16 +112,32 @@ internal sealed class GroupSeek : Verb
         }
     }
 
-    private async Task<IEnumerable<PlannedOffsetReset>> PlanAsync(Invocation run, AdminClient admin, string topic, IReadOnlyDictionary<TopicPartition, long> committed)
+    private async Task<IEnumerable<PlannedOffsetReset>> PlanAsync(
+        Invocation run,
+        AdminClient admin,
+        string topic,
+        IReadOnlyDictionary<TopicPartition, long> committed
+    )
     {
         var (to, by) = (run.Get(_to), run.Get(_by));
         var targets = await (to ?? PositionSpec.End).ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
-        var resets = targets.Select(target => new PlannedOffsetReset(new TopicPartition(topic, target.Key), null, target.Value))
+        var resets = targets
+            .Select(target => new PlannedOffsetReset(new TopicPartition(topic, target.Key), null, target.Value))
             .Select(reset => committed.TryGetValue(reset.Name, out var from) ? reset with { From = from } : reset);
-        if (by is null) return resets;
+        if (by is null)
+            return resets;
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
-        return resets.Where(static reset => reset.From is not null)
-            .Select(reset => reset with { To = Math.Min(reset.To, Math.Max(starts[reset.Name.Partition], reset.From.GetValueOrDefault() + by.Value)) });
+        return resets
+            .Where(static reset => reset.From is not null)
+            .Select(reset =>
+                reset with
+                {
+                    To = Math.Min(
+                        reset.To,
+                        Math.Max(starts[reset.Name.Partition], reset.From.GetValueOrDefault() + by.Value)
+                    ),
+                }
+            );
     }
 
     /// <param name="Name">The partition.</param>
@@ -83,6 +149,15 @@ internal sealed class GroupSeek : Verb
 
         internal long Repeated => Math.Max(0, (From ?? To) - To);
 
-        internal Row ToRow() => new() { { "topic", Name.Topic }, { "partition", Name.Partition }, { "from", From }, { "to", To }, { "skipped", Skipped }, { "repeated", Repeated } };
+        internal Row ToRow() =>
+            new()
+            {
+                { "topic", Name.Topic },
+                { "partition", Name.Partition },
+                { "from", From },
+                { "to", To },
+                { "skipped", Skipped },
+                { "repeated", Repeated },
+            };
     }
 }

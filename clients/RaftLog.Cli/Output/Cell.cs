@@ -3,7 +3,8 @@ using System.Globalization;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// One output value, with an exact machine-readable form and a human-readable form. An unknown value is null, shown as a dash in tables.
+/// One output value, with an exact machine-readable form and a human-readable form. An unknown value is null, shown as
+/// a dash in tables.
 /// </summary>
 internal readonly struct Cell
 {
@@ -11,23 +12,29 @@ internal readonly struct Cell
 
     private Cell(object? value, string? text = null) => (Value, _text) = (value, text);
 
-    /// <summary>Null, a string, a long, a double, a bool, a <see cref="Row"/>, or an array of cells or of rows.</summary>
+    /// <summary>
+    /// Null, a string, a long, a double, a bool, a <see cref="Row"/>, or an array of cells or of rows.
+    /// </summary>
     internal object? Value { get; }
 
-    /// <summary>The field name's unit suffix. Column headings omit it, since <see cref="Text"/> includes a unit.</summary>
+    /// <summary>
+    /// The field name's unit suffix. Column headings omit it, since <see cref="Text"/> includes a unit.
+    /// </summary>
     internal string? Unit { get; private init; }
 
     /// <summary>The human-readable form, not yet escaped.</summary>
-    internal string Text => _text ?? Value switch
-    {
-        null or "" or Cell[] { Length: 0 } => "-",
-        bool flag => flag ? "yes" : "no",
-        double number => number.ToString("0.##", CultureInfo.InvariantCulture),
-        Cell[] cells => string.Join(',', cells.Select(static cell => cell.Text)),
-        Row row => string.Join(' ', row.Select(static part => $"{part.Name}={part.Value.Text}")),
-        Row[] rows => rows.Length.ToString(CultureInfo.InvariantCulture),
-        _ => Convert.ToString(Value, CultureInfo.InvariantCulture) ?? "",
-    };
+    internal string Text =>
+        _text
+        ?? Value switch
+        {
+            null or "" or Cell[] { Length: 0 } => "-",
+            bool flag => flag ? "yes" : "no",
+            double number => number.ToString("0.##", CultureInfo.InvariantCulture),
+            Cell[] cells => string.Join(',', cells.Select(static cell => cell.Text)),
+            Row row => string.Join(' ', row.Select(static part => $"{part.Name}={part.Value.Text}")),
+            Row[] rows => rows.Length.ToString(CultureInfo.InvariantCulture),
+            _ => Convert.ToString(Value, CultureInfo.InvariantCulture) ?? "",
+        };
 
     /// <summary>The elements of a list or table.</summary>
     internal IEnumerable<Cell> Items => Value as Cell[] ?? (Value as Row[] ?? []).Select(static Cell (row) => row);
@@ -36,7 +43,8 @@ internal readonly struct Cell
 
     public static implicit operator Cell(long? value) => new(value);
 
-    public static implicit operator Cell(double? value) => new(value is { } number && double.IsFinite(number) ? number : null);
+    public static implicit operator Cell(double? value) =>
+        new(value is { } number && double.IsFinite(number) ? number : null);
 
     public static implicit operator Cell(bool? value) => new(value);
 
@@ -45,16 +53,25 @@ internal readonly struct Cell
     /// <summary>Formats the id as Kafka's tools do.</summary>
     public static implicit operator Cell(Guid value) => new(value == Guid.Empty ? null : value.ToKafkaString());
 
-    public static implicit operator Cell(DateTimeOffset? value) => new(value is { } time ? DisplayFormat.Time(time) : null);
+    public static implicit operator Cell(DateTimeOffset? value) =>
+        new(value is { } time ? DisplayFormat.Time(time) : null);
 
     /// <summary>Milliseconds; the field's name ends with <c>Ms</c>.</summary>
     public static implicit operator Cell(TimeSpan? value) =>
-        new(value is { } time ? Math.Round(time.TotalMilliseconds, 3) : null, value is { } known ? DisplayFormat.Duration(known) : null) { Unit = "Ms" };
+        new(
+            value is { } time ? Math.Round(time.TotalMilliseconds, 3) : null,
+            value is { } known ? DisplayFormat.Duration(known) : null
+        )
+        {
+            Unit = "Ms",
+        };
 
     /// <summary>A size in bytes; the field's name ends with <c>Bytes</c>.</summary>
-    internal static Cell Bytes(long? bytes) => new(bytes, bytes is { } known ? DisplayFormat.Bytes(known) : null) { Unit = "Bytes" };
+    internal static Cell Bytes(long? bytes) =>
+        new(bytes, bytes is { } known ? DisplayFormat.Bytes(known) : null) { Unit = "Bytes" };
 
-    internal static Cell List(IEnumerable<int> numbers) => new(numbers.Select(static Cell (number) => number).ToArray());
+    internal static Cell List(IEnumerable<int> numbers) =>
+        new(numbers.Select(static Cell (number) => number).ToArray());
 
     internal static Cell List(IEnumerable<string> words) => new(words.Select(static Cell (word) => word).ToArray());
 

@@ -1,6 +1,9 @@
 namespace RaftLog.Cli;
 
-/// <summary>A machine-readable result, written item by item. It is well-formed after <see cref="End"/>, even if the command stopped early.</summary>
+/// <summary>
+/// A machine-readable result, written item by item. It is well-formed after <see cref="End"/>, even if the command
+/// stopped early.
+/// </summary>
 internal interface IDocument
 {
     /// <summary>Incremented when a field is removed or changes meaning. New fields may be added at any time.</summary>

@@ -7,8 +7,8 @@ using RaftLog.Server;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// Writes JSON such as <c>{"kind": "TopicList", "version": 1, "items": […]}</c>. JSON Lines output has only the items, plus one line of kind
-/// <c>Error</c> after a failure.
+/// Writes JSON such as <c>{"kind": "TopicList", "version": 1, "items": […]}</c>. JSON Lines output has only the items,
+/// plus one line of kind <c>Error</c> after a failure.
 /// </summary>
 internal sealed class JsonResult : IDocument, IDisposable
 {
@@ -23,22 +23,33 @@ internal sealed class JsonResult : IDocument, IDisposable
         (_output, _isLines) = (output, isLines);
 
         // Relaxed escaping is safe because the output is not embedded in HTML. Control characters are still escaped.
-        _json = new Utf8JsonWriter(_buffer, new JsonWriterOptions { Indented = !isLines, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+        _json = new Utf8JsonWriter(
+            _buffer,
+            new JsonWriterOptions
+            {
+                Indented = !isLines,
+                NewLine = "\n",
+                Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            }
+        );
     }
 
     public void Begin(string kind, bool isList)
     {
         _isList = isList;
-        if (_isLines) return;
+        if (_isLines)
+            return;
         _json.WriteStartObject();
         _json.WriteString("kind", kind);
         _json.WriteNumber("version", IDocument.Version);
-        if (isList) _json.WriteStartArray("items");
+        if (isList)
+            _json.WriteStartArray("items");
     }
 
     public void Add(Row item)
     {
-        if (!_isLines && !_isList) _json.WritePropertyName("item");
+        if (!_isLines && !_isList)
+            _json.WritePropertyName("item");
         Write(item);
         FlushBuffer(endsLine: _isLines);
     }
@@ -47,11 +58,20 @@ internal sealed class JsonResult : IDocument, IDisposable
     {
         if (_isLines)
         {
-            if (error is not null) Add(new Row { { "kind", "Error" }, { "version", IDocument.Version }, { "error", error } });
+            if (error is not null)
+                Add(
+                    new Row
+                    {
+                        { "kind", "Error" },
+                        { "version", IDocument.Version },
+                        { "error", error },
+                    }
+                );
             return;
         }
 
-        if (_isList) _json.WriteEndArray();
+        if (_isList)
+            _json.WriteEndArray();
         if (error is not null)
         {
             _json.WritePropertyName("error");
@@ -68,9 +88,12 @@ internal sealed class JsonResult : IDocument, IDisposable
     {
         _json.Flush();
         var json = _buffer.WrittenSpan;
-        _output.Write(Ascii.IsValid(json) ? json : Encoding.UTF8.GetBytes(UserText.EscapeDocument(Encoding.UTF8.GetString(json))));
+        _output.Write(
+            Ascii.IsValid(json) ? json : Encoding.UTF8.GetBytes(UserText.EscapeDocument(Encoding.UTF8.GetString(json)))
+        );
         _buffer.ResetWrittenCount();
-        if (!endsLine) return;
+        if (!endsLine)
+            return;
         _output.WriteByte((byte)'\n');
         _json.Reset();
     }
@@ -103,7 +126,8 @@ internal sealed class JsonResult : IDocument, IDisposable
                 break;
             case Cell[] or Row[]:
                 _json.WriteStartArray();
-                foreach (var item in cell.Items) Write(item);
+                foreach (var item in cell.Items)
+                    Write(item);
                 _json.WriteEndArray();
                 break;
             default:

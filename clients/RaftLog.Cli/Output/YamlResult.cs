@@ -7,7 +7,9 @@ using YamlDotNet.Core.Events;
 
 namespace RaftLog.Cli;
 
-/// <summary>The YAML equivalent of <see cref="JsonResult"/>. Each item is emitted separately, so that output can be streamed.</summary>
+/// <summary>
+/// The YAML equivalent of <see cref="JsonResult"/>. Each item is emitted separately, so that output can be streamed.
+/// </summary>
 internal sealed partial class YamlResult(Stream output) : IDocument
 {
     private bool _isList;
@@ -21,15 +23,18 @@ internal sealed partial class YamlResult(Stream output) : IDocument
 
     public void Add(Row item)
     {
-        if (_isList && !_hasItems) output.Write("items:\n"u8);
+        if (_isList && !_hasItems)
+            output.Write("items:\n"u8);
         _hasItems = true;
         Write(_isList ? Cell.Table([item]) : new Row { { "item", item } });
     }
 
     public void End(Row? error)
     {
-        if (_isList && !_hasItems) output.Write("items: []\n"u8);
-        if (error is not null) Write(new Row { { "error", error } });
+        if (_isList && !_hasItems)
+            output.Write("items: []\n"u8);
+        if (error is not null)
+            Write(new Row { { "error", error } });
     }
 
     private void Write(Cell part)
@@ -59,16 +64,40 @@ internal sealed partial class YamlResult(Stream output) : IDocument
                 emitter.Emit(new MappingEnd());
                 break;
             case Cell[] or Row[]:
-                emitter.Emit(new SequenceStart(AnchorName.Empty, TagName.Empty, isImplicit: true, (cell.Value is Row[]) ? SequenceStyle.Block : SequenceStyle.Flow));
-                foreach (var item in cell.Items) Emit(emitter, item);
+                emitter.Emit(
+                    new SequenceStart(
+                        AnchorName.Empty,
+                        TagName.Empty,
+                        isImplicit: true,
+                        (cell.Value is Row[]) ? SequenceStyle.Block : SequenceStyle.Flow
+                    )
+                );
+                foreach (var item in cell.Items)
+                    Emit(emitter, item);
                 emitter.Emit(new SequenceEnd());
                 break;
             case string text:
                 var style = PlainScalar().IsMatch(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted;
-                emitter.Emit(new Scalar(AnchorName.Empty, TagName.Empty, text, style, isPlainImplicit: true, isQuotedImplicit: true));
+                emitter.Emit(
+                    new Scalar(
+                        AnchorName.Empty,
+                        TagName.Empty,
+                        text,
+                        style,
+                        isPlainImplicit: true,
+                        isQuotedImplicit: true
+                    )
+                );
                 break;
             default:
-                emitter.Emit(new Scalar(cell.Value is null ? "null" : Convert.ToString(cell.Value, CultureInfo.InvariantCulture)!.ToLowerInvariant())); // a number or a bool
+                // a number or a bool
+                emitter.Emit(
+                    new Scalar(
+                        cell.Value is null
+                            ? "null"
+                            : Convert.ToString(cell.Value, CultureInfo.InvariantCulture)!.ToLowerInvariant()
+                    )
+                );
                 break;
         }
     }

@@ -18,7 +18,11 @@ internal sealed class ProfileList : Verb
             { "bootstrapServers", profile.Value.GetValueOrDefault(options.BootstrapServers.Key) },
             { "user", profile.Value.GetValueOrDefault(options.SaslUser.Key) },
         });
-        run.Output.List("ProfileList", rows, "There are no profiles. To create one: raftlog profile add NAME -b HOST:PORT");
+        run.Output.List(
+            "ProfileList",
+            rows,
+            "There are no profiles. To create one: raftlog profile add NAME -b HOST:PORT"
+        );
         return Task.CompletedTask;
     }
 }

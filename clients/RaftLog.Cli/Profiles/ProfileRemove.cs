@@ -8,7 +8,11 @@ internal sealed class ProfileRemove : Verb
     private readonly Argument<string> _name = Values.NameArgument("name", "The profile.");
 
     public ProfileRemove()
-        : base("remove", "Remove a profile. Its certificate and secret files are not deleted.", "raftlog profile remove staging") => Add(_name, NameKind.Profile);
+        : base(
+            "remove",
+            "Remove a profile. Its certificate and secret files are not deleted.",
+            "raftlog profile remove staging"
+        ) => Add(_name, NameKind.Profile);
 
     internal override Task RunAsync(Invocation run)
     {
@@ -16,8 +20,19 @@ internal sealed class ProfileRemove : Verb
         file.Find(name);
         file.Profiles.Remove(name);
         var wasCurrent = file.Current == name;
-        if (wasCurrent) file.Current = null;
-        var done = wasCurrent ? $"Removed profile {name}. There is no current profile now." : $"Removed profile {name}.";
-        return run.ConfirmAndApplyAsync("ProfileRemove", new Change($"remove profile {name} from {file.Location}", done, new Row { { "name", name } }, file.SaveAsync));
+        if (wasCurrent)
+            file.Current = null;
+        var done = wasCurrent
+            ? $"Removed profile {name}. There is no current profile now."
+            : $"Removed profile {name}.";
+        return run.ConfirmAndApplyAsync(
+            "ProfileRemove",
+            new Change(
+                $"remove profile {name} from {file.Location}",
+                done,
+                new Row { { "name", name } },
+                file.SaveAsync
+            )
+        );
     }
 }

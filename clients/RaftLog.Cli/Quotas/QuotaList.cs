@@ -6,17 +6,28 @@ internal sealed class QuotaList : Verb
     private readonly QuotaCommandOptions _entityOptions = new();
 
     public QuotaList()
-        : base("list", "List quotas, optionally filtered by user, client id or IP address.", "raftlog quota list", "raftlog quota list --user alice")
+        : base(
+            "list",
+            "List quotas, optionally filtered by user, client id or IP address.",
+            "raftlog quota list",
+            "raftlog quota list --user alice"
+        )
     {
         Aliases.Add("ls");
-        foreach (var option in _entityOptions.All) Add(option);
+        foreach (var option in _entityOptions.All)
+            Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
         var filter = _entityOptions.FilterOf(run);
-        var listings = await (await run.ConnectAsync()).Admin.ListQuotasAsync(run.Token)
-            .Where(listing => Matches(filter.User, listing.Entity.User) && Matches(filter.ClientId, listing.Entity.ClientId) && Matches(filter.Address, listing.Entity.Address))
+        var listings = await (await run.ConnectAsync())
+            .Admin.ListQuotasAsync(run.Token)
+            .Where(listing =>
+                Matches(filter.User, listing.Entity.User)
+                && Matches(filter.ClientId, listing.Entity.ClientId)
+                && Matches(filter.Address, listing.Entity.Address)
+            )
             .ToListAsync(run.Token);
         var rows = listings.SelectMany(static listing => QuotaCommandOptions.RowsOf(listing.Entity, listing.Quotas));
         run.Output.List("QuotaList", rows, "No matching quotas found. To set one: raftlog quota set --help");

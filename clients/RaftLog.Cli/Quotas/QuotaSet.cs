@@ -3,7 +3,11 @@ namespace RaftLog.Cli.Quotas;
 /// <summary><c>raftlog quota set</c></summary>
 internal sealed class QuotaSet : Verb
 {
-    private readonly Argument<KeyValuePair<string, double>[]> _quotas = Values.ListArgument("quota", $"NAME=VALUE, where NAME is one of {QuotaCommandOptions.KnownNames}.", QuotaCommandOptions.ParseQuota);
+    private readonly Argument<KeyValuePair<string, double>[]> _quotas = Values.ListArgument(
+        "quota",
+        $"NAME=VALUE, where NAME is one of {QuotaCommandOptions.KnownNames}.",
+        QuotaCommandOptions.ParseQuota
+    );
     private readonly QuotaCommandOptions _entityOptions = new();
 
     public QuotaSet()
@@ -11,10 +15,12 @@ internal sealed class QuotaSet : Verb
             "set",
             "Set client quotas. Limits apply per broker.",
             "raftlog quota set --user alice producer_byte_rate=1MiB consumer_byte_rate=2MiB",
-            "raftlog quota set --user alice --default-client-id request_percentage=50")
+            "raftlog quota set --user alice --default-client-id request_percentage=50"
+        )
     {
         Add(_quotas);
-        foreach (var option in _entityOptions.All) Add(option);
+        foreach (var option in _entityOptions.All)
+            Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
@@ -22,12 +28,19 @@ internal sealed class QuotaSet : Verb
         var changes = new Dictionary<string, double?>();
         foreach (var (name, value) in run.Get(_quotas))
         {
-            if (!changes.TryAdd(name, value)) throw run.UsageError($"{name} is given twice.");
+            if (!changes.TryAdd(name, value))
+                throw run.UsageError($"{name} is given twice.");
         }
 
         var entity = _entityOptions.EntityOf(run, changes.Keys);
         var admin = (await run.ConnectAsync()).Admin;
-        var (what, row) = (DisplayFormat.Count(changes.Count, "quota"), new Row { { "quotas", Cell.Table(QuotaCommandOptions.RowsOf(entity, run.Get(_quotas))) } });
-        await run.ApplyAsync("QuotaSet", new Change($"set {what}", $"Set {what}.", row, () => admin.AlterQuotasAsync(entity, changes, run.Token)));
+        var (what, row) = (
+            DisplayFormat.Count(changes.Count, "quota"),
+            new Row { { "quotas", Cell.Table(QuotaCommandOptions.RowsOf(entity, run.Get(_quotas))) } }
+        );
+        await run.ApplyAsync(
+            "QuotaSet",
+            new Change($"set {what}", $"Set {what}.", row, () => admin.AlterQuotasAsync(entity, changes, run.Token))
+        );
     }
 }

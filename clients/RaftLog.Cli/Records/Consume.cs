@@ -15,14 +15,39 @@ internal sealed class Consume : Verb
     private const int RecordsAheadMax = 1024;
 
     private readonly Argument<string[]> _topics = Values.NamesArgument("topic", "The topics.");
-    private readonly Option<string?> _group = Values.Text("--group", "GROUP", "Join this consumer group, resume from its committed offsets, and commit the printed records.", "-g");
-    private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"The start position: {PositionSpec.Help} Default: start. With --group, applies only to partitions without a committed offset.");
-    private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "The end position (exclusive), in the same format as --from. Default: wait for new records until Ctrl-C.");
+    private readonly Option<string?> _group = Values.Text(
+        "--group",
+        "GROUP",
+        "Join this consumer group, resume from its committed offsets, and commit the printed records.",
+        "-g"
+    );
+    private readonly Option<PositionSpec?> _from = PositionSpec.Option(
+        "--from",
+        $"The start position: {PositionSpec.Help} Default: start. With --group, applies only to partitions without a committed offset."
+    );
+    private readonly Option<PositionSpec?> _until = PositionSpec.Option(
+        "--until",
+        "The end position (exclusive), in the same format as --from. Default: wait for new records until Ctrl-C."
+    );
     private readonly Option<int?> _count = Values.Number("--count", "Stop after N records.", 1, int.MaxValue, "-n");
     private readonly Option<int[]> _partitions = Partitions.Option("Read only this partition.");
-    private readonly Option<Regex?> _grep = Values.Of<Regex?>("--grep", "REGEX", "Print only records whose key or value matches.", ParsePattern);
-    private readonly Option<RecordTemplate?> _format = Values.Of<RecordTemplate?>("--format", "TEMPLATE", FormatHelp, static text => RecordTemplate.Parse(text, RecordPrinter.Fields), "-f");
-    private readonly Option<Isolation> _isolation = Values.Choice<Isolation>("--isolation", "The isolation level. Default: read-committed.");
+    private readonly Option<Regex?> _grep = Values.Of<Regex?>(
+        "--grep",
+        "REGEX",
+        "Print only records whose key or value matches.",
+        ParsePattern
+    );
+    private readonly Option<RecordTemplate?> _format = Values.Of<RecordTemplate?>(
+        "--format",
+        "TEMPLATE",
+        FormatHelp,
+        static text => RecordTemplate.Parse(text, RecordPrinter.Fields),
+        "-f"
+    );
+    private readonly Option<Isolation> _isolation = Values.Choice<Isolation>(
+        "--isolation",
+        "The isolation level. Default: read-committed."
+    );
 
     public Consume()
         : base(
@@ -31,7 +56,8 @@ internal sealed class Consume : Verb
             "raftlog consume orders --until end",
             "raftlog consume orders --from -1 --until end -o wide",
             @"raftlog consume orders --grep 'order [0-2]' -n 3 -f '%p@%o %k %v\n'",
-            "raftlog consume orders -g billing -n 3")
+            "raftlog consume orders -g billing -n 3"
+        )
     {
         Add(_topics, NameKind.Topic);
         Add(_group, NameKind.Group);
@@ -47,20 +73,32 @@ internal sealed class Consume : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (group, from) = (run.Get(_group), run.Get(_from) ?? PositionSpec.Start);
-        if (run.Has(_format) && !run.Output.IsHumanReadable) throw run.UsageError("--format cannot be combined with --output json, jsonl or yaml.");
+        if (run.Has(_format) && !run.Output.IsHumanReadable)
+            throw run.UsageError("--format cannot be combined with --output json, jsonl or yaml.");
         if (group is not null && (run.Has(_until) || run.Has(_partitions)))
-            throw run.UsageError("--until and --partition cannot be combined with --group, because the group assigns the partitions. Use --count to limit the output.");
+            throw run.UsageError(
+                "--until and --partition cannot be combined with --group, because the group assigns the partitions. Use --count to limit the output."
+            );
         if (group is not null && run.Has(_grep) && !run.IsDryRun)
-            throw run.UsageError("--grep with --group would commit records that were not printed. To search the group's unread records, add --dry-run.");
-        if (group is not null && from.Position is null) throw run.UsageError("With --group, --from must be start, end or a time. To set specific offsets: raftlog group seek");
+            throw run.UsageError(
+                "--grep with --group would commit records that were not printed. To search the group's unread records, add --dry-run."
+            );
+        if (group is not null && from.Position is null)
+            throw run.UsageError(
+                "With --group, --from must be start, end or a time. To set specific offsets: raftlog group seek"
+            );
 
         var client = await run.ConnectAsync();
         string[] topics = [.. run.Get(_topics).Distinct()];
-        foreach (var topic in topics) await client.Admin.DescribeTopicAsync(topic, run.Token);
+        foreach (var topic in topics)
+            await client.Admin.DescribeTopicAsync(topic, run.Token);
         var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue);
         run.Output.Begin("RecordList");
-        if (group is not null && !run.IsDryRun) await ReadInGroupAsync(run, client, group, topics, from.Position!, printer); // checked above
-        else await ReadWithoutGroupAsync(run, client, topics, printer);
+        // checked above
+        if (group is not null && !run.IsDryRun)
+            await ReadInGroupAsync(run, client, group, topics, from.Position!, printer);
+        else
+            await ReadWithoutGroupAsync(run, client, topics, printer);
     }
 
     private static Regex ParsePattern(string text)
@@ -72,38 +110,67 @@ internal sealed class Consume : Verb
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
-            throw new FormatException($"a regular expression without backreferences and lookarounds ({e.Message.TrimEnd('.')})", e);
+            throw new FormatException(
+                $"a regular expression without backreferences and lookarounds ({e.Message.TrimEnd('.')})",
+                e
+            );
         }
     }
 
     /// <summary>Acknowledges records only after flushing them, so none is lost if the output fails.</summary>
-    private async Task ReadInGroupAsync(Invocation run, RaftLogClient client, string group, string[] topics, Position start, RecordPrinter printer)
+    private async Task ReadInGroupAsync(
+        Invocation run,
+        RaftLogClient client,
+        string group,
+        string[] topics,
+        Position start,
+        RecordPrinter printer
+    )
     {
         await using var consumer = client.CreateConsumer(
-            new ConsumerOptions<byte[], byte[]> { GroupId = group, Topics = topics, StartAt = start, AckMode = AckMode.Explicit, Isolation = run.Get(_isolation) });
+            new ConsumerOptions<byte[], byte[]>
+            {
+                GroupId = group,
+                Topics = topics,
+                StartAt = start,
+                AckMode = AckMode.Explicit,
+                Isolation = run.Get(_isolation),
+            }
+        );
         await foreach (var batch in consumer.ReadBatchesAsync(run.Token))
         {
             var printed = 0;
-            while (printed < batch.Count && !printer.IsLimitReached) printer.Print(batch[printed++]);
+            while (printed < batch.Count && !printer.IsLimitReached)
+                printer.Print(batch[printed++]);
             run.Output.Flush();
-            for (var i = 0; i < printed; i++) consumer.Acknowledge(batch[i]);
-            if (!printer.IsLimitReached) continue;
+            for (var i = 0; i < printed; i++)
+                consumer.Acknowledge(batch[i]);
+            if (!printer.IsLimitReached)
+                continue;
             await consumer.CommitAsync(run.Token);
             return;
         }
     }
 
-    private async Task ReadWithoutGroupAsync(Invocation run, RaftLogClient client, string[] topics, RecordPrinter printer)
+    private async Task ReadWithoutGroupAsync(
+        Invocation run,
+        RaftLogClient client,
+        string[] topics,
+        RecordPrinter printer
+    )
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
-        var records = Channel.CreateBounded<ConsumedRecord<byte[], byte[]>>(new BoundedChannelOptions(RecordsAheadMax) { SingleReader = true });
+        var records = Channel.CreateBounded<ConsumedRecord<byte[], byte[]>>(
+            new BoundedChannelOptions(RecordsAheadMax) { SingleReader = true }
+        );
         var blockedByTopic = new TransactionBlockedPartitions?[topics.Length];
         var reading = ReadAllAsync();
         try
         {
             while (!printer.IsLimitReached && await records.Reader.WaitToReadAsync(run.Token))
             {
-                while (!printer.IsLimitReached && records.Reader.TryRead(out var record)) printer.Print(record);
+                while (!printer.IsLimitReached && records.Reader.TryRead(out var record))
+                    printer.Print(record);
                 run.Output.Flush();
             }
         }
@@ -113,7 +180,14 @@ internal sealed class Consume : Verb
             await reading;
         }
 
-        if (!printer.IsLimitReached) run.Terminal.WriteInfo(blockedByTopic.OfType<TransactionBlockedPartitions>().Select(blocked => $"The output is incomplete. {blocked.Message} See: {run.WithConnectionFlags(blocked.Command)}"));
+        if (!printer.IsLimitReached)
+            run.Terminal.WriteInfo(
+                blockedByTopic
+                    .OfType<TransactionBlockedPartitions>()
+                    .Select(blocked =>
+                        $"The output is incomplete. {blocked.Message} See: {run.WithConnectionFlags(blocked.Command)}"
+                    )
+            );
 
         async Task ReadAllAsync()
         {
@@ -127,8 +201,12 @@ internal sealed class Consume : Verb
             {
                 var (from, until) = await RangeOfAsync(run, client.Admin, topic, cancellation.Token);
                 blockedByTopic[index] = await FindBlockedPartitionsAsync(run, client, topic, cancellation.Token);
-                await using var reader = client.CreateReader(topic, new ReaderOptions<byte[], byte[]> { Isolation = run.Get(_isolation) });
-                await foreach (var record in reader.ReadAsync(from, until, cancellation.Token)) await records.Writer.WriteAsync(record, cancellation.Token);
+                await using var reader = client.CreateReader(
+                    topic,
+                    new ReaderOptions<byte[], byte[]> { Isolation = run.Get(_isolation) }
+                );
+                await foreach (var record in reader.ReadAsync(from, until, cancellation.Token))
+                    await records.Writer.WriteAsync(record, cancellation.Token);
             }
             catch (Exception e)
             {
@@ -138,27 +216,49 @@ internal sealed class Consume : Verb
         }
     }
 
-    private async Task<(Position From, Position? Until)> RangeOfAsync(Invocation run, AdminClient admin, string topic, CancellationToken ct)
+    private async Task<(Position From, Position? Until)> RangeOfAsync(
+        Invocation run,
+        AdminClient admin,
+        string topic,
+        CancellationToken ct
+    )
     {
         var from = await (run.Get(_from) ?? PositionSpec.Start).ToPositionAsync(admin, topic, run.Get(_partitions), ct);
 
-        // A dry run shows what the group would read without joining it. If retention has passed a committed offset, start at the log start offset.
+        // A dry run shows what the group would read without joining it. If retention has passed a committed offset,
+        // start at the log start offset.
         if (run.Get(_group) is { } group)
         {
             var starts = await PositionSpec.Start.ResolveOffsetsAsync(admin, topic, ct);
             var committed = (await admin.ListGroupOffsetsAsync(group, ct)).Where(o => o.Key.Topic == topic);
-            from = Position.AtOffsets(committed.ToDictionary(static o => o.Key.Partition, o => Math.Max(o.Value, starts.GetValueOrDefault(o.Key.Partition))), from);
+            from = Position.AtOffsets(
+                committed.ToDictionary(
+                    static o => o.Key.Partition,
+                    o => Math.Max(o.Value, starts.GetValueOrDefault(o.Key.Partition))
+                ),
+                from
+            );
         }
 
         return (from, run.Get(_until) is { } until ? await until.ToPositionAsync(admin, topic, [], ct) : null);
     }
 
     /// <summary>
-    /// Finds an open transaction that cuts the output short. A read_committed reader caps an end or time position at the last stable offset, but
-    /// waits for an explicit offset.
+    /// Finds an open transaction that cuts the output short. A read_committed reader caps an end or time position at
+    /// the last stable offset, but waits for an explicit offset.
     /// </summary>
-    private async Task<TransactionBlockedPartitions?> FindBlockedPartitionsAsync(Invocation run, RaftLogClient client, string topic, CancellationToken ct) =>
+    private async Task<TransactionBlockedPartitions?> FindBlockedPartitionsAsync(
+        Invocation run,
+        RaftLogClient client,
+        string topic,
+        CancellationToken ct
+    ) =>
         run.Get(_until) is { Position: not null } until && run.Get(_isolation) == Isolation.ReadCommitted
-            ? await TransactionBlockedPartitions.FindAsync(client, topic, await until.ResolveOffsetsAsync(client.Admin, topic, run.Get(_partitions), ct), ct)
+            ? await TransactionBlockedPartitions.FindAsync(
+                client,
+                topic,
+                await until.ResolveOffsetsAsync(client.Admin, topic, run.Get(_partitions), ct),
+                ct
+            )
             : null;
 }

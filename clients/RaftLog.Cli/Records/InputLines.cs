@@ -5,7 +5,10 @@ using System.Text;
 
 namespace RaftLog.Cli.Records;
 
-/// <summary>Splits input into records. Bytes pass through unchanged, unless a byte order mark indicates an encoding other than UTF-8.</summary>
+/// <summary>
+/// Splits input into records. Bytes pass through unchanged, unless a byte order mark indicates an encoding other than
+/// UTF-8.
+/// </summary>
 internal static class InputLines
 {
     /// <summary>Larger than brokers accept, but small enough to buffer.</summary>
@@ -15,11 +18,23 @@ internal static class InputLines
 
     /// <summary>UTF-32 comes before UTF-16, because its little-endian byte order mark starts with UTF-16's.</summary>
     private static readonly Encoding[] BomEncodings =
-        [Encoding.UTF8, new UTF32Encoding(false, true, true), new UTF32Encoding(true, true, true), new UnicodeEncoding(false, true, true), new UnicodeEncoding(true, true, true)];
+    [
+        Encoding.UTF8,
+        new UTF32Encoding(false, true, true),
+        new UTF32Encoding(true, true, true),
+        new UnicodeEncoding(false, true, true),
+        new UnicodeEncoding(true, true, true),
+    ];
 
-    /// <summary>Yields each line as soon as it is complete, without LF or CRLF. Empty lines are skipped but still advance the line number.</summary>
+    /// <summary>
+    /// Yields each line as soon as it is complete, without LF or CRLF. Empty lines are skipped but still advance the
+    /// line number.
+    /// </summary>
     /// <exception cref="CliException">A line is too long, or the text does not match its byte order mark.</exception>
-    internal static async IAsyncEnumerable<(long Number, byte[] Line)> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken ct)
+    internal static async IAsyncEnumerable<(long Number, byte[] Line)> ReadAsync(
+        Stream input,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var reader = await SkipBomAsync(PipeReader.Create(input, ReaderOptions), ct);
         var (number, searched) = (0L, 0L);
@@ -30,13 +45,15 @@ internal static class InputLines
             while (rest.Slice(searched).PositionOf((byte)'\n') is { } end)
             {
                 number++;
-                if (TrimCarriageReturn(rest.Slice(0, end)) is { Length: > 0 } line) yield return (number, line);
+                if (TrimCarriageReturn(rest.Slice(0, end)) is { Length: > 0 } line)
+                    yield return (number, line);
                 (rest, searched) = (rest.Slice(rest.GetPosition(1, end)), 0);
             }
 
             if (read.IsCompleted)
             {
-                if (TrimCarriageReturn(rest) is { Length: > 0 } last) yield return (number + 1, last);
+                if (TrimCarriageReturn(rest) is { Length: > 0 } last)
+                    yield return (number + 1, last);
                 yield break;
             }
 
@@ -53,7 +70,8 @@ internal static class InputLines
         {
             var read = await NextAsync(reader, ct);
             CheckLength(read.Buffer.Length, "The input");
-            if (read.IsCompleted) return read.Buffer.ToArray();
+            if (read.IsCompleted)
+                return read.Buffer.ToArray();
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
     }
@@ -64,16 +82,27 @@ internal static class InputLines
         {
             var read = await NextAsync(reader, ct);
             var head = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, 4)).ToArray();
-            if (!read.IsCompleted && Array.Exists(BomEncodings, encoding => encoding.Preamble.Length > head.Length && encoding.Preamble.StartsWith(head)))
+            if (
+                !read.IsCompleted
+                && Array.Exists(BomEncodings, encoding =>
+                    encoding.Preamble.Length > head.Length && encoding.Preamble.StartsWith(head)
+                )
+            )
             {
                 reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
                 continue;
             }
 
             var bomEncoding = Array.Find(BomEncodings, encoding => head.AsSpan().StartsWith(encoding.Preamble));
-            if (bomEncoding is null && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0]) throw EncodingError("Every second byte is zero, as in UTF-16 without a byte order mark.");
+            if (bomEncoding is null && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0])
+                throw EncodingError("Every second byte is zero, as in UTF-16 without a byte order mark.");
             reader.AdvanceTo(read.Buffer.GetPosition(bomEncoding?.Preamble.Length ?? 0));
-            return bomEncoding is null or UTF8Encoding ? reader : PipeReader.Create(Encoding.CreateTranscodingStream(reader.AsStream(), bomEncoding, Encoding.UTF8), ReaderOptions);
+            return bomEncoding is null or UTF8Encoding
+                ? reader
+                : PipeReader.Create(
+                    Encoding.CreateTranscodingStream(reader.AsStream(), bomEncoding, Encoding.UTF8),
+                    ReaderOptions
+                );
         }
     }
 
@@ -90,17 +119,29 @@ internal static class InputLines
         }
     }
 
-    private static byte[] TrimCarriageReturn(ReadOnlySequence<byte> line) => line.ToArray() switch
-    {
-        [.. var text, (byte)'\r'] => text,
-        var text => text,
-    };
+    private static byte[] TrimCarriageReturn(ReadOnlySequence<byte> line) =>
+        line.ToArray() switch
+        {
+            [.. var text, (byte)'\r'] => text,
+            var text => text,
+        };
 
     private static void CheckLength(long bytes, string what)
     {
         if (bytes > RecordBytesMax)
-            throw new CliException(ExitCode.Failed, $"{what} is too long for a record.", $"It exceeds {DisplayFormat.Bytes(RecordBytesMax)}.", "Check that it is the right input.");
+            throw new CliException(
+                ExitCode.Failed,
+                $"{what} is too long for a record.",
+                $"It exceeds {DisplayFormat.Bytes(RecordBytesMax)}.",
+                "Check that it is the right input."
+            );
     }
 
-    private static CliException EncodingError(string why) => new(ExitCode.Failed, "The input cannot be read as lines.", why, "Save it as UTF-8, or send it unchanged as one record with --format raw.");
+    private static CliException EncodingError(string why) =>
+        new(
+            ExitCode.Failed,
+            "The input cannot be read as lines.",
+            why,
+            "Save it as UTF-8, or send it unchanged as one record with --format raw."
+        );
 }

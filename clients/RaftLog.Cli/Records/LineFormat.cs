@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.Cli.Records;
 
-/// <summary>Parses a line into a record using a template. A field ends at the first occurrence of the literal text that follows it.</summary>
+/// <summary>
+/// Parses a line into a record using a template. A field ends at the first occurrence of the literal text that follows
+/// it.
+/// </summary>
 internal sealed class LineFormat
 {
     private readonly List<(char Field, byte[] Text)> _parts;
@@ -11,9 +14,19 @@ internal sealed class LineFormat
     internal LineFormat(string template)
     {
         // Lines arrive without their line terminator.
-        _parts = [.. RecordTemplate.Parse(template.EndsWith(@"\n", StringComparison.Ordinal) ? template[..^2] : template.TrimEnd('\n'), "kvp").Parts];
-        if (_parts.Exists(static part => part.Text.Contains((byte)'\n'))) throw new FormatException("a single-line template");
-        if (_parts.Zip(_parts.Skip(1)).Any(static pair => pair.First.Field != '\0' && pair.Second.Field != '\0')) throw new FormatException("a template with text between its fields");
+        _parts =
+        [
+            .. RecordTemplate
+                .Parse(
+                    template.EndsWith(@"\n", StringComparison.Ordinal) ? template[..^2] : template.TrimEnd('\n'),
+                    "kvp"
+                )
+                .Parts,
+        ];
+        if (_parts.Exists(static part => part.Text.Contains((byte)'\n')))
+            throw new FormatException("a single-line template");
+        if (_parts.Zip(_parts.Skip(1)).Any(static pair => pair.First.Field != '\0' && pair.Second.Field != '\0'))
+            throw new FormatException("a template with text between its fields");
     }
 
     /// <summary>Without <c>%v</c> the record is a tombstone. An empty key becomes null.</summary>
@@ -31,19 +44,36 @@ internal sealed class LineFormat
                 continue;
             }
 
-            var length = i + 1 == _parts.Count ? rest.Length : i + 2 == _parts.Count ? rest.LastIndexOf(_parts[i + 1].Text) : rest.IndexOf(_parts[i + 1].Text);
-            if (length < 0) throw MissingTextError(_parts[i + 1].Text);
+            var length =
+                i + 1 == _parts.Count ? rest.Length
+                : i + 2 == _parts.Count ? rest.LastIndexOf(_parts[i + 1].Text)
+                : rest.IndexOf(_parts[i + 1].Text);
+            if (length < 0)
+                throw MissingTextError(_parts[i + 1].Text);
             record = field switch
             {
                 'k' => record with { Key = length == 0 ? null : rest[..length].ToArray() },
                 'v' => record with { Value = rest[..length].ToArray() },
-                _ => record with { Partition = int.TryParse(rest[..length], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException("The partition is not a number.") },
+                _ => record with
+                {
+                    Partition = int.TryParse(
+                        rest[..length],
+                        NumberStyles.None,
+                        CultureInfo.InvariantCulture,
+                        out var number
+                    )
+                        ? number
+                        : throw new FormatException("The partition is not a number."),
+                },
             };
             rest = rest[length..];
         }
 
-        return rest.IsEmpty ? record : throw new FormatException("The line has extra text after the end of the template.");
+        return rest.IsEmpty
+            ? record
+            : throw new FormatException("The line has extra text after the end of the template.");
     }
 
-    private static FormatException MissingTextError(byte[] text) => new($"The line is missing the '{SafeText.Escape(text, keepsLayout: false)}' that the template requires.");
+    private static FormatException MissingTextError(byte[] text) =>
+        new($"The line is missing the '{SafeText.Escape(text, keepsLayout: false)}' that the template requires.");
 }

@@ -12,11 +12,34 @@ internal sealed class Produce : Verb
         + "with %k for the key, %v for the value and %p for the partition. A template without %v produces tombstones.";
 
     private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
-    private readonly Option<string?> _key = Values.Text("--key", "KEY", "The key for records that have no key in the input.", "-k");
-    private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Repeatable("--header", "NAME=VALUE", "A header to add to every record. Can be repeated.", Values.ParsePair, "-H");
-    private readonly Option<int?> _partition = Values.Number("--partition", "Write all records to this partition. Default: partition by key.", 0, int.MaxValue, "-p");
+    private readonly Option<string?> _key = Values.Text(
+        "--key",
+        "KEY",
+        "The key for records that have no key in the input.",
+        "-k"
+    );
+    private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Repeatable(
+        "--header",
+        "NAME=VALUE",
+        "A header to add to every record. Can be repeated.",
+        Values.ParsePair,
+        "-H"
+    );
+    private readonly Option<int?> _partition = Values.Number(
+        "--partition",
+        "Write all records to this partition. Default: partition by key.",
+        0,
+        int.MaxValue,
+        "-p"
+    );
     private readonly Option<string?> _file = Values.Text("--file", "FILE", "Read this file instead of stdin.");
-    private readonly Option<InputFormat?> _format = Values.Of<InputFormat?>("--format", "FORMAT", FormatHelp, ParseFormat, "-f");
+    private readonly Option<InputFormat?> _format = Values.Of<InputFormat?>(
+        "--format",
+        "FORMAT",
+        FormatHelp,
+        ParseFormat,
+        "-f"
+    );
     private readonly Option<CompressionCodec> _compression = RecordSink.CompressionOption();
 
     public Produce()
@@ -25,7 +48,8 @@ internal sealed class Produce : Verb
             "Produce records from stdin or a file, one per non-empty line.\nThe producer is idempotent and keeps the order within each partition. Only acknowledged records are reported as written.",
             "echo hello | raftlog produce orders",
             "echo 'k7:seven apples' | raftlog produce orders -f '%k:%v' -H source=shop",
-            """echo '{"key": "k8", "value": {"apples": 8}}' | raftlog produce orders -f json""")
+            """echo '{"key": "k8", "value": {"apples": 8}}' | raftlog produce orders -f json"""
+        )
     {
         Add(_topic, NameKind.Topic);
         Add(_key);
@@ -39,14 +63,23 @@ internal sealed class Produce : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var topic = run.Get(_topic);
-        await using var file = run.Get(_file) is { } path and not "-" ? UserFile.Open("--file", run.CliEnvironment.FullPath(path)) : null;
+        await using var file = run.Get(_file) is { } path and not "-"
+            ? UserFile.Open("--file", run.CliEnvironment.FullPath(path))
+            : null;
         var client = await run.ConnectAsync();
-        if (file is null && run.CliEnvironment.IsStdinTerminal) run.Terminal.WriteInfo($"Type one record per line. To finish, press {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
+        if (file is null && run.CliEnvironment.IsStdinTerminal)
+            run.Terminal.WriteInfo(
+                $"Type one record per line. To finish, press {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}."
+            );
         var records = ReadAsync(run, file ?? run.CliEnvironment.In);
         if (run.IsDryRun)
         {
             var count = await CheckAsync(client, topic, records, run.Token);
-            run.Output.ItemWithMessage("RecordsWritten", RecordSink.Planned(topic, count), $"Would write {DisplayFormat.Count(count, "record")} to topic {topic}.");
+            run.Output.ItemWithMessage(
+                "RecordsWritten",
+                RecordSink.Planned(topic, count),
+                $"Would write {DisplayFormat.Count(count, "record")} to topic {topic}."
+            );
             return;
         }
 
@@ -54,13 +87,20 @@ internal sealed class Produce : Verb
     }
 
     /// <returns>The number of records.</returns>
-    private static async Task<long> CheckAsync(RaftLogClient client, string topic, IAsyncEnumerable<OutgoingRecord> records, CancellationToken ct)
+    private static async Task<long> CheckAsync(
+        RaftLogClient client,
+        string topic,
+        IAsyncEnumerable<OutgoingRecord> records,
+        CancellationToken ct
+    )
     {
         var (count, highest) = (0L, -1);
-        await foreach (var record in records) (count, highest) = (count + 1, Math.Max(highest, record.Partition ?? -1));
+        await foreach (var record in records)
+            (count, highest) = (count + 1, Math.Max(highest, record.Partition ?? -1));
         try
         {
-            if (highest > 0) Partitions.Check(topic, highest, (await client.Admin.DescribeTopicAsync(topic, ct)).Partitions.Count);
+            if (highest > 0)
+                Partitions.Check(topic, highest, (await client.Admin.DescribeTopicAsync(topic, ct)).Partitions.Count);
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
         {
@@ -70,19 +110,24 @@ internal sealed class Produce : Verb
         return count;
     }
 
-    private static InputFormat ParseFormat(string text) => text switch
-    {
-        "lines" => InputFormat.Lines,
-        "raw" => new InputFormat(ReadLine: null),
-        "json" or "jsonl" => new InputFormat(RecordJson.Read),
-        _ when text.Contains('%') => new InputFormat(new LineFormat(text).Read),
-        _ => throw new FormatException(@"lines, raw, json, or a template such as '%k\t%v'"),
-    };
+    private static InputFormat ParseFormat(string text) =>
+        text switch
+        {
+            "lines" => InputFormat.Lines,
+            "raw" => new InputFormat(ReadLine: null),
+            "json" or "jsonl" => new InputFormat(RecordJson.Read),
+            _ when text.Contains('%') => new InputFormat(new LineFormat(text).Read),
+            _ => throw new FormatException(@"lines, raw, json, or a template such as '%k\t%v'"),
+        };
 
     private async IAsyncEnumerable<OutgoingRecord> ReadAsync(Invocation run, Stream input)
     {
         var (key, partition) = (run.Get(_key) is { } text ? Encoding.UTF8.GetBytes(text) : null, run.Get(_partition));
-        RecordHeader[] headers = [.. run.Get(_headers).Select(static header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value)))];
+        RecordHeader[] headers =
+        [
+            .. run.Get(_headers)
+                .Select(static header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value))),
+        ];
         if ((run.Get(_format) ?? InputFormat.Lines).ReadLine is not { } read)
         {
             yield return ApplyOptions(new OutgoingRecord(null, await InputLines.ReadAllAsync(input, run.Token)));
@@ -98,14 +143,24 @@ internal sealed class Produce : Verb
             }
             catch (FormatException e)
             {
-                throw new CliException(ExitCode.Failed, $"Line {number} of {run.Get(_file) ?? "the input"} is not a valid record.", e.Message, "Fix the line and resume from there. Use --dry-run to validate the input without writing.");
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"Line {number} of {run.Get(_file) ?? "the input"} is not a valid record.",
+                    e.Message,
+                    "Fix the line and resume from there. Use --dry-run to validate the input without writing."
+                );
             }
 
             yield return ApplyOptions(record with { Line = number });
         }
 
         OutgoingRecord ApplyOptions(OutgoingRecord parsed) =>
-            parsed with { Key = parsed.Key ?? key, Partition = partition ?? parsed.Partition, Headers = parsed.Headers is null ? headers : [.. parsed.Headers, .. headers] };
+            parsed with
+            {
+                Key = parsed.Key ?? key,
+                Partition = partition ?? parsed.Partition,
+                Headers = parsed.Headers is null ? headers : [.. parsed.Headers, .. headers],
+            };
     }
 
     /// <param name="ReadLine">Parses a line into a record. Null if the entire input is one value.</param>

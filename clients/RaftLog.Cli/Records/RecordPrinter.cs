@@ -4,9 +4,14 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Cli.Records;
 
-/// <summary>Prints matching records. Pipes and files receive the raw bytes; terminals receive text with control characters escaped.</summary>
+/// <summary>
+/// Prints matching records. Pipes and files receive the raw bytes; terminals receive text with control characters
+/// escaped.
+/// </summary>
 /// <param name="run">Provides the output.</param>
-/// <param name="template">The output template. Null prints the value, or all fields on one line with <c>--output wide</c>.</param>
+/// <param name="template">
+/// The output template. Null prints the value, or all fields on one line with <c>--output wide</c>.
+/// </param>
 /// <param name="pattern">The pattern that the key or value must match, or null for all records.</param>
 /// <param name="limit">The maximum number of records to print.</param>
 internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Regex? pattern, long limit)
@@ -24,38 +29,59 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
 
     internal void Print(in ConsumedRecord<byte[], byte[]> record)
     {
-        if (pattern is not null && !Matches(pattern, record.Key) && !Matches(pattern, record.Value)) return;
+        if (pattern is not null && !Matches(pattern, record.Key) && !Matches(pattern, record.Value))
+            return;
         _printed++;
         if (!run.Output.IsHumanReadable)
         {
-            var row = new Row { { "topic", record.Topic }, { "partition", record.Partition }, { "offset", record.Offset }, { "timestamp", record.Timestamp } };
+            var row = new Row
+            {
+                { "topic", record.Topic },
+                { "partition", record.Partition },
+                { "offset", record.Offset },
+                { "timestamp", record.Timestamp },
+            };
             run.Output.Add(RecordJson.WithContent(row, record.Key, record.Value, record.Headers));
             return;
         }
 
         foreach (var (field, text) in _template.Parts)
         {
-            if (field == '\0') run.Output.Raw.Write(text);
-            else Write(BytesOf(field, record));
+            if (field == '\0')
+                run.Output.Raw.Write(text);
+            else
+                Write(BytesOf(field, record));
         }
     }
 
-    private static bool Matches(Regex pattern, byte[]? bytes) => bytes is not null && pattern.IsMatch(Encoding.UTF8.GetString(bytes));
+    private static bool Matches(Regex pattern, byte[]? bytes) =>
+        bytes is not null && pattern.IsMatch(Encoding.UTF8.GetString(bytes));
 
-    private static byte[] BytesOf(char field, in ConsumedRecord<byte[], byte[]> record) => field switch
-    {
-        'k' => record.Key ?? [],
-        'v' => record.Value ?? [],
-        'h' => [.. record.Headers.SelectMany(static (header, i) => Encoding.UTF8.GetBytes($"{(i > 0 ? "," : "")}{header.Key}=").Concat(header.Value ?? []))],
-        't' => Encoding.UTF8.GetBytes(record.Topic),
-        'd' => Encoding.UTF8.GetBytes(DisplayFormat.Time(record.Timestamp)),
-        'p' => BytesOf(record.Partition),
-        'o' => BytesOf(record.Offset),
-        _ => BytesOf(record.Timestamp.ToUnixTimeMilliseconds()),
-    };
+    private static byte[] BytesOf(char field, in ConsumedRecord<byte[], byte[]> record) =>
+        field switch
+        {
+            'k' => record.Key ?? [],
+            'v' => record.Value ?? [],
+            'h' =>
+            [
+                .. record.Headers.SelectMany(
+                    static (header, i) =>
+                        Encoding.UTF8.GetBytes($"{(i > 0 ? "," : "")}{header.Key}=").Concat(header.Value ?? [])
+                ),
+            ],
+            't' => Encoding.UTF8.GetBytes(record.Topic),
+            'd' => Encoding.UTF8.GetBytes(DisplayFormat.Time(record.Timestamp)),
+            'p' => BytesOf(record.Partition),
+            'o' => BytesOf(record.Offset),
+            _ => BytesOf(record.Timestamp.ToUnixTimeMilliseconds()),
+        };
 
     private static byte[] BytesOf(long number) => Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
     private void Write(byte[] bytes) =>
-        run.Output.Raw.Write(_isOneLine || run.CliEnvironment.IsStdoutTerminal ? Encoding.UTF8.GetBytes(SafeText.Escape(bytes, keepsLayout: !_isOneLine)) : bytes);
+        run.Output.Raw.Write(
+            _isOneLine || run.CliEnvironment.IsStdoutTerminal
+                ? Encoding.UTF8.GetBytes(SafeText.Escape(bytes, keepsLayout: !_isOneLine))
+                : bytes
+        );
 }

@@ -4,8 +4,8 @@ using RaftLog.Records;
 namespace RaftLog.Cli.Records;
 
 /// <summary>
-/// Produces records to a topic, pipelined and in order, and prints their partitions and offsets. It also prints them after a failure, so the user
-/// knows what not to resend.
+/// Produces records to a topic, pipelined and in order, and prints their partitions and offsets. It also prints them
+/// after a failure, so the user knows what not to resend.
 /// </summary>
 internal sealed class RecordSink
 {
@@ -18,20 +18,41 @@ internal sealed class RecordSink
     private RaftLogException? _failure;
     private long _records;
 
-    internal static Option<CompressionCodec> CompressionOption() => Values.Choice<CompressionCodec>("--compression", "The compression codec. Default: none.", "-z");
+    internal static Option<CompressionCodec> CompressionOption() =>
+        Values.Choice<CompressionCodec>("--compression", "The compression codec. Default: none.", "-z");
 
     /// <summary>The result of <c>--dry-run</c>.</summary>
-    internal static Row Planned(string topic, long records) => new() { { "topic", topic }, { "records", records }, { "partitions", Cell.Table([]) }, { "status", "planned" } };
+    internal static Row Planned(string topic, long records) =>
+        new()
+        {
+            { "topic", topic },
+            { "records", records },
+            { "partitions", Cell.Table([]) },
+            { "status", "planned" },
+        };
 
     /// <summary>
-    /// Stops reading records after the first delivery failure. That failure takes precedence over an input error on a later line, even one detected
-    /// earlier.
+    /// Stops reading records after the first delivery failure. That failure takes precedence over an input error on a
+    /// later line, even one detected earlier.
     /// </summary>
-    internal static async Task WriteAsync(Invocation run, RaftLogClient client, string topic, CompressionCodec compression, IAsyncEnumerable<OutgoingRecord> records)
+    internal static async Task WriteAsync(
+        Invocation run,
+        RaftLogClient client,
+        string topic,
+        CompressionCodec compression,
+        IAsyncEnumerable<OutgoingRecord> records
+    )
     {
         var partitions = (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
         var sink = new RecordSink();
-        var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { Compression = compression, DeliveryTimeout = client.Options.CallTimeout, DisposeTimeout = ShutdownGracePeriod });
+        var producer = client.CreateProducer(
+            new ProducerOptions<byte[], byte[]>
+            {
+                Compression = compression,
+                DeliveryTimeout = client.Options.CallTimeout,
+                DisposeTimeout = ShutdownGracePeriod,
+            }
+        );
         var sending = sink.SendAsync(run, producer, topic, partitions, records);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -41,28 +62,47 @@ internal sealed class RecordSink
         sink.DrainCompleted();
         var succeeded = sending.IsCompletedSuccessfully && sink._failure is null;
         sink.Print(run, topic, succeeded);
-        if (succeeded) return;
+        if (succeeded)
+            return;
 
         // --timeout or Ctrl-C alone would hide the error that the producer kept retrying, such as a full disk.
-        if (run.Token.IsCancellationRequested && sink._failure is { ErrorCode: not ErrorCode.RequestTimedOut } retried) run.Terminal.WriteLines(retried.Message);
+        if (run.Token.IsCancellationRequested && sink._failure is { ErrorCode: not ErrorCode.RequestTimedOut } retried)
+            run.Terminal.WriteLines(retried.Message);
         run.Token.ThrowIfCancellationRequested();
-        if (sink._failure is not null) throw sink._failure;
+        if (sink._failure is not null)
+            throw sink._failure;
         await sending;
     }
 
-    private async Task SendAsync(Invocation run, Producer<byte[], byte[]> producer, string topic, int partitions, IAsyncEnumerable<OutgoingRecord> records)
+    private async Task SendAsync(
+        Invocation run,
+        Producer<byte[], byte[]> producer,
+        string topic,
+        int partitions,
+        IAsyncEnumerable<OutgoingRecord> records
+    )
     {
         var progress = () => $"{DisplayFormat.Count(_records, "record")} written";
         await foreach (var record in records)
         {
-            if (record.Partition is { } partition) Partitions.Check(topic, partition, partitions);
+            if (record.Partition is { } partition)
+                Partitions.Check(topic, partition, partitions);
 
             // In Kafka, a negative timestamp means that there is none.
             var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;
-            var options = new RecordOptions { Partition = record.Partition, Timestamp = timestamp, Headers = record.Headers };
-            _inFlight.Enqueue((await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)); // null keys and values are valid
+            var options = new RecordOptions
+            {
+                Partition = record.Partition,
+                Timestamp = timestamp,
+                Headers = record.Headers,
+            };
+            // null keys and values are valid
+            _inFlight.Enqueue(
+                (await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)
+            );
             DrainCompleted();
-            if (_failure is not null) return;
+            if (_failure is not null)
+                return;
             run.Terminal.Progress(progress);
         }
     }
@@ -73,7 +113,8 @@ internal sealed class RecordSink
         {
             _inFlight.Dequeue();
             var isAcknowledged = RecordResult(next.Delivery);
-            if (next.Line is { } line) _lines.Record(line, isAcknowledged);
+            if (next.Line is { } line)
+                _lines.Record(line, isAcknowledged);
         }
     }
 
@@ -82,7 +123,9 @@ internal sealed class RecordSink
         try
         {
             var (_, partition, offset) = delivery.GetAwaiter().GetResult();
-            _written[partition] = _written.TryGetValue(partition, out var earlier) ? (earlier.Records + 1, earlier.First, offset) : (1, offset, offset);
+            _written[partition] = _written.TryGetValue(partition, out var earlier)
+                ? (earlier.Records + 1, earlier.First, offset)
+                : (1, offset, offset);
             _records++;
             return true;
         }
@@ -95,12 +138,33 @@ internal sealed class RecordSink
 
     private void Print(Invocation run, string topic, bool succeeded)
     {
-        Row[] partitions = [.. _written.Select(static p => new Row { { "partition", p.Key }, { "records", p.Value.Records }, { "firstOffset", p.Value.First }, { "lastOffset", p.Value.Last } })];
-        var row = new Row { { "topic", topic }, { "records", _records }, { "partitions", Cell.Table(partitions) }, { "status", succeeded ? "done" : "failed" } };
-        var where = _records == 1 ? $", partition {_written.Keys.Single()}, offset {_written.Values.Single().First}" : "";
-        var lines = Table.FormatNested(row, isWide: true).Where(_ => run.Output.IsWide).Prepend($"Wrote {DisplayFormat.Count(_records, "record")} to topic {topic}{where}.");
-        if (!succeeded) _lines.AddTo(row);
+        Row[] partitions =
+        [
+            .. _written.Select(static p => new Row
+            {
+                { "partition", p.Key },
+                { "records", p.Value.Records },
+                { "firstOffset", p.Value.First },
+                { "lastOffset", p.Value.Last },
+            }),
+        ];
+        var row = new Row
+        {
+            { "topic", topic },
+            { "records", _records },
+            { "partitions", Cell.Table(partitions) },
+            { "status", succeeded ? "done" : "failed" },
+        };
+        var where =
+            _records == 1 ? $", partition {_written.Keys.Single()}, offset {_written.Values.Single().First}" : "";
+        var lines = Table
+            .FormatNested(row, isWide: true)
+            .Where(_ => run.Output.IsWide)
+            .Prepend($"Wrote {DisplayFormat.Count(_records, "record")} to topic {topic}{where}.");
+        if (!succeeded)
+            _lines.AddTo(row);
         run.Output.ItemWithMessage("RecordsWritten", row, run.Terminal.IsQuiet ? [] : lines);
-        if (!succeeded && _lines.Summary is { } summary) run.Terminal.WriteLines(summary);
+        if (!succeeded && _lines.Summary is { } summary)
+            run.Terminal.WriteLines(summary);
     }
 }

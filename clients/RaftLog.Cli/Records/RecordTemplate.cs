@@ -7,7 +7,9 @@ internal sealed class RecordTemplate
 {
     private RecordTemplate(List<(char Field, byte[] Text)> parts) => Parts = parts;
 
-    /// <summary>The template's parts in order. Each is a field letter, or <c>'\0'</c> with literal UTF-8 text.</summary>
+    /// <summary>
+    /// The template's parts in order. Each is a field letter, or <c>'\0'</c> with literal UTF-8 text.
+    /// </summary>
     internal IReadOnlyList<(char Field, byte[] Text)> Parts { get; }
 
     /// <param name="template">The format string. It may contain the escapes <c>\n \t \r \0 \\ %%</c>.</param>
@@ -19,7 +21,8 @@ internal sealed class RecordTemplate
         for (var i = 0; i < template.Length; i++)
         {
             var (first, second) = (template[i], i + 1 < template.Length ? template[i + 1] : ' ');
-            if (first is '%' or '\\') i++;
+            if (first is '%' or '\\')
+                i++;
             if (first == '%' && fields.Contains(second))
             {
                 EndText();
@@ -27,26 +30,34 @@ internal sealed class RecordTemplate
                 continue;
             }
 
-            text.Append((first, second) switch
-            {
-                ('\\', 'n') => '\n',
-                ('\\', 't') => '\t',
-                ('\\', 'r') => '\r',
-                ('\\', '0') => '\0',
-                ('\\', '\\') or ('%', '%') or (not ('\\' or '%'), _) => first,
-                _ => throw InvalidTemplateError(),
-            });
+            text.Append(
+                (first, second) switch
+                {
+                    ('\\', 'n') => '\n',
+                    ('\\', 't') => '\t',
+                    ('\\', 'r') => '\r',
+                    ('\\', '0') => '\0',
+                    ('\\', '\\') or ('%', '%') or (not ('\\' or '%'), _) => first,
+                    _ => throw InvalidTemplateError(),
+                }
+            );
         }
 
         EndText();
-        return parts.Exists(static part => part.Item1 != '\0') ? new RecordTemplate(parts) : throw InvalidTemplateError();
+        return parts.Exists(static part => part.Item1 != '\0')
+            ? new RecordTemplate(parts)
+            : throw InvalidTemplateError();
 
         void EndText()
         {
-            if (text.Length > 0) parts.Add(('\0', Encoding.UTF8.GetBytes(text.ToString())));
+            if (text.Length > 0)
+                parts.Add(('\0', Encoding.UTF8.GetBytes(text.ToString())));
             text.Clear();
         }
 
-        FormatException InvalidTemplateError() => new($@"a template with at least one of {string.Join(' ', fields.Select(static letter => $"%{letter}"))}, and no escapes other than \n \t \r \0 \\ %%");
+        FormatException InvalidTemplateError() =>
+            new(
+                $@"a template with at least one of {string.Join(' ', fields.Select(static letter => $"%{letter}"))}, and no escapes other than \n \t \r \0 \\ %%"
+            );
     }
 }

@@ -4,12 +4,13 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Cli.Topics;
 
 /// <summary>
-/// A position in each partition of a topic, in command-line syntax: <c>start</c>, <c>end</c>, <c>@42</c>, <c>-100</c>, <c>-2h</c>,
-/// <c>2026-01-31T10:00Z</c>.
+/// A position in each partition of a topic, in command-line syntax: <c>start</c>, <c>end</c>, <c>@42</c>, <c>-100</c>,
+/// <c>-2h</c>, <c>2026-01-31T10:00Z</c>.
 /// </summary>
 internal sealed class PositionSpec
 {
-    internal const string Help = "start, end, @OFFSET, -N (N offsets before the end of each partition), -2h (two hours ago), or a timestamp such as 2026-01-31T10:00Z.";
+    internal const string Help =
+        "start, end, @OFFSET, -N (N offsets before the end of each partition), -2h (two hours ago), or a timestamp such as 2026-01-31T10:00Z.";
 
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
 
@@ -27,46 +28,88 @@ internal sealed class PositionSpec
     /// <summary>Null for absolute and relative offsets, which must be resolved against each partition.</summary>
     internal Position? Position { get; }
 
-    internal static Option<PositionSpec?> Option(string name, string description) => Values.Of<PositionSpec?>(name, "POSITION", description, Parse);
+    internal static Option<PositionSpec?> Option(string name, string description) =>
+        Values.Of<PositionSpec?>(name, "POSITION", description, Parse);
 
     /// <exception cref="FormatException">The text is not a valid position.</exception>
-    internal static PositionSpec Parse(string text) => text switch
-    {
-        "start" => Start,
-        "end" => End,
-        ['@', .. var digits] when TryParseCount(digits, out var offset) => new PositionSpec(_ => offset),
-        ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec(end => end - count),
-        ['-', .. var span] when Units.TryParseMilliseconds(span, out var milliseconds) =>
-            new PositionSpec(Position.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - milliseconds)))),
-        _ when TryParseTime(text, out var time) => new PositionSpec(Position.AtTime(time)),
-        _ => throw new FormatException("start, end, an offset (@42), records before the end (-100), a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"),
-    };
+    internal static PositionSpec Parse(string text) =>
+        text switch
+        {
+            "start" => Start,
+            "end" => End,
+            ['@', .. var digits] when TryParseCount(digits, out var offset) => new PositionSpec(_ => offset),
+            ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec(end => end - count),
+            ['-', .. var span] when Units.TryParseMilliseconds(span, out var milliseconds) => new PositionSpec(
+                Position.AtTime(
+                    DateTimeOffset.FromUnixTimeMilliseconds(
+                        Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - milliseconds)
+                    )
+                )
+            ),
+            _ when TryParseTime(text, out var time) => new PositionSpec(Position.AtTime(time)),
+            _ => throw new FormatException(
+                "start, end, an offset (@42), records before the end (-100), a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"
+            ),
+        };
 
     /// <summary>Parses ISO 8601 and requires a time zone. Confusing local time with UTC could lose records.</summary>
     internal static bool TryParseTime(string text, out DateTimeOffset time) =>
-        DateTimeOffset.TryParseExact(text.EndsWith('Z') ? text[..^1] + "+00:00" : text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out time);
+        DateTimeOffset.TryParseExact(
+            text.EndsWith('Z') ? text[..^1] + "+00:00" : text,
+            TimeFormats,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.None,
+            out time
+        );
 
     /// <summary>Resolves the offset in each partition, clamped to the partition's start and end offsets.</summary>
-    internal async Task<IReadOnlyDictionary<int, long>> ResolveOffsetsAsync(AdminClient admin, string topic, CancellationToken ct)
+    internal async Task<IReadOnlyDictionary<int, long>> ResolveOffsetsAsync(
+        AdminClient admin,
+        string topic,
+        CancellationToken ct
+    )
     {
-        if (_offsetOf is null) return await admin.ListOffsetsAsync(topic, Position!, ct); // set when _offsetOf is null
+        if (_offsetOf is null)
+            return await admin.ListOffsetsAsync(topic, Position!, ct); // set when _offsetOf is null
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
         var ends = await admin.ListOffsetsAsync(topic, Position.End, ct);
-        return ends.ToDictionary(static end => end.Key, end => Math.Min(end.Value, Math.Max(starts.GetValueOrDefault(end.Key), _offsetOf(end.Value))));
+        return ends.ToDictionary(
+            static end => end.Key,
+            end => Math.Min(end.Value, Math.Max(starts.GetValueOrDefault(end.Key), _offsetOf(end.Value)))
+        );
     }
 
-    /// <summary>Like <see cref="ResolveOffsetsAsync(AdminClient, string, CancellationToken)"/>, for the given partitions. An empty array means all.</summary>
+    /// <summary>
+    /// Like <see cref="ResolveOffsetsAsync(AdminClient, string, CancellationToken)"/>, for the given partitions. An
+    /// empty array means all.
+    /// </summary>
     /// <exception cref="CliException">The topic has no such partition.</exception>
-    internal async Task<SortedDictionary<int, long>> ResolveOffsetsAsync(AdminClient admin, string topic, int[] partitions, CancellationToken ct)
+    internal async Task<SortedDictionary<int, long>> ResolveOffsetsAsync(
+        AdminClient admin,
+        string topic,
+        int[] partitions,
+        CancellationToken ct
+    )
     {
         var all = await ResolveOffsetsAsync(admin, topic, ct);
-        foreach (var partition in partitions) Partitions.Check(topic, partition, all.Count);
-        return new SortedDictionary<int, long>(all.Where(p => partitions.Length == 0 || partitions.Contains(p.Key)).ToDictionary());
+        foreach (var partition in partitions)
+            Partitions.Check(topic, partition, all.Count);
+        return new SortedDictionary<int, long>(
+            all.Where(p => partitions.Length == 0 || partitions.Contains(p.Key)).ToDictionary()
+        );
     }
 
     /// <summary>Converts to a reader position for the given partitions. An empty array means all.</summary>
-    internal async Task<Position> ToPositionAsync(AdminClient admin, string topic, int[] partitions, CancellationToken ct) =>
-        partitions.Length == 0 && Position is not null ? Position : Position.AtOffsets(await ResolveOffsetsAsync(admin, topic, partitions, ct));
+    internal async Task<Position> ToPositionAsync(
+        AdminClient admin,
+        string topic,
+        int[] partitions,
+        CancellationToken ct
+    ) =>
+        partitions.Length == 0 && Position is not null
+            ? Position
+            : Position.AtOffsets(await ResolveOffsetsAsync(admin, topic, partitions, ct));
 
-    private static bool TryParseCount(string digits, out long count) => long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out count);
+    private static bool TryParseCount(string digits, out long count) =>
+        long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out count);
 }

@@ -28,8 +28,12 @@ internal abstract class TopicConfigChange : Verb
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
         var mayDelete = DestructiveConfigs.Any(changes.ContainsKey);
         var plan = mayDelete ? $"change {what}, which may delete records permanently" : $"change {what}";
-        var all = new Change(plan, $"Changed {what}.", row, () => admin.AlterTopicConfigAsync(topic, changes, run.Token));
-        await (mayDelete ? run.ConfirmAndApplyAsync("TopicConfigChange", all) : run.ApplyAsync("TopicConfigChange", all));
+        var all = new Change(plan, $"Changed {what}.", row, () =>
+            admin.AlterTopicConfigAsync(topic, changes, run.Token)
+        );
+        await (
+            mayDelete ? run.ConfirmAndApplyAsync("TopicConfigChange", all) : run.ApplyAsync("TopicConfigChange", all)
+        );
     }
 
     /// <summary>Returns the new values by name. Null restores the cluster default.</summary>

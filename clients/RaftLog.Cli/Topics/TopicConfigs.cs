@@ -2,10 +2,14 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Cli.Topics;
 
-/// <summary>Parses topic configs. They use Kafka's names, but also accept the units of broker.yaml where Kafka takes only plain numbers.</summary>
+/// <summary>
+/// Parses topic configs. They use Kafka's names, but also accept the units of broker.yaml where Kafka takes only plain
+/// numbers.
+/// </summary>
 internal static class TopicConfigs
 {
-    internal const string Help = "A Kafka topic config. Durations and sizes may have units: retention.ms=7d, segment.bytes=64MiB.";
+    internal const string Help =
+        "A Kafka topic config. Durations and sizes may have units: retention.ms=7d, segment.bytes=64MiB.";
 
     internal static KeyValuePair<string, string> Parse(string text)
     {
@@ -14,12 +18,16 @@ internal static class TopicConfigs
     }
 
     /// <exception cref="CliException">A config is given twice.</exception>
-    internal static Dictionary<string, string> RequireUnique(Invocation run, IEnumerable<KeyValuePair<string, string>> configs)
+    internal static Dictionary<string, string> RequireUnique(
+        Invocation run,
+        IEnumerable<KeyValuePair<string, string>> configs
+    )
     {
         var unique = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (name, value) in configs)
         {
-            if (!unique.TryAdd(name, value)) throw run.UsageError($"{name} is given twice.");
+            if (!unique.TryAdd(name, value))
+                throw run.UsageError($"{name} is given twice.");
         }
 
         return unique;

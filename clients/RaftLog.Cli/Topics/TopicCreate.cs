@@ -3,14 +3,43 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic create</c></summary>
 internal sealed class TopicCreate : Verb
 {
-    private readonly Argument<string[]> _topics = Values.NamesArgument("topic", "The topic names, each of 1 to 249 letters, digits, dots, underscores and hyphens.");
-    private readonly Option<int?> _partitions = Values.Number("--partitions", "The number of partitions. Default: the cluster's default.", 1, int.MaxValue, "-p");
-    private readonly Option<int?> _replicas = Values.Number("--replicas", "The replication factor. Default: the cluster's default.", 1, short.MaxValue, "-r");
-    private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Repeatable("--config", "NAME=VALUE", TopicConfigs.Help, TopicConfigs.Parse, "-c");
-    private readonly Option<bool> _ifNotExists = new("--if-not-exists") { Description = "If a topic already exists, leave it unchanged and succeed." };
+    private readonly Argument<string[]> _topics = Values.NamesArgument(
+        "topic",
+        "The topic names, each of 1 to 249 letters, digits, dots, underscores and hyphens."
+    );
+    private readonly Option<int?> _partitions = Values.Number(
+        "--partitions",
+        "The number of partitions. Default: the cluster's default.",
+        1,
+        int.MaxValue,
+        "-p"
+    );
+    private readonly Option<int?> _replicas = Values.Number(
+        "--replicas",
+        "The replication factor. Default: the cluster's default.",
+        1,
+        short.MaxValue,
+        "-r"
+    );
+    private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Repeatable(
+        "--config",
+        "NAME=VALUE",
+        TopicConfigs.Help,
+        TopicConfigs.Parse,
+        "-c"
+    );
+    private readonly Option<bool> _ifNotExists = new("--if-not-exists")
+    {
+        Description = "If a topic already exists, leave it unchanged and succeed.",
+    };
 
     public TopicCreate()
-        : base("create", "Create topics and wait until they accept writes.", "raftlog topic create payments", "raftlog topic create payments -p 6 -r 3 -c retention.ms=7d")
+        : base(
+            "create",
+            "Create topics and wait until they accept writes.",
+            "raftlog topic create payments",
+            "raftlog topic create payments -p 6 -r 3 -c retention.ms=7d"
+        )
     {
         Add(_topics);
         Add(_partitions);
@@ -24,17 +53,43 @@ internal sealed class TopicCreate : Verb
         var configs = TopicConfigs.RequireUnique(run, run.Get(_configs));
         var admin = (await run.ConnectAsync()).Admin;
         var mayExist = run.Get(_ifNotExists);
-        var existing = mayExist ? await admin.ListTopicsAsync(run.Token).Select(static topic => topic.Name).ToListAsync(run.Token) : [];
-        await run.ApplyAsync("TopicCreate", [.. run.Get(_topics).Distinct().Select(name => existing.Contains(name) ? LeaveUnchanged(name) : Create(name))]);
+        var existing = mayExist
+            ? await admin.ListTopicsAsync(run.Token).Select(static topic => topic.Name).ToListAsync(run.Token)
+            : [];
+        await run.ApplyAsync(
+            "TopicCreate",
+            [
+                .. run.Get(_topics)
+                    .Distinct()
+                    .Select(name => existing.Contains(name) ? LeaveUnchanged(name) : Create(name)),
+            ]
+        );
 
         static Change LeaveUnchanged(string name) =>
-            new($"leave topic {name} unchanged", $"Topic {name} already exists.", new Row { { "name", name }, { "existed", true } }, static () => Task.CompletedTask);
+            new(
+                $"leave topic {name} unchanged",
+                $"Topic {name} already exists.",
+                new Row { { "name", name }, { "existed", true } },
+                static () => Task.CompletedTask
+            );
 
         Change Create(string name)
         {
-            var topic = new NewTopic(name) { Partitions = run.Get(_partitions), ReplicationFactor = (short?)run.Get(_replicas), Config = configs };
-            var what = topic.Partitions is { } count ? $"topic {name} with {DisplayFormat.Count(count, "partition")}" : $"topic {name}";
-            return new Change($"create {what}", $"Created {what}.", new Row { { "name", name }, { "existed", false } }, () => admin.CreateTopicAsync(topic, mayExist, run.Token));
+            var topic = new NewTopic(name)
+            {
+                Partitions = run.Get(_partitions),
+                ReplicationFactor = (short?)run.Get(_replicas),
+                Config = configs,
+            };
+            var what = topic.Partitions is { } count
+                ? $"topic {name} with {DisplayFormat.Count(count, "partition")}"
+                : $"topic {name}";
+            return new Change(
+                $"create {what}",
+                $"Created {what}.",
+                new Row { { "name", name }, { "existed", false } },
+                () => admin.CreateTopicAsync(topic, mayExist, run.Token)
+            );
         }
     }
 }

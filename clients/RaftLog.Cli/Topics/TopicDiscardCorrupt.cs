@@ -27,7 +27,8 @@ internal sealed class TopicDiscardCorrupt : Verb
             "discard-corrupt",
             "Report a partition's corrupt offsets, and discard them if no replica has an intact copy.\nRaftLog only: it uses the admin API.",
             "raftlog topic discard-corrupt orders --partition 0 --dry-run",
-            "raftlog topic discard-corrupt orders --partition 0")
+            "raftlog topic discard-corrupt orders --partition 0"
+        )
     {
         Add(_topic, NameKind.Topic);
         Add(_partition);
@@ -37,18 +38,33 @@ internal sealed class TopicDiscardCorrupt : Verb
     {
         var (topic, index) = (run.Get(_topic), run.Get(_partition) ?? throw run.UsageError("--partition is missing."));
         var name = string.Create(CultureInfo.InvariantCulture, $"{topic}/{index}");
-        var path = string.Create(CultureInfo.InvariantCulture, $"topics/{Uri.EscapeDataString(topic)}/partitions/{index}/corrupt-ranges");
+        var path = string.Create(
+            CultureInfo.InvariantCulture,
+            $"topics/{Uri.EscapeDataString(topic)}/partitions/{index}/corrupt-ranges"
+        );
         var (url, list) = await ListAsync(run, path);
         if (list.Ranges.Count == 0)
         {
-            run.Output.List(Kind, [], run.WithConnectionFlags(
-                $"Broker {list.Leader}, the leader of {name}, knows of no corrupt range. It checks only the records that were read since it started. " +
-                $"To read them all: raftlog consume {topic} -p {index} --until end >/dev/null"));
+            run.Output.List(
+                Kind,
+                [],
+                run.WithConnectionFlags(
+                    $"Broker {list.Leader}, the leader of {name}, knows of no corrupt range. It checks only the records that were read since it started. "
+                        + $"To read them all: raftlog consume {topic} -p {index} --until end >/dev/null"
+                )
+            );
             return;
         }
 
         var records = list.Ranges.Sum(static range => range.Records);
-        var row = new Row { { "topic", topic }, { "partition", index }, { "leader", list.Leader }, { "records", records }, { "ranges", Cell.Table(list.Ranges.Select(RowOf)) } };
+        var row = new Row
+        {
+            { "topic", topic },
+            { "partition", index },
+            { "leader", list.Leader },
+            { "records", records },
+            { "ranges", Cell.Table(list.Ranges.Select(RowOf)) },
+        };
         var ranges = DisplayFormat.Count(list.Ranges.Count, "corrupt range");
         if (FindBlockingError(list.Ranges) is { } blockingError)
         {
@@ -58,33 +74,54 @@ internal sealed class TopicDiscardCorrupt : Verb
             throw blockingError;
         }
 
-        if (records > 0) run.Terminal.WriteLines(run.WithConnectionFlags($"Warning: {MarkerWarning} Check afterwards: raftlog txn list --topic {topic}"));
+        if (records > 0)
+            run.Terminal.WriteLines(
+                run.WithConnectionFlags($"Warning: {MarkerWarning} Check afterwards: raftlog txn list --topic {topic}")
+            );
         var what = $"{ranges} of {name} with up to {DisplayFormat.Count(records, "record")}";
         var discard = new CorruptRangeDiscard([.. list.Ranges.Select(OffsetRange.Of)]);
-        await run.ConfirmAndApplyAtAsync(url.ToString(), Kind, new Change($"permanently discard {what}", $"Discarded {what}.", row, DiscardAsync));
+        await run.ConfirmAndApplyAtAsync(
+            url.ToString(),
+            Kind,
+            new Change($"permanently discard {what}", $"Discarded {what}.", row, DiscardAsync)
+        );
 
         async Task DiscardAsync()
         {
             try
             {
-                await AdminApiCall.PostAsync(run, url, $"{path}/discard", discard, ApiJson.Default.CorruptRangeDiscard, CorruptionCalls.DiscardTimeout);
+                await AdminApiCall.PostAsync(
+                    run,
+                    url,
+                    $"{path}/discard",
+                    discard,
+                    ApiJson.Default.CorruptRangeDiscard,
+                    CorruptionCalls.DiscardTimeout
+                );
             }
             catch (CliException e) when (e.Code is not null)
             {
                 var exitCode = e.Code == ErrorCode.KafkaStorageError.ProtocolName() ? ExitCode.Failed : e.ExitCode;
-                var advice = $"To see the ranges that remain: raftlog topic discard-corrupt {topic} --partition {index} --dry-run";
-                throw new CliException(exitCode, $"Discarding the corrupt ranges of {name} failed.", e.Reason, advice) { Code = e.Code };
+                var advice =
+                    $"To see the ranges that remain: raftlog topic discard-corrupt {topic} --partition {index} --dry-run";
+                throw new CliException(exitCode, $"Discarding the corrupt ranges of {name} failed.", e.Reason, advice)
+                {
+                    Code = e.Code,
+                };
             }
         }
     }
 
-    /// <summary>A listing returns the last known states and starts a new repair attempt, so an unresolved range is listed again.</summary>
+    /// <summary>
+    /// A listing returns the last known states and starts a new repair attempt, so an unresolved range is listed again.
+    /// </summary>
     private static async Task<(Uri Url, CorruptRangeList List)> ListAsync(Invocation run, string path)
     {
         for (var listings = 1; ; listings++)
         {
             var (url, list) = await AdminApiCall.GetForChangeAsync(run, path, ApiJson.Default.CorruptRangeList);
-            if (listings == ListingsMax || FindBlockingError(list.Ranges) is null) return (url, list);
+            if (listings == ListingsMax || FindBlockingError(list.Ranges) is null)
+                return (url, list);
             await Task.Delay(ListingInterval, run.Token);
         }
     }
@@ -92,23 +129,31 @@ internal sealed class TopicDiscardCorrupt : Verb
     /// <summary>The reason not to discard yet; null when every range is lost.</summary>
     private static CliException? FindBlockingError(IReadOnlyList<CorruptRangeDetail> ranges)
     {
-        if (ranges.All(static range => range.State == CorruptRangeState.Lost)) return null;
+        if (ranges.All(static range => range.State == CorruptRangeState.Lost))
+            return null;
         var awaited = ranges.SelectMany(static range => range.AwaitedBrokers).Distinct().ToList();
-        var (why, advice) = awaited.Count == 0
-            ? ("The leader is examining a range, or repairing it from another replica.", "Wait a few seconds, then repeat this command.")
-            : ($"An intact copy may be on {Phrases.Brokers(awaited)}, which did not respond.",
-                $"Start {Phrases.Brokers(awaited)}, then repeat this command. If a broker's disk is lost, start that broker with an empty data directory.");
+        var (why, advice) =
+            awaited.Count == 0
+                ? (
+                    "The leader is examining a range, or repairing it from another replica.",
+                    "Wait a few seconds, then repeat this command."
+                )
+                : (
+                    $"An intact copy may be on {Phrases.Brokers(awaited)}, which did not respond.",
+                    $"Start {Phrases.Brokers(awaited)}, then repeat this command. If a broker's disk is lost, start that broker with an empty data directory."
+                );
         return new CliException(ExitCode.Conflict, "Nothing was discarded.", why, advice);
     }
 
-    private static Row RowOf(CorruptRangeDetail range) => new()
-    {
-        { "firstOffset", range.FirstOffset.Value },
-        { "endOffset", range.EndOffset.Value },
-        { "records", range.Records },
-        { "state", JsonNamingPolicy.CamelCase.ConvertName(range.State.ToString()) },
-        { "awaitedBrokers", Cell.List(range.AwaitedBrokers) },
-        { "problem", range.Problem },
-        { "path", range.Path, ColumnVisibility.Wide },
-    };
+    private static Row RowOf(CorruptRangeDetail range) =>
+        new()
+        {
+            { "firstOffset", range.FirstOffset.Value },
+            { "endOffset", range.EndOffset.Value },
+            { "records", range.Records },
+            { "state", JsonNamingPolicy.CamelCase.ConvertName(range.State.ToString()) },
+            { "awaitedBrokers", Cell.List(range.AwaitedBrokers) },
+            { "problem", range.Problem },
+            { "path", range.Path, ColumnVisibility.Wide },
+        };
 }

@@ -7,22 +7,44 @@ namespace RaftLog.Cli.Topics;
 internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts, Dictionary<int, long>? ends)
 {
     /// <summary>
-    /// The number of offsets between start and end, or null if any partition is unknown. Compaction and transactions make the real record count
-    /// lower.
+    /// The number of offsets between start and end, or null if any partition is unknown. Compaction and transactions
+    /// make the real record count lower.
     /// </summary>
-    internal long? Records => Enumerable.Range(0, partitions).Aggregate((long?)0, (sum, partition) => sum + EndOf(partition) - StartOf(partition));
+    internal long? Records =>
+        Enumerable
+            .Range(0, partitions)
+            .Aggregate((long?)0, (sum, partition) => sum + EndOf(partition) - StartOf(partition));
 
     internal static async Task<TopicOffsets> ReadAsync(Invocation run, RaftLogClient client, TopicDescription topic)
     {
         var starts = await FindAsync(run, client, topic, Position.Earliest);
-        return new TopicOffsets(topic.Partitions.Count, starts, starts is null ? null : await FindAsync(run, client, topic, Position.End));
+        return new TopicOffsets(
+            topic.Partitions.Count,
+            starts,
+            starts is null ? null : await FindAsync(run, client, topic, Position.End)
+        );
     }
 
-    /// <summary>The offsets of a position in those partitions that have a leader; null when they are not known.</summary>
-    internal static Task<Dictionary<int, long>?> FindAsync(Invocation run, RaftLogClient client, TopicDescription topic, Position position)
+    /// <summary>
+    /// The offsets of a position in those partitions that have a leader; null when they are not known.
+    /// </summary>
+    internal static Task<Dictionary<int, long>?> FindAsync(
+        Invocation run,
+        RaftLogClient client,
+        TopicDescription topic,
+        Position position
+    )
     {
-        List<int> withLeader = [.. topic.Partitions.Index().Where(static partition => partition.Item.Leader >= 0).Select(static partition => partition.Index)];
-        return BestEffortQuery.RunAsync(run, $"the offsets of topic {topic.Name}", ct => OffsetLookup.FindAsync(client, topic.Name, position, ct, withLeader));
+        List<int> withLeader =
+        [
+            .. topic
+                .Partitions.Index()
+                .Where(static partition => partition.Item.Leader >= 0)
+                .Select(static partition => partition.Index),
+        ];
+        return BestEffortQuery.RunAsync(run, $"the offsets of topic {topic.Name}", ct =>
+            OffsetLookup.FindAsync(client, topic.Name, position, ct, withLeader)
+        );
     }
 
     internal long? StartOf(int partition) => starts?.TryGetValue(partition, out var offset) == true ? offset : null;

@@ -7,7 +7,11 @@ internal sealed class TopicPartitions : Verb
     private readonly Option<int?> _total = Values.Number("--total", "The new total number of partitions.", 1);
 
     public TopicPartitions()
-        : base("partitions", "Increase a topic's partition count.\nThis cannot be undone, and it changes which partition most keys map to.", "raftlog topic partitions orders --total 6")
+        : base(
+            "partitions",
+            "Increase a topic's partition count.\nThis cannot be undone, and it changes which partition most keys map to.",
+            "raftlog topic partitions orders --total 6"
+        )
     {
         Add(_topic, NameKind.Topic);
         Add(_total);
@@ -19,11 +23,25 @@ internal sealed class TopicPartitions : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var before = (await admin.DescribeTopicAsync(topic, run.Token)).Partitions.Count;
         if (total <= before)
-            throw new CliException(ExitCode.Conflict, $"Topic {topic} cannot grow to {DisplayFormat.Count(total, "partition")}.", $"It already has {before}.", "To reduce the partition count, create a new topic and copy the records: raftlog topic copy");
-        await run.ConfirmAndApplyAsync("TopicPartitionsChange", new Change(
-            $"permanently increase topic {topic} from {before} to {total} partitions, which changes the partition of new records for most keys",
-            $"Topic {topic} now has {total} partitions.",
-            new Row { { "name", topic }, { "before", before }, { "after", total } },
-            () => admin.CreatePartitionsAsync(topic, total, run.Token)));
+            throw new CliException(
+                ExitCode.Conflict,
+                $"Topic {topic} cannot grow to {DisplayFormat.Count(total, "partition")}.",
+                $"It already has {before}.",
+                "To reduce the partition count, create a new topic and copy the records: raftlog topic copy"
+            );
+        await run.ConfirmAndApplyAsync(
+            "TopicPartitionsChange",
+            new Change(
+                $"permanently increase topic {topic} from {before} to {total} partitions, which changes the partition of new records for most keys",
+                $"Topic {topic} now has {total} partitions.",
+                new Row
+                {
+                    { "name", topic },
+                    { "before", before },
+                    { "after", total },
+                },
+                () => admin.CreatePartitionsAsync(topic, total, run.Token)
+            )
+        );
     }
 }

@@ -11,7 +11,12 @@ internal sealed class UserAdd : Verb
     private readonly Option<string?> _passwordFile = UserCredentials.PasswordFile();
 
     public UserAdd()
-        : base("add", "Add a user, with one password for SCRAM-SHA-256 and SCRAM-SHA-512.", "raftlog user add alice", "echo \"$PASSWORD\" | raftlog user add alice")
+        : base(
+            "add",
+            "Add a user, with one password for SCRAM-SHA-256 and SCRAM-SHA-512.",
+            "raftlog user add alice",
+            "echo \"$PASSWORD\" | raftlog user add alice"
+        )
     {
         Add(_name);
         Add(_passwordFile);
@@ -21,12 +26,18 @@ internal sealed class UserAdd : Verb
     {
         var (admin, name) = ((await run.ConnectAsync()).Admin, run.Get(_name));
         if (await UserCredentials.FindAsync(admin, name, run.Token) is not null)
-            throw new CliException(ExitCode.Conflict, $"User {name} was not added.", "A user with this name already exists.", $"To change the password: raftlog user passwd {Phrases.ShellArgument(name)}");
+            throw new CliException(
+                ExitCode.Conflict,
+                $"User {name} was not added.",
+                "A user with this name already exists.",
+                $"To change the password: raftlog user passwd {Phrases.ShellArgument(name)}"
+            );
         var row = new Row { { "name", name }, { "mechanisms", UserCredentials.MechanismsOf(Mechanisms) } };
         await run.ApplyAsync("UserAdd", new Change($"add user {name}", $"Added user {name}.", row, async () =>
-        {
-            var password = await UserCredentials.ReadPasswordAsync(run, _passwordFile, name);
-            foreach (var mechanism in Mechanisms) await admin.SetUserPasswordAsync(name, password, mechanism, ct: run.Token);
-        }));
+            {
+                var password = await UserCredentials.ReadPasswordAsync(run, _passwordFile, name);
+                foreach (var mechanism in Mechanisms)
+                    await admin.SetUserPasswordAsync(name, password, mechanism, ct: run.Token);
+            }));
     }
 }

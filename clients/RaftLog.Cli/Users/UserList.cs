@@ -9,7 +9,15 @@ internal sealed class UserList : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var users = await (await run.ConnectAsync()).Admin.ListUsersAsync(run.Token).ToListAsync(run.Token);
-        var rows = users.Select(static user => new Row { { "name", user.Name }, { "mechanisms", UserCredentials.MechanismsOf(user.Iterations.Keys) } });
-        run.Output.List("UserList", rows, run.WithConnectionFlags("There are no users. To add one: raftlog user add NAME"));
+        var rows = users.Select(static user => new Row
+        {
+            { "name", user.Name },
+            { "mechanisms", UserCredentials.MechanismsOf(user.Iterations.Keys) },
+        });
+        run.Output.List(
+            "UserList",
+            rows,
+            run.WithConnectionFlags("There are no users. To add one: raftlog user add NAME")
+        );
     }
 }

@@ -3,8 +3,8 @@ using RaftLog.Client.Consuming;
 namespace RaftLog.Client.Hosting.ExactlyOnce;
 
 /// <summary>
-/// Buffers handler output until a transaction commits it. A record's output is due once all earlier records of its partition are processed, because
-/// committing an offset covers those records too. Thread-safe.
+/// Buffers handler output until a transaction commits it. A record's output is due once all earlier records of its
+/// partition are processed, because committing an offset covers those records too. Thread-safe.
 /// </summary>
 internal sealed class OutputBuffer
 {
@@ -18,24 +18,30 @@ internal sealed class OutputBuffer
 
     internal bool IsFull => Volatile.Read(ref _bytes) >= BytesMax;
 
-    internal static bool IsDue(OwnedPartition partition) => !partition.IsUnassigned && partition.FetchState.ProcessedOffset != partition.Committed;
+    internal static bool IsDue(OwnedPartition partition) =>
+        !partition.IsUnassigned && partition.FetchState.ProcessedOffset != partition.Committed;
 
-    /// <summary>Stores a record's output, replacing any earlier output. Call before marking the record as processed.</summary>
+    /// <summary>
+    /// Stores a record's output, replacing any earlier output. Call before marking the record as processed.
+    /// </summary>
     internal void Put(HandledRecord record)
     {
         lock (_gate)
         {
             Remove(record);
-            if (record.Output.Count == 0) return;
-            if (!_partitions.TryGetValue(record.Partition, out var records)) _partitions[record.Partition] = records = [];
+            if (record.Output.Count == 0)
+                return;
+            if (!_partitions.TryGetValue(record.Partition, out var records))
+                _partitions[record.Partition] = records = [];
             records.Add(record.Source.Offset, record);
             _bytes += record.Bytes;
         }
     }
 
     /// <summary>
-    /// Returns the output that is due, or null if there is none. The output stays buffered until <see cref="MarkCommitted"/>. Drops the output of partitions
-    /// that are no longer assigned, because their new owner reprocesses the records.
+    /// Returns the output that is due, or null if there is none. The output stays buffered until
+    /// <see cref="MarkCommitted"/>. Drops the output of partitions that are no longer assigned, because their new owner
+    /// reprocesses the records.
     /// </summary>
     internal CommitBatch? Next(IEnumerable<OwnedPartition> owned)
     {
@@ -44,22 +50,27 @@ internal sealed class OutputBuffer
         {
             foreach (var (partition, records) in _partitions)
             {
-                if (partition.IsUnassigned && _partitions.Remove(partition)) _bytes -= records.Values.Sum(static r => r.Bytes);
+                if (partition.IsUnassigned && _partitions.Remove(partition))
+                    _bytes -= records.Values.Sum(static r => r.Bytes);
             }
 
-            if (due.Length == 0) return null;
+            if (due.Length == 0)
+                return null;
             var batch = new CommitBatch([], []);
-            foreach (var partition in due) batch.Offsets.Add((partition, Take(partition, _batchBytes / due.Length, batch.Records)));
+            foreach (var partition in due)
+                batch.Offsets.Add((partition, Take(partition, _batchBytes / due.Length, batch.Records)));
             return batch;
         }
     }
 
     /// <summary>
-    /// Halves the round size after a failure. The round may have been too large for the transaction timeout, for example under a quota.
+    /// Halves the round size after a failure. The round may have been too large for the transaction timeout, for
+    /// example under a quota.
     /// </summary>
     internal void Shrink()
     {
-        lock (_gate) _batchBytes = Math.Max(_batchBytes / 2, 1);
+        lock (_gate)
+            _batchBytes = Math.Max(_batchBytes / 2, 1);
     }
 
     /// <summary>Removes a committed round's output and records its offsets.</summary>
@@ -68,8 +79,10 @@ internal sealed class OutputBuffer
         lock (_gate)
         {
             _batchBytes = Math.Min(_batchBytes * 2, BatchBytesMax);
-            foreach (var record in batch.Records) Remove(record);
-            foreach (var (partition, offset) in batch.Offsets) partition.Committed = offset;
+            foreach (var record in batch.Records)
+                Remove(record);
+            foreach (var (partition, offset) in batch.Offsets)
+                partition.Committed = offset;
         }
     }
 
@@ -77,11 +90,14 @@ internal sealed class OutputBuffer
     private long Take(OwnedPartition partition, long bytesLeft, List<HandledRecord> taken)
     {
         var processed = partition.FetchState.ProcessedOffset;
-        if (!_partitions.TryGetValue(partition, out var records)) return processed;
+        if (!_partitions.TryGetValue(partition, out var records))
+            return processed;
         foreach (var (offset, record) in records)
         {
-            if (offset >= processed) break;
-            if (bytesLeft < 0) return offset;
+            if (offset >= processed)
+                break;
+            if (bytesLeft < 0)
+                return offset;
             taken.Add(record);
             bytesLeft -= record.Bytes;
         }
@@ -91,6 +107,10 @@ internal sealed class OutputBuffer
 
     private void Remove(HandledRecord record)
     {
-        if (_partitions.TryGetValue(record.Partition, out var records) && records.Remove(record.Source.Offset, out var known)) _bytes -= known.Bytes;
+        if (
+            _partitions.TryGetValue(record.Partition, out var records)
+            && records.Remove(record.Source.Offset, out var known)
+        )
+            _bytes -= known.Bytes;
     }
 }

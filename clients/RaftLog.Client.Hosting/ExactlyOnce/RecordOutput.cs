@@ -25,12 +25,21 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
         record.Write(topic, key, keys, value, isTombstone: false, values);
         options = options with { Headers = record.Headers, Partitioner = formats.CreatePartitioner() };
 
-        // Capture now: by the time the record is written, the handler may have changed the headers and its span has ended.
-        if (options.Headers is { } headers) options = options with { Headers = [.. headers.Select(static h => new RecordHeader(h.Key, h.Value?.ToArray()))] };
-        if (ProducerTelemetry.IsTraced) options = ProducerTelemetry.WithTraceContext(options, span: null);
+        // Capture now: by the time the record is written, the handler may have changed the headers and its span has
+        // ended.
+        if (options.Headers is { } headers)
+            options = options with
+            {
+                Headers = [.. headers.Select(static h => new RecordHeader(h.Key, h.Value?.ToArray()))],
+            };
+        if (ProducerTelemetry.IsTraced)
+            options = ProducerTelemetry.WithTraceContext(options, span: null);
         lock (_gate)
         {
-            if (_isClosed) throw new InvalidOperationException("Output cannot be added after the handler has returned. Await every task that adds output.");
+            if (_isClosed)
+                throw new InvalidOperationException(
+                    "Output cannot be added after the handler has returned. Await every task that adds output."
+                );
             _records.Add(new OutputRecord(topic, record.Key.ToArray(), record.Value.ToArray(), options));
         }
     }
@@ -38,7 +47,8 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
     /// <summary>Stops accepting records and returns those collected.</summary>
     internal IReadOnlyList<OutputRecord> Close()
     {
-        lock (_gate) _isClosed = true;
+        lock (_gate)
+            _isClosed = true;
         return _records;
     }
 }

@@ -6,14 +6,18 @@ using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Feeds a batch handler. A failed batch is split by partition and then in halves, until a failing record is alone and can be retried. That runs in the
-/// background with the partition paused, so that the other partitions continue. A record is acknowledged only when it is done.
+/// Feeds a batch handler. A failed batch is split by partition and then in halves, until a failing record is alone and
+/// can be retried. That runs in the background with the partition paused, so that the other partitions continue. A
+/// record is acknowledged only when it is done.
 /// </summary>
 /// <param name="worker">Processes single records. Its consumer has <see cref="AckMode.Explicit"/>.</param>
 /// <param name="call">Calls the handler.</param>
 /// <param name="handlerLock">Held during each call of the handler, also by <paramref name="worker"/>.</param>
 internal sealed class BatchWorker<TKey, TValue>(
-    RecordWorker<TKey, TValue> worker, HandlerCall<IReadOnlyList<ConsumedRecord<TKey, TValue>>> call, SemaphoreSlim handlerLock)
+    RecordWorker<TKey, TValue> worker,
+    HandlerCall<IReadOnlyList<ConsumedRecord<TKey, TValue>>> call,
+    SemaphoreSlim handlerLock
+)
 {
     /// <summary>The latest recovery of each partition. These tasks do not fail.</summary>
     private readonly ConcurrentDictionary<TopicPartition, Task> _recoveries = new();
@@ -21,27 +25,45 @@ internal sealed class BatchWorker<TKey, TValue>(
 
     private Consumer<byte[], byte[]> Consumer => worker.Consumer;
 
-    /// <summary>Runs until cancelled or until an exception occurs. The next call resumes at the unacknowledged records.</summary>
+    /// <summary>
+    /// Runs until cancelled or until an exception occurs. The next call resumes at the unacknowledged records.
+    /// </summary>
     internal async Task RunAsync(BatchOptions options, CancellationToken stopping)
     {
         using var run = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         try
         {
-            await Consumer.RunBatchesAsync((batch, ct) => HandleAsync(batch, run, ct), options, run.Token).ConfigureAwait(false);
+            await Consumer
+                .RunBatchesAsync((batch, ct) => HandleAsync(batch, run, ct), options, run.Token)
+                .ConfigureAwait(false);
         }
         finally
         {
             await run.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(_recoveries.Values).ConfigureAwait(false);
-            if (Interlocked.Exchange(ref _recoveryFailure, null) is { } failure) ExceptionDispatchInfo.Throw(failure);
+            if (Interlocked.Exchange(ref _recoveryFailure, null) is { } failure)
+                ExceptionDispatchInfo.Throw(failure);
         }
     }
 
-    /// <summary>Waits until no record of these partitions is being processed. They are revoked or lost, so their recoveries begin no further attempt.</summary>
+    /// <summary>
+    /// Waits until no record of these partitions is being processed. They are revoked or lost, so their recoveries
+    /// begin no further attempt.
+    /// </summary>
     internal ValueTask WaitForRecoveriesAsync(PartitionsChange change) =>
-        new(Task.WhenAll(change.Partitions.Select(p => _recoveries.TryRemove(p, out var recovery) ? recovery : Task.CompletedTask)));
+        new(
+            Task.WhenAll(
+                change.Partitions.Select(p =>
+                    _recoveries.TryRemove(p, out var recovery) ? recovery : Task.CompletedTask
+                )
+            )
+        );
 
-    private async ValueTask HandleAsync(IReadOnlyList<RawRecord> batch, CancellationTokenSource run, CancellationToken stopping)
+    private async ValueTask HandleAsync(
+        IReadOnlyList<RawRecord> batch,
+        CancellationTokenSource run,
+        CancellationToken stopping
+    )
     {
         var endings = batch.DistinctBy(PartitionOf).Select(first => Consumer.EndTokenOf(first));
         using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource([stopping, .. endings]);
@@ -55,11 +77,20 @@ internal sealed class BatchWorker<TKey, TValue>(
         }
         else if (await TryAsync(batch, stopOrRevoke.Token).ConfigureAwait(false) is { } reason)
         {
-            HandlerLog.SplitsBatch(worker.Log, reason, worker.Status.Handler, batch.Count, PartitionOf(batch[0]), batch[0].Offset);
+            HandlerLog.SplitsBatch(
+                worker.Log,
+                reason,
+                worker.Status.Handler,
+                batch.Count,
+                PartitionOf(batch[0]),
+                batch[0].Offset
+            );
             foreach (var partition in batch.GroupBy(PartitionOf))
             {
                 RawRecord[] records = [.. partition];
-                Recover(records[0], run, ct => records.Length == batch.Count ? SplitAsync(records, ct) : ProcessAsync(records, ct));
+                Recover(records[0], run, ct =>
+                    records.Length == batch.Count ? SplitAsync(records, ct) : ProcessAsync(records, ct)
+                );
             }
         }
     }
@@ -131,8 +162,11 @@ internal sealed class BatchWorker<TKey, TValue>(
         try
         {
             var typed = new ConsumedRecord<TKey, TValue>[batch.Count];
-            for (var i = 0; i < typed.Length; i++) typed[i] = await worker.DeserializeAsync(batch[i]).ConfigureAwait(false);
-            await worker.Telemetry.ProcessBatchAsync(HandleInScopeAsync, typed, worker.ShutdownTimeout).ConfigureAwait(false);
+            for (var i = 0; i < typed.Length; i++)
+                typed[i] = await worker.DeserializeAsync(batch[i]).ConfigureAwait(false);
+            await worker
+                .Telemetry.ProcessBatchAsync(HandleInScopeAsync, typed, worker.ShutdownTimeout)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (worker.ShutdownTimeout.IsCancellationRequested)
         {
@@ -149,15 +183,21 @@ internal sealed class BatchWorker<TKey, TValue>(
             handlerLock.Release();
         }
 
-        foreach (var record in batch) Consumer.Acknowledge(record);
+        foreach (var record in batch)
+            Consumer.Acknowledge(record);
         return null;
     }
 
-    private async ValueTask HandleInScopeAsync(IReadOnlyList<ConsumedRecord<TKey, TValue>> records, CancellationToken ct)
+    private async ValueTask HandleInScopeAsync(
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        CancellationToken ct
+    )
     {
         var scope = worker.Scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
-            await worker.Pipeline.RunAsync(scope.ServiceProvider, call, records, records, attempt: 1, ct).ConfigureAwait(false);
+            await worker
+                .Pipeline.RunAsync(scope.ServiceProvider, call, records, records, attempt: 1, ct)
+                .ConfigureAwait(false);
     }
 
     private static TopicPartition PartitionOf(RawRecord record) => new(record.Topic, record.Partition);

@@ -11,7 +11,12 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// <param name="compressing">A producer with compression, for records that are otherwise too large.</param>
 /// <param name="topic">The dead-letter topic.</param>
 /// <param name="group">The handler's consumer group.</param>
-internal sealed class DeadLetters(Producer<byte[], byte[]> producer, Producer<byte[], byte[]> compressing, string topic, string group)
+internal sealed class DeadLetters(
+    Producer<byte[], byte[]> producer,
+    Producer<byte[], byte[]> compressing,
+    string topic,
+    string group
+)
 {
     /// <summary>A longer exception message could push the record over the topic's size limit.</summary>
     private const int MessageLengthMax = 1000;
@@ -19,17 +24,24 @@ internal sealed class DeadLetters(Producer<byte[], byte[]> producer, Producer<by
     internal string Topic => topic;
 
     /// <exception cref="RaftLogException">The write failed, or its outcome is unknown.</exception>
-    internal async Task WriteAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempts, CancellationToken ct)
+    internal async Task WriteAsync(
+        ConsumedRecord<byte[], byte[]> record,
+        Exception reason,
+        int attempts,
+        CancellationToken ct
+    )
     {
         var letter = Of(record, reason, attempts);
         try
         {
-            await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // the producer accepts null
+            // the producer accepts null
+            await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false);
         }
         catch (RaftLogException e) when (e.ErrorCode is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
         {
             // The original may have fitted its topic only because it was compressed.
-            await compressing.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // the producer accepts null
+            // the producer accepts null
+            await compressing.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false);
         }
     }
 

@@ -3,7 +3,9 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// <summary>The treatment of a record that has used up the attempts of its <see cref="RetryRule"/>.</summary>
 internal enum FinalAction
 {
-    /// <summary>Writes the record to the dead-letter topic. Without that topic, behaves like <see cref="KeepRetrying"/>.</summary>
+    /// <summary>
+    /// Writes the record to the dead-letter topic. Without that topic, behaves like <see cref="KeepRetrying"/>.
+    /// </summary>
     DeadLetter,
 
     /// <summary>Treats the record as processed.</summary>

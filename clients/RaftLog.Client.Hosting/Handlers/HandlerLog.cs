@@ -5,39 +5,126 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// <summary>Log messages of handlers. Event ids 200-299.</summary>
 internal static partial class HandlerLog
 {
-    [LoggerMessage(200, LogLevel.Warning, "{Handler}: {Partition} at offset {Offset} failed on attempt {Attempt}; retrying")]
-    internal static partial void TriesAgain(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, int attempt);
+    [LoggerMessage(
+        200,
+        LogLevel.Warning,
+        "{Handler}: {Partition} at offset {Offset} failed on attempt {Attempt}; retrying"
+    )]
+    internal static partial void TriesAgain(
+        ILogger logger,
+        Exception reason,
+        string handler,
+        TopicPartition partition,
+        long offset,
+        int attempt
+    );
 
-    [LoggerMessage(201, LogLevel.Error, "{Handler}: {Partition} at offset {Offset} failed on attempt {Attempt} and was written to dead-letter topic {DeadLetterTopic}")]
-    internal static partial void IsDeadLetter(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, int attempt, string deadLetterTopic);
+    [LoggerMessage(
+        201,
+        LogLevel.Error,
+        "{Handler}: {Partition} at offset {Offset} failed on attempt {Attempt} and was written to dead-letter topic {DeadLetterTopic}"
+    )]
+    internal static partial void IsDeadLetter(
+        ILogger logger,
+        Exception reason,
+        string handler,
+        TopicPartition partition,
+        long offset,
+        int attempt,
+        string deadLetterTopic
+    );
 
-    [LoggerMessage(202, LogLevel.Error, "{Handler}: {Partition} at offset {Offset} cannot be written to dead-letter topic {DeadLetterTopic}; retrying until it succeeds. Later records are blocked")]
-    internal static partial void CannotBury(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, string deadLetterTopic);
+    [LoggerMessage(
+        202,
+        LogLevel.Error,
+        "{Handler}: {Partition} at offset {Offset} cannot be written to dead-letter topic {DeadLetterTopic}; retrying until it succeeds. Later records are blocked"
+    )]
+    internal static partial void CannotBury(
+        ILogger logger,
+        Exception reason,
+        string handler,
+        TopicPartition partition,
+        long offset,
+        string deadLetterTopic
+    );
 
     [LoggerMessage(203, LogLevel.Error, "{Handler}: consuming failed; retrying")]
     internal static partial void CannotRead(ILogger logger, Exception reason, string handler);
 
-    [LoggerMessage(204, LogLevel.Warning, "{Handler}: shutdown timeout expired while records were being processed. They will be redelivered")]
+    [LoggerMessage(
+        204,
+        LogLevel.Warning,
+        "{Handler}: shutdown timeout expired while records were being processed. They will be redelivered"
+    )]
     internal static partial void OutOfTime(ILogger logger, string handler);
 
-    [LoggerMessage(205, LogLevel.Warning, "{Handler}: topic {Topic} does not exist. It will be consumed once it is created")]
+    [LoggerMessage(
+        205,
+        LogLevel.Warning,
+        "{Handler}: topic {Topic} does not exist. It will be consumed once it is created"
+    )]
     internal static partial void NoTopic(ILogger logger, string handler, string topic);
 
-    [LoggerMessage(206, LogLevel.Warning, "{Handler}: dead-letter topic {Topic} does not exist. Unless a broker creates it, a failing record will block later records")]
+    [LoggerMessage(
+        206,
+        LogLevel.Warning,
+        "{Handler}: dead-letter topic {Topic} does not exist. Unless a broker creates it, a failing record will block later records"
+    )]
     internal static partial void NoDeadLetterTopic(ILogger logger, string handler, string topic);
 
-    [LoggerMessage(207, LogLevel.Warning, "{Handler}: transaction failed; retrying the uncommitted output in a new transaction")]
+    [LoggerMessage(
+        207,
+        LogLevel.Warning,
+        "{Handler}: transaction failed; retrying the uncommitted output in a new transaction"
+    )]
     internal static partial void CommitsAgain(ILogger logger, Exception reason, string handler);
 
-    [LoggerMessage(208, LogLevel.Error, "{Handler}: {Partition} at offset {Offset} failed and will be written to dead-letter topic {DeadLetterTopic} in the transaction that commits its offset")]
-    internal static partial void BecomesDeadLetter(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, string deadLetterTopic);
+    [LoggerMessage(
+        208,
+        LogLevel.Error,
+        "{Handler}: {Partition} at offset {Offset} failed and will be written to dead-letter topic {DeadLetterTopic} in the transaction that commits its offset"
+    )]
+    internal static partial void BecomesDeadLetter(
+        ILogger logger,
+        Exception reason,
+        string handler,
+        TopicPartition partition,
+        long offset,
+        string deadLetterTopic
+    );
 
-    [LoggerMessage(209, LogLevel.Warning, "{Handler}: skipped {Partition} at offset {Offset} after attempt {Attempt}, as a retry rule specifies")]
-    internal static partial void Skipped(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, int attempt);
+    [LoggerMessage(
+        209,
+        LogLevel.Warning,
+        "{Handler}: skipped {Partition} at offset {Offset} after attempt {Attempt}, as a retry rule specifies"
+    )]
+    internal static partial void Skipped(
+        ILogger logger,
+        Exception reason,
+        string handler,
+        TopicPartition partition,
+        long offset,
+        int attempt
+    );
 
-    [LoggerMessage(210, LogLevel.Error, "{Handler}: the predicate of RetryRules[{Index}] threw an exception. The rule is treated as not matching")]
+    [LoggerMessage(
+        210,
+        LogLevel.Error,
+        "{Handler}: the predicate of RetryRules[{Index}] threw an exception. The rule is treated as not matching"
+    )]
     internal static partial void PredicateFailed(ILogger logger, Exception reason, string handler, int index);
 
-    [LoggerMessage(211, LogLevel.Warning, "{Handler}: batch of {Count} records failed, starting with {Partition} at offset {Offset}. Splitting it")]
-    internal static partial void SplitsBatch(ILogger logger, Exception reason, string handler, int count, TopicPartition partition, long offset);
+    [LoggerMessage(
+        211,
+        LogLevel.Warning,
+        "{Handler}: batch of {Count} records failed, starting with {Partition} at offset {Offset}. Splitting it"
+    )]
+    internal static partial void SplitsBatch(
+        ILogger logger,
+        Exception reason,
+        string handler,
+        int count,
+        TopicPartition partition,
+        long offset
+    );
 }

@@ -14,14 +14,29 @@ internal sealed class HandlerPipeline(Type handler, string group, Type[] middlew
     /// <exception cref="InvalidOperationException">A middleware needs a service that is missing.</exception>
     internal void Check(IServiceProvider scope)
     {
-        foreach (var type in middleware) scope.GetRequiredService(type);
+        foreach (var type in middleware)
+            scope.GetRequiredService(type);
     }
 
-    /// <returns>The output of the last handler call; empty if that call failed or the middleware never called the handler.</returns>
+    /// <returns>
+    /// The output of the last handler call; empty if that call failed or the middleware never called the handler.
+    /// </returns>
     internal async ValueTask<IReadOnlyList<OutputRecord>> RunAsync<TInput, TKey, TValue>(
-        IServiceProvider scope, HandlerCall<TInput> call, TInput input, IReadOnlyList<ConsumedRecord<TKey, TValue>> records, int attempt, CancellationToken ct)
+        IServiceProvider scope,
+        HandlerCall<TInput> call,
+        TInput input,
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        int attempt,
+        CancellationToken ct
+    )
     {
-        var context = new HandlerContext<TKey, TValue> { Records = records, HandlerType = handler, GroupId = group, Attempt = attempt };
+        var context = new HandlerContext<TKey, TValue>
+        {
+            Records = records,
+            HandlerType = handler,
+            GroupId = group,
+            Attempt = attempt,
+        };
         IReadOnlyList<OutputRecord> output = [];
         await InvokeAsync(0, ct).ConfigureAwait(false);
         return output;

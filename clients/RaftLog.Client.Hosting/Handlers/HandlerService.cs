@@ -8,12 +8,26 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>Consumes for a handler while the application runs. At shutdown, stops dispatching records and waits for those in progress.</summary>
-internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
-    RaftLogClient client, HandlerOptions<TKey, TValue> options, HandlerStatus status, IServiceScopeFactory scopes, ILogger log) : IHostedLifecycleService, IDisposable
+/// <summary>
+/// Consumes for a handler while the application runs. At shutdown, stops dispatching records and waits for those in
+/// progress.
+/// </summary>
+internal sealed class HandlerService<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+    TKey,
+    TValue
+>(
+    RaftLogClient client,
+    HandlerOptions<TKey, TValue> options,
+    HandlerStatus status,
+    IServiceScopeFactory scopes,
+    ILogger log
+) : IHostedLifecycleService, IDisposable
     where THandler : class
 {
-    /// <summary>The grace period after the shutdown timeout, for handlers to observe cancellation and offsets to be committed.</summary>
+    /// <summary>
+    /// The grace period after the shutdown timeout, for handlers to observe cancellation and offsets to be committed.
+    /// </summary>
     private static readonly TimeSpan FinalCleanupTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan DeliveryTimeMax = TimeSpan.FromSeconds(30);
 
@@ -38,7 +52,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
 
     private TimeProvider Time => client.Options.TimeProvider;
 
-    /// <summary>Creates all components up front, so that an invalid option or a missing service fails startup.</summary>
+    /// <summary>
+    /// Creates all components up front, so that an invalid option or a missing service fails startup.
+    /// </summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         try
@@ -46,26 +62,43 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             options.Check();
             Batching?.Options.Check();
             if (Batching is not null && options.Processing != new ProcessingOptions())
-                throw new ArgumentException("Processing does not apply to a batch handler, which gets one batch at a time. Remove the setting.");
+                throw new ArgumentException(
+                    "Processing does not apply to a batch handler, which gets one batch at a time. Remove the setting."
+                );
             status.StuckAfter = options.StuckAfter;
             var shutdownTimeout = _shutdownTimeout.Token;
-            _consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]>
-            {
-                GroupId = options.GroupId,
-                Topics = options.Topics,
-                StartAt = options.StartAt,
-                Isolation = options.Isolation,
-                AckMode = Transactions is not null ? AckMode.Manual : Batching is not null ? AckMode.Explicit : AckMode.OnNext,
-                OnPartitionsRevoked = (change, _) => _committer?.DrainAsync(change, shutdownTimeout) ?? _batchWorker?.WaitForRecoveriesAsync(change) ?? ValueTask.CompletedTask,
-                OnPartitionsLost = (change, _) => _batchWorker?.WaitForRecoveriesAsync(change) ?? ValueTask.CompletedTask,
-                ProcessingTimeMax = options.HandoverTimeMax,
-                SessionTimeout = options.SessionTimeout,
-                AlterGroup = static group => group with { IsHosted = true },
-            });
+            _consumer = client.CreateConsumer(
+                new ConsumerOptions<byte[], byte[]>
+                {
+                    GroupId = options.GroupId,
+                    Topics = options.Topics,
+                    StartAt = options.StartAt,
+                    Isolation = options.Isolation,
+                    AckMode =
+                        Transactions is not null ? AckMode.Manual
+                        : Batching is not null ? AckMode.Explicit
+                        : AckMode.OnNext,
+                    OnPartitionsRevoked = (change, _) =>
+                        _committer?.DrainAsync(change, shutdownTimeout)
+                        ?? _batchWorker?.WaitForRecoveriesAsync(change)
+                        ?? ValueTask.CompletedTask,
+                    OnPartitionsLost = (change, _) =>
+                        _batchWorker?.WaitForRecoveriesAsync(change) ?? ValueTask.CompletedTask,
+                    ProcessingTimeMax = options.HandoverTimeMax,
+                    SessionTimeout = options.SessionTimeout,
+                    AlterGroup = static group => group with { IsHosted = true },
+                }
+            );
             var deadLetters = options.DeadLetterTopic is { } topic
-                ? new DeadLetters(CreateProducer(CompressionCodec.None), CreateProducer(CompressionCodec.Zstd), topic, options.GroupId)
+                ? new DeadLetters(
+                    CreateProducer(CompressionCodec.None),
+                    CreateProducer(CompressionCodec.Zstd),
+                    topic,
+                    options.GroupId
+                )
                 : null;
-            if (Transactions is not null) _committer = CreateCommitter(Transactions, _consumer, deadLetters);
+            if (Transactions is not null)
+                _committer = CreateCommitter(Transactions, _consumer, deadLetters);
             _worker = new RecordWorker<TKey, TValue>
             {
                 Consumer = _consumer,
@@ -84,14 +117,19 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 HandlerLock = Batching is null ? null : _batchLock,
                 ShutdownTimeout = shutdownTimeout,
             };
-            if (Batching is not null) _batchWorker = new BatchWorker<TKey, TValue>(_worker, Batching.Call, _batchLock);
+            if (Batching is not null)
+                _batchWorker = new BatchWorker<TKey, TValue>(_worker, Batching.Call, _batchLock);
         }
         catch (ArgumentException e)
         {
-            var call = Transactions is not null ? nameof(RaftLogBuilder.AddExactlyOnceHandler)
+            var call =
+                Transactions is not null ? nameof(RaftLogBuilder.AddExactlyOnceHandler)
                 : Batching is not null ? nameof(RaftLogBuilder.AddBatchHandler)
                 : nameof(RaftLogBuilder.AddHandler);
-            throw new InvalidOperationException($"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {ExceptionMessages.Of(e)}", e);
+            throw new InvalidOperationException(
+                $"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {ExceptionMessages.Of(e)}",
+                e
+            );
         }
 
         // Resolve the handler now. Otherwise a missing service would fail and dead-letter every record.
@@ -102,7 +140,8 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             {
                 scope.ServiceProvider.GetRequiredService<THandler>();
             }
-            catch (InvalidOperationException e) when (MissingProducer.Of(typeof(THandler), scope.ServiceProvider) is { } advice)
+            catch (InvalidOperationException e)
+                when (MissingProducer.Of(typeof(THandler), scope.ServiceProvider) is { } advice)
             {
                 throw new InvalidOperationException(advice, e);
             }
@@ -120,21 +159,32 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         return Task.CompletedTask;
     }
 
-    /// <summary>Stops consuming. All handlers stop together, so they drain in parallel within the shutdown timeout.</summary>
+    /// <summary>
+    /// Stops consuming. All handlers stop together, so they drain in parallel within the shutdown timeout.
+    /// </summary>
     public Task StoppingAsync(CancellationToken cancellationToken) => _stopping.CancelAsync();
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (_running is not { } running) return;
+        if (_running is not { } running)
+            return;
         await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (running.IsCompleted) return;
+        if (running.IsCompleted)
+            return;
         await _shutdownTimeout.CancelAsync().ConfigureAwait(false);
-        await running.WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (running.IsCompleted) return;
+        await running
+            .WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (running.IsCompleted)
+            return;
 
         // The handler ignores its cancellation token. Leave the group anyway to release the partitions.
         HandlerLog.OutOfTime(log, status.Handler);
-        await _consumer!.LeaveAsync().WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // started
+        // started
+        await _consumer!
+            .LeaveAsync()
+            .WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -154,7 +204,11 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     {
         // StartingAsync has set both fields.
         var (consumer, worker, stopping) = (_consumer!, _worker!, _stopping.Token);
-        var topicMonitor = new MissingTopicMonitor(client, status, log).RunAsync(options.Topics, options.DeadLetterTopic, stopping);
+        var topicMonitor = new MissingTopicMonitor(client, status, log).RunAsync(
+            options.Topics,
+            options.DeadLetterTopic,
+            stopping
+        );
         using var left = CancellationTokenSource.CreateLinkedTokenSource(worker.ShutdownTimeout);
         var committing = _committer?.RunAsync(left.Token) ?? Task.CompletedTask;
         await using (consumer.ConfigureAwait(false))
@@ -163,15 +217,19 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             {
                 try
                 {
-                    if (Batching is null) await consumer.RunAsync(worker.HandleAsync, options.Processing, stopping).ConfigureAwait(false);
-                    else await _batchWorker!.RunAsync(Batching.Options, stopping).ConfigureAwait(false); // created with the worker
+                    if (Batching is null)
+                        await consumer.RunAsync(worker.HandleAsync, options.Processing, stopping).ConfigureAwait(false);
+                    // created with the worker
+                    else
+                        await _batchWorker!.RunAsync(Batching.Options, stopping).ConfigureAwait(false);
                 }
                 catch (Exception e) when (!stopping.IsCancellationRequested)
                 {
                     // Error boundary: the client has exhausted its retries, and only this loop can restart consumption.
                     status.SetConsumeFailure(e.Message);
                     HandlerLog.CannotRead(log, e, status.Handler);
-                    await Task.Delay(client.Options.RetryBackoffMax, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await Task.Delay(client.Options.RetryBackoffMax, Time, stopping)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
                 catch (Exception)
                 {
@@ -185,7 +243,11 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         await topicMonitor.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private OutputCommitter CreateCommitter(ExactlyOnceOptions transactions, Consumer<byte[], byte[]> consumer, DeadLetters? deadLetters)
+    private OutputCommitter CreateCommitter(
+        ExactlyOnceOptions transactions,
+        Consumer<byte[], byte[]> consumer,
+        DeadLetters? deadLetters
+    )
     {
         var producer = new ProducerOptions<byte[], byte[]>
         {
@@ -195,16 +257,28 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             DeliveryTimeout = DeliveryTimeMax,
             DisposeTimeout = FinalCleanupTimeout,
         };
-        var committer = new OutputCommitter(client, consumer.Flow, producer, status, log) { DeadLetters = deadLetters, BackoffMax = options.RetryBackoffMax };
+        var committer = new OutputCommitter(client, consumer.Flow, producer, status, log)
+        {
+            DeadLetters = deadLetters,
+            BackoffMax = options.RetryBackoffMax,
+        };
         consumer.OnFinished = committer.Wake;
         consumer.IsBackpressured = () => committer.IsFull;
         return committer;
     }
 
     /// <summary>
-    /// Creates a dead-letter producer. Its timeouts are short so that failures are reported early. This is safe because the write is retried until it
-    /// succeeds, even after a restart.
+    /// Creates a dead-letter producer. Its timeouts are short so that failures are reported early. This is safe because
+    /// the write is retried until it succeeds, even after a restart.
     /// </summary>
-    private Producer<byte[], byte[]> CreateProducer(CompressionCodec compression) => client.CreateProducer(
-        new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, Compression = compression, DeliveryTimeout = DeliveryTimeMax, DisposeTimeout = FinalCleanupTimeout });
+    private Producer<byte[], byte[]> CreateProducer(CompressionCodec compression) =>
+        client.CreateProducer(
+            new ProducerOptions<byte[], byte[]>
+            {
+                Linger = TimeSpan.Zero,
+                Compression = compression,
+                DeliveryTimeout = DeliveryTimeMax,
+                DisposeTimeout = FinalCleanupTimeout,
+            }
+        );
 }

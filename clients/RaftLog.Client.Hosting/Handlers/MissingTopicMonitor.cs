@@ -19,7 +19,9 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
     internal Task RunAsync(IEnumerable<string> topics, string? deadLetterTopic, CancellationToken ct)
     {
         var searches = topics.Distinct(StringComparer.Ordinal).Select(t => WatchAsync(t, ct));
-        return Task.WhenAll(deadLetterTopic is null ? searches : searches.Append(FindDeadLettersAsync(deadLetterTopic, ct)));
+        return Task.WhenAll(
+            deadLetterTopic is null ? searches : searches.Append(FindDeadLettersAsync(deadLetterTopic, ct))
+        );
     }
 
     private async Task WatchAsync(string topic, CancellationToken ct)
@@ -33,7 +35,8 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
 
     private async Task FindAsync(string topic, CancellationToken ct)
     {
-        if (await ExistsAfterPropagationAsync(topic, ct).ConfigureAwait(false)) return;
+        if (await ExistsAfterPropagationAsync(topic, ct).ConfigureAwait(false))
+            return;
         HandlerLog.NoTopic(log, status.Handler, topic);
         status.SetTopicMissing(topic);
         var backoff = new Backoff(client.Options.RetryBackoff, BackoffMax);
@@ -44,10 +47,14 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
 
     private async Task FindDeadLettersAsync(string topic, CancellationToken ct)
     {
-        if (!await ExistsAfterPropagationAsync(topic, ct).ConfigureAwait(false)) HandlerLog.NoDeadLetterTopic(log, status.Handler, topic);
+        if (!await ExistsAfterPropagationAsync(topic, ct).ConfigureAwait(false))
+            HandlerLog.NoDeadLetterTopic(log, status.Handler, topic);
     }
 
-    /// <summary>Returns false if brokers keep reporting the topic as unknown. A new topic may not have propagated to all brokers yet.</summary>
+    /// <summary>
+    /// Returns false if brokers keep reporting the topic as unknown. A new topic may not have propagated to all brokers
+    /// yet.
+    /// </summary>
     private async Task<bool> ExistsAfterPropagationAsync(string topic, CancellationToken ct)
     {
         var backoff = new Backoff(client.Options.RetryBackoff, client.Options.RetryBackoffMax);
@@ -60,7 +67,8 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
                     return true;
                 case true:
                     missingSince ??= Time.GetTimestamp();
-                    if (Time.GetElapsedTime(missingSince.Value) > client.Calls.ProbeTimeout) return false;
+                    if (Time.GetElapsedTime(missingSince.Value) > client.Calls.ProbeTimeout)
+                        return false;
                     break;
             }
 
@@ -73,7 +81,8 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
     {
         try
         {
-            return (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Code == ErrorCode.UnknownTopicOrPartition;
+            return (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Code
+                == ErrorCode.UnknownTopicOrPartition;
         }
         catch (CallFailedException)
         {

@@ -8,15 +8,24 @@ using RaftLog.Protocol;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Commits a handler's output and offsets in consecutive transactions. Each transaction contains the output that became due during the previous one.
-/// An aborted transaction is retried from the <see cref="OutputBuffer"/> without calling the handler again. Thread-safe.
+/// Commits a handler's output and offsets in consecutive transactions. Each transaction contains the output that became
+/// due during the previous one. An aborted transaction is retried from the <see cref="OutputBuffer"/> without calling
+/// the handler again. Thread-safe.
 /// </summary>
-internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, ProducerOptions<byte[], byte[]> options, HandlerStatus status, ILogger log)
+internal sealed class OutputCommitter(
+    RaftLogClient client,
+    ConsumerFlow flow,
+    ProducerOptions<byte[], byte[]> options,
+    HandlerStatus status,
+    ILogger log
+)
 {
     /// <summary>A rebalance or leader election alone does not explain this many consecutive failures.</summary>
     private const int FailuresMax = 5;
 
-    /// <summary>The idle poll interval. Offsets also advance without a record: at startup, and past transaction markers.</summary>
+    /// <summary>
+    /// The idle poll interval. Offsets also advance without a record: at startup, and past transaction markers.
+    /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeMax = TimeSpan.FromSeconds(10);
 
@@ -35,13 +44,20 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
 
     internal bool IsFull => _backlog.IsFull;
 
-    /// <summary>True while handlers must wait. False if nothing is due, so that the record that blocks all output can be processed.</summary>
+    /// <summary>
+    /// True while handlers must wait. False if nothing is due, so that the record that blocks all output can be
+    /// processed.
+    /// </summary>
     internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(OutputBuffer.IsDue);
 
     private TimeProvider Time => client.Options.TimeProvider;
 
     /// <inheritdoc cref="OutputBuffer.Put"/>
-    internal void Put(in ConsumedRecord<byte[], byte[]> record, IReadOnlyList<OutputRecord> output, bool isDeadLetter = false)
+    internal void Put(
+        in ConsumedRecord<byte[], byte[]> record,
+        IReadOnlyList<OutputRecord> output,
+        bool isDeadLetter = false
+    )
     {
         if (flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition))
             _backlog.Put(new HandledRecord(partition, record, output, isDeadLetter));
@@ -52,12 +68,18 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
 
     internal Task CatchUpAsync(CancellationToken ct) => WaitWhileAsync(() => IsBehind, ct);
 
-    /// <summary>Waits, with a timeout, until the partitions' processed records are committed. The next owner reprocesses the rest.</summary>
+    /// <summary>
+    /// Waits, with a timeout, until the partitions' processed records are committed. The next owner reprocesses the
+    /// rest.
+    /// </summary>
     internal async ValueTask DrainAsync(PartitionsChange change, CancellationToken ct)
     {
         using var limit = new CancellationTokenSource(client.Options.WithinCall(DrainTimeMax), Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
-        await WaitWhileAsync(() => _failures < FailuresMax && change.Partitions.Any(p => OutputBuffer.IsDue(flow.Owned[p])), either.Token)
+        await WaitWhileAsync(
+                () => _failures < FailuresMax && change.Partitions.Any(p => OutputBuffer.IsDue(flow.Owned[p])),
+                either.Token
+            )
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -74,14 +96,17 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
                 (_failures, backoff) = (0, null);
                 status.SetCommitFailure(null);
                 _progress.Set();
-                if (isIdle) await AsyncSignal.WaitAsync(due, PollInterval, Time).ConfigureAwait(false);
+                if (isIdle)
+                    await AsyncSignal.WaitAsync(due, PollInterval, Time).ConfigureAwait(false);
             }
             catch (Exception e)
             {
                 // Error boundary: only this loop can retry.
-                if (ct.IsCancellationRequested) break;
+                if (ct.IsCancellationRequested)
+                    break;
                 _backlog.Shrink();
-                if (++_failures >= FailuresMax) status.SetCommitFailure(e.Message);
+                if (++_failures >= FailuresMax)
+                    status.SetCommitFailure(e.Message);
                 HandlerLog.CommitsAgain(log, e, status.Handler);
                 _progress.Set();
                 backoff ??= new Backoff(client.Options.RetryBackoff, BackoffMax);
@@ -92,9 +117,15 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         await _producer.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Returns true if the record itself is invalid, so that retrying in another transaction cannot succeed.</summary>
+    /// <summary>
+    /// Returns true if the record itself is invalid, so that retrying in another transaction cannot succeed.
+    /// </summary>
     private static bool IsRejection(Exception e) =>
-        e is ArgumentException || (e is RaftLogException { ErrorCode: var code } && (ProduceErrorClassifier.IsRecordError(code) || code == ErrorCode.InvalidTopicException));
+        e is ArgumentException
+        || (
+            e is RaftLogException { ErrorCode: var code }
+            && (ProduceErrorClassifier.IsRecordError(code) || code == ErrorCode.InvalidTopicException)
+        );
 
     private async Task WaitWhileAsync(Func<bool> condition, CancellationToken ct)
     {
@@ -109,10 +140,12 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     private async Task<bool> TryCommitAsync(CancellationToken ct)
     {
         await ResolveOutcomeAsync(ct).ConfigureAwait(false);
-        if (_backlog.Next(flow.Owned.Values) is not { } batch) return false;
+        if (_backlog.Next(flow.Owned.Values) is not { } batch)
+            return false;
         var transaction = await BeginAsync(ct).ConfigureAwait(false);
         _unresolved = (batch, transaction);
-        await using (transaction.ConfigureAwait(false)) await WriteAsync(batch, transaction, ct).ConfigureAwait(false);
+        await using (transaction.ConfigureAwait(false))
+            await WriteAsync(batch, transaction, ct).ConfigureAwait(false);
         await ResolveOutcomeAsync(ct).ConfigureAwait(false);
         return true;
     }
@@ -125,14 +158,18 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         }
         catch (RaftLogException e) when (e.IsFatal)
         {
-            // The transactional id is unique, so the cause is a transaction timeout. Instances are fenced by the group (KIP-447).
+            // The transactional id is unique, so the cause is a transaction timeout. Instances are fenced by the group
+            // (KIP-447).
             await _producer.DisposeAsync().ConfigureAwait(false);
             _producer = client.CreateProducer(options);
             return await _producer.BeginTransactionAsync(ct).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Commits a round. If a record's output is rejected, aborts and queues the record's dead letter for the next round.</summary>
+    /// <summary>
+    /// Commits a round. If a record's output is rejected, aborts and queues the record's dead letter for the next
+    /// round.
+    /// </summary>
     private async Task WriteAsync(CommitBatch batch, Transaction<byte[], byte[]> transaction, CancellationToken ct)
     {
         var deliveries = new List<(HandledRecord Record, Delivery Delivery)>(batch.Records.Count);
@@ -143,7 +180,9 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             {
                 current = record;
                 foreach (var (topic, key, value, extras) in record.Output) // the producer writes null as null
-                    deliveries.Add((record, await transaction.EnqueueAsync(topic, key!, value!, extras, ct).ConfigureAwait(false)));
+                    deliveries.Add(
+                        (record, await transaction.EnqueueAsync(topic, key!, value!, extras, ct).ConfigureAwait(false))
+                    );
             }
 
             current = null;
@@ -154,7 +193,8 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         {
             await transaction.DisposeAsync().ConfigureAwait(false);
             var (record, reason) = await FindRejectedAsync(deliveries, ct).ConfigureAwait(false) ?? (current, e);
-            if (record is null) throw;
+            if (record is null)
+                throw;
             DeadLetter(record, reason);
 
             // Each attempt finds one rejected record. With full rounds, many of them would delay every commit.
@@ -162,7 +202,10 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         }
     }
 
-    private static async Task<(HandledRecord?, Exception)?> FindRejectedAsync(List<(HandledRecord Record, Delivery Delivery)> deliveries, CancellationToken ct)
+    private static async Task<(HandledRecord?, Exception)?> FindRejectedAsync(
+        List<(HandledRecord Record, Delivery Delivery)> deliveries,
+        CancellationToken ct
+    )
     {
         foreach (var (record, delivery) in deliveries)
         {
@@ -172,7 +215,8 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             }
             catch (RaftLogException e)
             {
-                if (IsRejection(e)) return (record, e);
+                if (IsRejection(e))
+                    return (record, e);
             }
         }
 
@@ -183,27 +227,45 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     {
         var (partition, offset) = (record.Partition.Id.Name, record.Source.Offset);
         if (record.IsDeadLetter || DeadLetters is null)
-            throw new InvalidOperationException($"{partition} is stalled at offset {offset}, whose {(record.IsDeadLetter ? "dead letter" : "output")} was rejected: {reason.Message}", reason);
-        _backlog.Put(new HandledRecord(record.Partition, record.Source, [DeadLetters.Of(record.Source, reason, attempts: 1)], IsDeadLetter: true));
+            throw new InvalidOperationException(
+                $"{partition} is stalled at offset {offset}, whose {(record.IsDeadLetter ? "dead letter" : "output")} was rejected: {reason.Message}",
+                reason
+            );
+        _backlog.Put(
+            new HandledRecord(
+                record.Partition,
+                record.Source,
+                [DeadLetters.Of(record.Source, reason, attempts: 1)],
+                IsDeadLetter: true
+            )
+        );
         HandlerLog.BecomesDeadLetter(log, reason, status.Handler, partition, offset, DeadLetters.Topic);
     }
 
     /// <summary>Resolves the outcome of the last round. Nothing is written until the outcome is known.</summary>
     private async Task ResolveOutcomeAsync(CancellationToken ct)
     {
-        if (_unresolved is not var (batch, transaction)) return;
+        if (_unresolved is not var (batch, transaction))
+            return;
 
         // The producer is still retrying the commit. Awaiting it again surfaces the reason that it gets no response.
-        if (transaction.Outcome == TransactionOutcome.Unknown && !transaction.Work.Ended.IsCompleted) await transaction.CommitAsync(ct).ConfigureAwait(false);
+        if (transaction.Outcome == TransactionOutcome.Unknown && !transaction.Work.Ended.IsCompleted)
+            await transaction.CommitAsync(ct).ConfigureAwait(false);
         var isCommitted = transaction.Outcome == TransactionOutcome.Committed;
         if (transaction.Outcome == TransactionOutcome.Unknown)
         {
-            // Infer the outcome from the committed offsets of partitions that are still assigned. The other partitions no longer matter.
-            var stored = await flow.Offsets.FetchAsync([.. batch.Offsets.Select(static o => o.Partition.Id)], ct).ConfigureAwait(false);
-            isCommitted = batch.Offsets.TrueForAll(o => o.Partition.IsUnassigned || stored.GetValueOrDefault(o.Partition.Id.Name, -1) == o.Offset);
+            // Infer the outcome from the committed offsets of partitions that are still assigned. The other partitions
+            // no longer matter.
+            var stored = await flow
+                .Offsets.FetchAsync([.. batch.Offsets.Select(static o => o.Partition.Id)], ct)
+                .ConfigureAwait(false);
+            isCommitted = batch.Offsets.TrueForAll(o =>
+                o.Partition.IsUnassigned || stored.GetValueOrDefault(o.Partition.Id.Name, -1) == o.Offset
+            );
         }
 
-        if (isCommitted) _backlog.MarkCommitted(batch);
+        if (isCommitted)
+            _backlog.MarkCommitted(batch);
         _unresolved = null;
     }
 }

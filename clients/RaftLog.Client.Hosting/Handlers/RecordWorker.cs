@@ -8,8 +8,8 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Runs a handler on one record until it succeeds, the record is dead-lettered, or a <see cref="RetryRule"/> skips it. Only then does the record
-/// count as processed.
+/// Runs a handler on one record until it succeeds, the record is dead-lettered, or a <see cref="RetryRule"/> skips it.
+/// Only then does the record count as processed.
 /// </summary>
 internal sealed class RecordWorker<TKey, TValue>
 {
@@ -43,20 +43,27 @@ internal sealed class RecordWorker<TKey, TValue>
 
     internal required ILogger Log { get; init; }
 
-    /// <summary>Held during each attempt of a batch handler, which gets one call at a time; null for other handlers.</summary>
+    /// <summary>
+    /// Held during each attempt of a batch handler, which gets one call at a time; null for other handlers.
+    /// </summary>
     internal required SemaphoreSlim? HandlerLock { get; init; }
 
     /// <summary>Cancelled when the application's shutdown timeout expires.</summary>
     internal required CancellationToken ShutdownTimeout { get; init; }
 
     /// <param name="record">The record.</param>
-    /// <param name="stopping">Cancelled when consumption stops, for example at shutdown. Prevents further attempts.</param>
+    /// <param name="stopping">
+    /// Cancelled when consumption stops, for example at shutdown. Prevents further attempts.
+    /// </param>
     /// <exception cref="OperationCanceledException">The record was not processed.</exception>
     internal async ValueTask HandleAsync(ConsumedRecord<byte[], byte[]> record, CancellationToken stopping)
     {
         if (Committer is { IsBehind: true })
         {
-            using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndTokenOf(record));
+            using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource(
+                stopping,
+                Consumer.EndTokenOf(record)
+            );
             await Committer.CatchUpAsync(stopOrRevoke.Token).ConfigureAwait(false);
         }
 
@@ -66,7 +73,11 @@ internal sealed class RecordWorker<TKey, TValue>
     }
 
     /// <summary>Continues after a failed first attempt, until the record is done.</summary>
-    internal async Task RetryAsync(ConsumedRecord<byte[], byte[]> record, HandlerFailure failure, CancellationToken stopping)
+    internal async Task RetryAsync(
+        ConsumedRecord<byte[], byte[]> record,
+        HandlerFailure failure,
+        CancellationToken stopping
+    )
     {
         using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndTokenOf(record));
         var partition = new TopicPartition(record.Topic, record.Partition);
@@ -78,30 +89,41 @@ internal sealed class RecordWorker<TKey, TValue>
             for (var attempt = 1; ; attempt++)
             {
                 var rule = FindRule(failure);
-                if (!retries.TryGetValue(rule, out var retry)) retry.Pauses = CreateBackoff(rule);
+                if (!retries.TryGetValue(rule, out var retry))
+                    retry.Pauses = CreateBackoff(rule);
                 retry.Failures++;
                 retries[rule] = retry;
                 if (retry.Failures >= (rule.AttemptsMax ?? Options.AttemptsMax))
                 {
-                    var givesUp = rule.FinalAction == FinalAction.Skip || (rule.FinalAction == FinalAction.DeadLetter && DeadLetters is not null);
+                    var givesUp =
+                        rule.FinalAction == FinalAction.Skip
+                        || (rule.FinalAction == FinalAction.DeadLetter && DeadLetters is not null);
                     if (givesUp && MayGiveUp(failure))
                     {
-                        // Throws if the application was disposed without being stopped. Every attempt fails in that state, so the record is not at
-                        // fault.
+                        // Throws if the application was disposed without being stopped. Every attempt fails in that
+                        // state, so the record is not at fault.
                         Scopes.CreateScope().Dispose();
-                        if (rule.FinalAction == FinalAction.Skip) Skip(record, failure.Reason, attempt);
-                        else await DeadLetterAsync(record, failure.Reason, attempt, stopOrRevoke.Token).ConfigureAwait(false);
+                        if (rule.FinalAction == FinalAction.Skip)
+                            Skip(record, failure.Reason, attempt);
+                        else
+                            await DeadLetterAsync(record, failure.Reason, attempt, stopOrRevoke.Token)
+                                .ConfigureAwait(false);
                         return;
                     }
 
-                    Status.SetStalled(partition, record.Offset, givesUp
-                        ? $"cannot be deserialized, like every record before it. Check the handler's types and deserializers. {failure.Reason.Message}"
-                        : $"failed {attempt} times: {failure.Reason.Message}");
+                    Status.SetStalled(
+                        partition,
+                        record.Offset,
+                        givesUp
+                            ? $"cannot be deserialized, like every record before it. Check the handler's types and deserializers. {failure.Reason.Message}"
+                            : $"failed {attempt} times: {failure.Reason.Message}"
+                    );
                 }
 
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
                 await Task.Delay(retry.Pauses.Next(), Time, stopOrRevoke.Token).ConfigureAwait(false);
-                if (await TryAsync(record, attempt + 1, stopOrRevoke.Token).ConfigureAwait(false) is not { } next) return;
+                if (await TryAsync(record, attempt + 1, stopOrRevoke.Token).ConfigureAwait(false) is not { } next)
+                    return;
                 failure = next;
             }
         }
@@ -123,7 +145,8 @@ internal sealed class RecordWorker<TKey, TValue>
         {
             try
             {
-                if (Options.RetryRules[i].Matches(failure.Reason)) return Options.RetryRules[i];
+                if (Options.RetryRules[i].Matches(failure.Reason))
+                    return Options.RetryRules[i];
             }
             catch (Exception e)
             {
@@ -136,22 +159,39 @@ internal sealed class RecordWorker<TKey, TValue>
     }
 
     /// <summary>
-    /// Returns false once UnreadableMax is exceeded and no record has deserialized yet. A wrong type would otherwise discard the whole topic.
+    /// Returns false once UnreadableMax is exceeded and no record has deserialized yet. A wrong type would otherwise
+    /// discard the whole topic.
     /// </summary>
-    private bool MayGiveUp(HandlerFailure failure) => !failure.IsDeserialization || _hasDeserialized || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
+    private bool MayGiveUp(HandlerFailure failure) =>
+        !failure.IsDeserialization
+        || _hasDeserialized
+        || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
 
     private void Skip(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt)
     {
         Committer?.Put(record, []); // replaces the output of an earlier delivery
-        HandlerLog.Skipped(Log, reason, Status.Handler, new TopicPartition(record.Topic, record.Partition), record.Offset, attempt);
+        HandlerLog.Skipped(
+            Log,
+            reason,
+            Status.Handler,
+            new TopicPartition(record.Topic, record.Partition),
+            record.Offset,
+            attempt
+        );
     }
 
-    private async Task DeadLetterAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt, CancellationToken stopOrRevoke)
+    private async Task DeadLetterAsync(
+        ConsumedRecord<byte[], byte[]> record,
+        Exception reason,
+        int attempt,
+        CancellationToken stopOrRevoke
+    )
     {
         var partition = new TopicPartition(record.Topic, record.Partition);
         if (Committer is not null)
         {
-            Committer.Put(record, [DeadLetters!.Of(record, reason, attempt)], isDeadLetter: true); // checked by the caller
+            // checked by the caller
+            Committer.Put(record, [DeadLetters!.Of(record, reason, attempt)], isDeadLetter: true);
             HandlerLog.BecomesDeadLetter(Log, reason, Status.Handler, partition, record.Offset, DeadLetters.Topic);
             return;
         }
@@ -161,8 +201,17 @@ internal sealed class RecordWorker<TKey, TValue>
         {
             try
             {
-                await DeadLetters!.WriteAsync(record, reason, attempt, ShutdownTimeout).ConfigureAwait(false); // checked by the caller
-                HandlerLog.IsDeadLetter(Log, reason, Status.Handler, partition, record.Offset, attempt, DeadLetters.Topic);
+                // checked by the caller
+                await DeadLetters!.WriteAsync(record, reason, attempt, ShutdownTimeout).ConfigureAwait(false);
+                HandlerLog.IsDeadLetter(
+                    Log,
+                    reason,
+                    Status.Handler,
+                    partition,
+                    record.Offset,
+                    attempt,
+                    DeadLetters.Topic
+                );
                 return;
             }
             catch (RaftLogException e)
@@ -176,16 +225,23 @@ internal sealed class RecordWorker<TKey, TValue>
 
     /// <summary>Makes one attempt. The token cancels only the wait for <see cref="HandlerLock"/>.</summary>
     /// <returns>Null on success.</returns>
-    internal async ValueTask<HandlerFailure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt, CancellationToken stopOrRevoke)
+    internal async ValueTask<HandlerFailure?> TryAsync(
+        ConsumedRecord<byte[], byte[]> record,
+        int attempt,
+        CancellationToken stopOrRevoke
+    )
     {
-        if (HandlerLock is not null) await HandlerLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
+        if (HandlerLock is not null)
+            await HandlerLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
         var isDeserialized = false;
         Status.BeginProcessing(record);
         try
         {
             var typed = await DeserializeAsync(record).ConfigureAwait(false);
             isDeserialized = true;
-            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, ShutdownTimeout).ConfigureAwait(false);
+            await Telemetry
+                .ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, ShutdownTimeout)
+                .ConfigureAwait(false);
             return null;
         }
         catch (OperationCanceledException) when (ShutdownTimeout.IsCancellationRequested)
@@ -204,14 +260,21 @@ internal sealed class RecordWorker<TKey, TValue>
         }
     }
 
-    private async ValueTask HandleInScopeAsync(ConsumedRecord<byte[], byte[]> source, ConsumedRecord<TKey, TValue> record, int attempt, CancellationToken ct)
+    private async ValueTask HandleInScopeAsync(
+        ConsumedRecord<byte[], byte[]> source,
+        ConsumedRecord<TKey, TValue> record,
+        int attempt,
+        CancellationToken ct
+    )
     {
         var scope = Scopes.CreateAsyncScope();
         IReadOnlyList<OutputRecord> output;
         await using (scope.ConfigureAwait(false))
         {
             var services = scope.ServiceProvider;
-            var call = Pipeline.IsEmpty ? Call(services, record, ct) : Pipeline.RunAsync(services, Call, record, [record], attempt, ct);
+            var call = Pipeline.IsEmpty
+                ? Call(services, record, ct)
+                : Pipeline.RunAsync(services, Call, record, [record], attempt, ct);
             output = await call.ConfigureAwait(false);
         }
 
@@ -221,7 +284,8 @@ internal sealed class RecordWorker<TKey, TValue>
     internal async ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(ConsumedRecord<byte[], byte[]> record)
     {
         var typed = await RawRecords.DeserializeAsync(record, Keys, Values, ShutdownTimeout).ConfigureAwait(false);
-        if (!record.IsTombstone) _hasDeserialized = true; // a tombstone's value fits any type
+        if (!record.IsTombstone)
+            _hasDeserialized = true; // a tombstone's value fits any type
         return typed;
     }
 }

@@ -5,7 +5,10 @@ namespace RaftLog.Client.Hosting.Health;
 /// <summary>Checks that a broker responds and that no handler is stuck.</summary>
 internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<HandlerStatus> handlers) : IHealthCheck
 {
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context,
+        CancellationToken cancellationToken = default
+    )
     {
         try
         {
@@ -17,8 +20,12 @@ internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<Handl
         }
 
         string[] failures = [.. handlers.Select(static h => h.Describe()).OfType<string>()];
-        string[] warnings = [.. handlers.SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow() }).OfType<string>()];
-        if (failures.Length + warnings.Length == 0) return HealthCheckResult.Healthy($"Cluster {client.ClusterId} is reachable.");
+        string[] warnings =
+        [
+            .. handlers.SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow() }).OfType<string>(),
+        ];
+        if (failures.Length + warnings.Length == 0)
+            return HealthCheckResult.Healthy($"Cluster {client.ClusterId} is reachable.");
 
         // A slow record or a missing topic may be harmless and does not stop other records, so report only Degraded.
         var status = failures.Length > 0 ? context.Registration.FailureStatus : HealthStatus.Degraded;

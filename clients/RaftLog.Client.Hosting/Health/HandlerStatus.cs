@@ -26,13 +26,15 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     internal void EndProcessing(in ConsumedRecord<byte[], byte[]> record) => _begun.TryRemove(KeyOf(record), out _);
 
     /// <summary>Marks a record as blocking later records until an operator intervenes.</summary>
-    internal void SetStalled(TopicPartition partition, long offset, string reason) => _stalled[(partition, offset)] = reason;
+    internal void SetStalled(TopicPartition partition, long offset, string reason) =>
+        _stalled[(partition, offset)] = reason;
 
     /// <summary>Clears a record's blocking mark, because it was processed or its partition was released.</summary>
     internal void ClearStalled(TopicPartition partition, long offset) => _stalled.TryRemove((partition, offset), out _);
 
     /// <summary>Records that consumption failed after the client's retries. The caller restarts it.</summary>
-    internal void SetConsumeFailure(string reason) => _consumeFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
+    internal void SetConsumeFailure(string reason) =>
+        _consumeFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
 
     /// <summary>Records why transactions keep failing; null clears the failure.</summary>
     internal void SetCommitFailure(string? reason) => _commitFailure = reason;
@@ -46,7 +48,8 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     /// <summary>Clears the consumption failure, because a record has arrived.</summary>
     internal void ClearConsumeFailure()
     {
-        if (_consumeFailure is not null) _consumeFailure = null;
+        if (_consumeFailure is not null)
+            _consumeFailure = null;
     }
 
     /// <summary>Describes the current problem, or returns null if there is none.</summary>
@@ -58,28 +61,42 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
             return $"{handler}: {partition} is stalled at offset {offset}{others}, which {reason}";
         }
 
-        if (_commitFailure is { } failure) return $"{handler}: commits are failing. {failure}";
+        if (_commitFailure is { } failure)
+            return $"{handler}: commits are failing. {failure}";
 
         // Ignore an old failure: if it had persisted, the client would have reported it again by now.
         var options = client.Options;
-        return _consumeFailure is { } consumeFailure && options.TimeProvider.GetElapsedTime(consumeFailure.Since) < (options.CallTimeout + options.RetryBackoffMax) * 2
+        return
+            _consumeFailure is { } consumeFailure
+            && options.TimeProvider.GetElapsedTime(consumeFailure.Since)
+                < (options.CallTimeout + options.RetryBackoffMax) * 2
             ? $"{handler}: consuming failed. {consumeFailure.Reason}"
             : null;
     }
 
     /// <summary>Names the topics that do not exist; null when there are none.</summary>
     internal string? DescribeMissing() =>
-        _missing.IsEmpty ? null : $"{handler}: missing topic {string.Join(", ", _missing.Keys.Order(StringComparer.Ordinal))}";
+        _missing.IsEmpty
+            ? null
+            : $"{handler}: missing topic {string.Join(", ", _missing.Keys.Order(StringComparer.Ordinal))}";
 
-    /// <summary>Names the records that the handler has been working on for too long, the oldest first; null when there are none.</summary>
+    /// <summary>
+    /// Names the records that the handler has been working on for too long, the oldest first; null when there are none.
+    /// </summary>
     internal string? DescribeSlow()
     {
         const int NamedMax = 5;
-        var slow = _begun.Select(b => (Record: b.Key, Time: client.Options.TimeProvider.GetElapsedTime(b.Value)))
-            .Where(b => b.Time > StuckAfter).OrderByDescending(static b => b.Time).ToList();
-        if (slow.Count == 0) return null;
-        var names = slow.Take(NamedMax).Select(static b =>
-            $"{b.Record.Partition} at offset {b.Record.Offset} for {TimeSpan.FromSeconds((long)b.Time.TotalSeconds)}");
+        var slow = _begun
+            .Select(b => (Record: b.Key, Time: client.Options.TimeProvider.GetElapsedTime(b.Value)))
+            .Where(b => b.Time > StuckAfter)
+            .OrderByDescending(static b => b.Time)
+            .ToList();
+        if (slow.Count == 0)
+            return null;
+        var names = slow.Take(NamedMax)
+            .Select(static b =>
+                $"{b.Record.Partition} at offset {b.Record.Offset} for {TimeSpan.FromSeconds((long)b.Time.TotalSeconds)}"
+            );
         var others = slow.Count > NamedMax ? $", and {slow.Count - NamedMax} others" : "";
         return $"{handler} may be stuck. It has been working on {string.Join(", ", names)}{others}";
     }

@@ -15,7 +15,10 @@ public sealed record AclFilter
     /// <summary>The resource's name.</summary>
     public string? Name { get; init; }
 
-    /// <summary>The pattern type. <see cref="AclPattern.Match"/> selects all ACLs that apply to the resource named <see cref="Name"/>.</summary>
+    /// <summary>
+    /// The pattern type. <see cref="AclPattern.Match"/> selects all ACLs that apply to the resource named
+    /// <see cref="Name"/>.
+    /// </summary>
     public AclPattern Pattern { get; init; } = AclPattern.Any;
 
     /// <summary>The host exactly as written in the ACL; null for any.</summary>

@@ -30,7 +30,8 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <inheritdoc/>
     public async IAsyncEnumerable<TopicListing> ListTopicsAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        foreach (var topic in await _topics.ListAsync(ct).ConfigureAwait(false)) yield return topic;
+        foreach (var topic in await _topics.ListAsync(ct).ConfigureAwait(false))
+            yield return topic;
     }
 
     /// <inheritdoc/>
@@ -55,9 +56,12 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<TopicDescription> DescribeTopicsAsync([EnumeratorCancellation] CancellationToken ct = default)
+    public async IAsyncEnumerable<TopicDescription> DescribeTopicsAsync(
+        [EnumeratorCancellation] CancellationToken ct = default
+    )
     {
-        foreach (var topic in await _topics.DescribeAllAsync(ct).ConfigureAwait(false)) yield return topic;
+        foreach (var topic in await _topics.DescribeAllAsync(ct).ConfigureAwait(false))
+            yield return topic;
     }
 
     /// <inheritdoc/>
@@ -69,14 +73,21 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeTopicConfigAsync(string topic, CancellationToken ct = default)
+    public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeTopicConfigAsync(
+        string topic,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         return await _configs.DescribeTopicAsync(topic, ct).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
-    public Task AlterTopicConfigAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct = default)
+    public Task AlterTopicConfigAsync(
+        string topic,
+        IReadOnlyDictionary<string, string?> changes,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(changes);
@@ -84,7 +95,11 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<int, long>> ListOffsetsAsync(string topic, Position position, CancellationToken ct = default)
+    public async Task<IReadOnlyDictionary<int, long>> ListOffsetsAsync(
+        string topic,
+        Position position,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(position);
@@ -92,7 +107,11 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<int, long>> DeleteRecordsAsync(string topic, Position before, CancellationToken ct = default)
+    public async Task<IReadOnlyDictionary<int, long>> DeleteRecordsAsync(
+        string topic,
+        Position before,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(before);
@@ -102,7 +121,8 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <inheritdoc/>
     public async IAsyncEnumerable<GroupListing> ListGroupsAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        foreach (var group in await _groups.ListAsync(ct).ConfigureAwait(false)) yield return group;
+        foreach (var group in await _groups.ListAsync(ct).ConfigureAwait(false))
+            yield return group;
     }
 
     /// <inheritdoc/>
@@ -120,7 +140,11 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public Task RemoveGroupMembersAsync(string groupId, IReadOnlyCollection<GroupMember> members, CancellationToken ct = default)
+    public Task RemoveGroupMembersAsync(
+        string groupId,
+        IReadOnlyCollection<GroupMember> members,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         ArgumentNullException.ThrowIfNull(members);
@@ -128,23 +152,35 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<TopicPartition, long>> ListGroupOffsetsAsync(string groupId, CancellationToken ct = default)
+    public async Task<IReadOnlyDictionary<TopicPartition, long>> ListGroupOffsetsAsync(
+        string groupId,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         return await _groups.ListOffsetsAsync(groupId, ct).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
-    public Task AlterGroupOffsetsAsync(string groupId, IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct = default)
+    public Task AlterGroupOffsetsAsync(
+        string groupId,
+        IReadOnlyDictionary<TopicPartition, long> offsets,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         ArgumentNullException.ThrowIfNull(offsets);
-        foreach (var offset in offsets.Values) ArgumentOutOfRangeException.ThrowIfNegative(offset, nameof(offsets));
+        foreach (var offset in offsets.Values)
+            ArgumentOutOfRangeException.ThrowIfNegative(offset, nameof(offsets));
         return _groups.AlterOffsetsAsync(groupId, offsets, ct);
     }
 
     /// <inheritdoc/>
-    public Task DeleteGroupOffsetsAsync(string groupId, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct = default)
+    public Task DeleteGroupOffsetsAsync(
+        string groupId,
+        IReadOnlyCollection<TopicPartition> partitions,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         ArgumentNullException.ThrowIfNull(partitions);
@@ -152,9 +188,12 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<TransactionListing> ListTransactionsAsync([EnumeratorCancellation] CancellationToken ct = default)
+    public async IAsyncEnumerable<TransactionListing> ListTransactionsAsync(
+        [EnumeratorCancellation] CancellationToken ct = default
+    )
     {
-        foreach (var transaction in await _transactions.ListAsync(ct).ConfigureAwait(false)) yield return transaction;
+        foreach (var transaction in await _transactions.ListAsync(ct).ConfigureAwait(false))
+            yield return transaction;
     }
 
     /// <inheritdoc/>
@@ -165,7 +204,10 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(string topic, CancellationToken ct = default)
+    public async Task<IReadOnlyDictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(
+        string topic,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         return await _transactions.DescribeProducersAsync(topic, ct).ConfigureAwait(false);
@@ -179,7 +221,11 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public Task AbortTransactionAsync(TopicPartition partition, ProducerDescription producer, CancellationToken ct = default)
+    public Task AbortTransactionAsync(
+        TopicPartition partition,
+        ProducerDescription producer,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(partition.Topic, nameof(partition));
         ArgumentOutOfRangeException.ThrowIfNegative(partition.Partition, nameof(partition));
@@ -191,29 +237,39 @@ public sealed class AdminClient : IRaftLogAdminClient
     public Task<ClusterDescription> DescribeClusterAsync(CancellationToken ct = default) => _cluster.DescribeAsync(ct);
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeBrokerConfigAsync(int broker, CancellationToken ct = default) =>
-        await _configs.DescribeBrokerAsync(broker, ct).ConfigureAwait(false);
+    public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeBrokerConfigAsync(
+        int broker,
+        CancellationToken ct = default
+    ) => await _configs.DescribeBrokerAsync(broker, ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
-    public Task AlterBrokerConfigAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct = default)
+    public Task AlterBrokerConfigAsync(
+        int? broker,
+        IReadOnlyDictionary<string, string?> changes,
+        CancellationToken ct = default
+    )
     {
         ArgumentNullException.ThrowIfNull(changes);
         return _configs.AlterBrokerAsync(broker, changes, ct);
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(int broker, CancellationToken ct = default) =>
-        await _cluster.DescribeLogDirsAsync(broker, ct).ConfigureAwait(false);
+    public async Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(
+        int broker,
+        CancellationToken ct = default
+    ) => await _cluster.DescribeLogDirsAsync(broker, ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct = default) =>
         await _cluster.DescribeApisAsync(broker, ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
-    public Task UnregisterBrokerAsync(int broker, CancellationToken ct = default) => _cluster.UnregisterAsync(broker, ct);
+    public Task UnregisterBrokerAsync(int broker, CancellationToken ct = default) =>
+        _cluster.UnregisterAsync(broker, ct);
 
     /// <inheritdoc/>
-    public Task<QuorumDescription> DescribeQuorumAsync(CancellationToken ct = default) => _cluster.DescribeQuorumAsync(ct);
+    public Task<QuorumDescription> DescribeQuorumAsync(CancellationToken ct = default) =>
+        _cluster.DescribeQuorumAsync(ct);
 
     /// <inheritdoc/>
     public Task AddVoterAsync(NewVoter voter, CancellationToken ct = default)
@@ -223,25 +279,35 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct = default) => _cluster.RemoveVoterAsync(voter, directoryId, ct);
+    public Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct = default) =>
+        _cluster.RemoveVoterAsync(voter, directoryId, ct);
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<string, FeatureDescription>> DescribeFeaturesAsync(CancellationToken ct = default) =>
-        await _cluster.DescribeFeaturesAsync(ct).ConfigureAwait(false);
+    public async Task<IReadOnlyDictionary<string, FeatureDescription>> DescribeFeaturesAsync(
+        CancellationToken ct = default
+    ) => await _cluster.DescribeFeaturesAsync(ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
-    public Task UpgradeFeaturesAsync(IReadOnlyDictionary<string, short> levels, bool validateOnly = false, CancellationToken ct = default)
+    public Task UpgradeFeaturesAsync(
+        IReadOnlyDictionary<string, short> levels,
+        bool validateOnly = false,
+        CancellationToken ct = default
+    )
     {
         ArgumentNullException.ThrowIfNull(levels);
         return levels.Count == 0 ? Task.CompletedTask : _cluster.UpgradeFeaturesAsync(levels, validateOnly, ct);
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<TopicPartition, Reassignment>> ListReassignmentsAsync(CancellationToken ct = default) =>
-        await _placement.ListAsync(ct).ConfigureAwait(false);
+    public async Task<IReadOnlyDictionary<TopicPartition, Reassignment>> ListReassignmentsAsync(
+        CancellationToken ct = default
+    ) => await _placement.ListAsync(ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
-    public Task ReassignPartitionsAsync(IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> replicas, CancellationToken ct = default)
+    public Task ReassignPartitionsAsync(
+        IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> replicas,
+        CancellationToken ct = default
+    )
     {
         ArgumentNullException.ThrowIfNull(replicas);
         return replicas.Count == 0 ? Task.CompletedTask : _placement.ReassignAsync(replicas, ct);
@@ -255,16 +321,23 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public Task ElectPreferredLeadersAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct = default)
+    public Task ElectPreferredLeadersAsync(
+        IReadOnlyCollection<TopicPartition> partitions,
+        CancellationToken ct = default
+    )
     {
         ArgumentNullException.ThrowIfNull(partitions);
         return partitions.Count == 0 ? Task.CompletedTask : _placement.ElectPreferredAsync(partitions, ct);
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<AclRule> ListAclsAsync(AclFilter? filter = null, [EnumeratorCancellation] CancellationToken ct = default)
+    public async IAsyncEnumerable<AclRule> ListAclsAsync(
+        AclFilter? filter = null,
+        [EnumeratorCancellation] CancellationToken ct = default
+    )
     {
-        foreach (var rule in await _acls.ListAsync(filter ?? new AclFilter(), ct).ConfigureAwait(false)) yield return rule;
+        foreach (var rule in await _acls.ListAsync(filter ?? new AclFilter(), ct).ConfigureAwait(false))
+            yield return rule;
     }
 
     /// <inheritdoc/>
@@ -284,12 +357,18 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <inheritdoc/>
     public async IAsyncEnumerable<UserListing> ListUsersAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        foreach (var user in await _users.ListAsync(ct).ConfigureAwait(false)) yield return user;
+        foreach (var user in await _users.ListAsync(ct).ConfigureAwait(false))
+            yield return user;
     }
 
     /// <inheritdoc/>
     public Task SetUserPasswordAsync(
-        string user, string password, SaslMechanism mechanism = SaslMechanism.ScramSha512, int? iterations = null, CancellationToken ct = default)
+        string user,
+        string password,
+        SaslMechanism mechanism = SaslMechanism.ScramSha512,
+        int? iterations = null,
+        CancellationToken ct = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(user);
         ArgumentException.ThrowIfNullOrEmpty(password);
@@ -306,11 +385,16 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <inheritdoc/>
     public async IAsyncEnumerable<QuotaListing> ListQuotasAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        foreach (var quotas in await _quotas.ListAsync(ct).ConfigureAwait(false)) yield return quotas;
+        foreach (var quotas in await _quotas.ListAsync(ct).ConfigureAwait(false))
+            yield return quotas;
     }
 
     /// <inheritdoc/>
-    public Task AlterQuotasAsync(QuotaEntity entity, IReadOnlyDictionary<string, double?> changes, CancellationToken ct = default)
+    public Task AlterQuotasAsync(
+        QuotaEntity entity,
+        IReadOnlyDictionary<string, double?> changes,
+        CancellationToken ct = default
+    )
     {
         ArgumentNullException.ThrowIfNull(entity);
         ArgumentNullException.ThrowIfNull(changes);

@@ -27,50 +27,96 @@ internal sealed class ClusterAdmin(AdminCalls calls)
             Controller = response.ControllerId,
             Brokers =
             [
-                .. response.Brokers.OrderBy(static b => b.BrokerId)
-                    .Select(static b => new BrokerDescription { Id = b.BrokerId, Host = b.Host, Port = b.Port, Rack = b.Rack, IsFenced = b.IsFenced }),
+                .. response
+                    .Brokers.OrderBy(static b => b.BrokerId)
+                    .Select(static b => new BrokerDescription
+                    {
+                        Id = b.BrokerId,
+                        Host = b.Host,
+                        Port = b.Port,
+                        Rack = b.Rack,
+                        IsFenced = b.IsFenced,
+                    }),
             ],
         };
 
-        Task<DescribeClusterResponse> RequestAsync(bool withFenced) => calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
-            retryDeadline, new DescribeClusterRequest { IncludeFencedBrokers = withFenced }, static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct);
+        Task<DescribeClusterResponse> RequestAsync(bool withFenced) =>
+            calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
+                retryDeadline,
+                new DescribeClusterRequest { IncludeFencedBrokers = withFenced },
+                static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+                ct
+            );
     }
 
     internal async Task<List<LogDirDescription>> DescribeLogDirsAsync(int broker, CancellationToken ct)
     {
-        var response = await calls.ReadBrokerAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
-            $"Describing the log directories of broker {broker}",
-            broker,
-            new DescribeLogDirsRequest { Topics = null },
-            static r => AdminCalls.ProblemOf(r.ErrorCode),
-            ct).ConfigureAwait(false);
+        var response = await calls
+            .ReadBrokerAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
+                $"Describing the log directories of broker {broker}",
+                broker,
+                new DescribeLogDirsRequest { Topics = null },
+                static r => AdminCalls.ProblemOf(r.ErrorCode),
+                ct
+            )
+            .ConfigureAwait(false);
         return response.Results.ConvertAll(LogDirOf);
     }
 
     internal async Task<List<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct)
     {
-        var response = await calls.ReadBrokerAsync<ApiVersionsRequest, ApiVersionsResponse>(
-            $"Listing the API versions of broker {broker}", broker, BrokerApiVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
+        var response = await calls
+            .ReadBrokerAsync<ApiVersionsRequest, ApiVersionsResponse>(
+                $"Listing the API versions of broker {broker}",
+                broker,
+                BrokerApiVersions.NewRequest(),
+                static r => AdminCalls.ProblemOf(r.ErrorCode),
+                ct
+            )
+            .ConfigureAwait(false);
         return
         [
-            .. response.ApiKeys.OrderBy(static a => a.ApiKey).Select(static a => new ApiDescription
-            { Key = a.ApiKey, Name = Enum.GetName((ApiKey)a.ApiKey), VersionMin = a.MinVersion, VersionMax = a.MaxVersion }),
+            .. response
+                .ApiKeys.OrderBy(static a => a.ApiKey)
+                .Select(static a => new ApiDescription
+                {
+                    Key = a.ApiKey,
+                    Name = Enum.GetName((ApiKey)a.ApiKey),
+                    VersionMin = a.MinVersion,
+                    VersionMax = a.MaxVersion,
+                }),
         ];
     }
 
-    internal Task UnregisterAsync(int broker, CancellationToken ct) => calls.RequestAnyAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
-        calls.NewDeadline($"Unregistering broker {broker}"),
-        new UnregisterBrokerRequest { BrokerId = broker },
-        static (r, mayHaveSucceeded) => r.ErrorCode == ErrorCode.BrokerIdNotRegistered && mayHaveSucceeded ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
-        ct);
+    internal Task UnregisterAsync(int broker, CancellationToken ct) =>
+        calls.RequestAnyAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+            calls.NewDeadline($"Unregistering broker {broker}"),
+            new UnregisterBrokerRequest { BrokerId = broker },
+            static (r, mayHaveSucceeded) =>
+                r.ErrorCode == ErrorCode.BrokerIdNotRegistered && mayHaveSucceeded
+                    ? null
+                    : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+            ct
+        );
 
     internal async Task<QuorumDescription> DescribeQuorumAsync(CancellationToken ct)
     {
-        var response = await calls.ReadAnyAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
-            calls.NewDeadline("Describing the metadata quorum"),
-            new DescribeQuorumRequest { Topics = [new() { TopicName = MetadataTopic, Partitions = [new() { PartitionIndex = 0 }] }] },
-            static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage) ?? AdminCalls.ProblemOf(r.Topics[0].Partitions[0].ErrorCode, r.Topics[0].Partitions[0].ErrorMessage),
-            ct).ConfigureAwait(false);
+        var response = await calls
+            .ReadAnyAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
+                calls.NewDeadline("Describing the metadata quorum"),
+                new DescribeQuorumRequest
+                {
+                    Topics = [new() { TopicName = MetadataTopic, Partitions = [new() { PartitionIndex = 0 }] }],
+                },
+                static r =>
+                    AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage)
+                    ?? AdminCalls.ProblemOf(
+                        r.Topics[0].Partitions[0].ErrorCode,
+                        r.Topics[0].Partitions[0].ErrorMessage
+                    ),
+                ct
+            )
+            .ConfigureAwait(false);
         var quorum = response.Topics[0].Partitions[0];
         return new QuorumDescription
         {
@@ -82,37 +128,78 @@ internal sealed class ClusterAdmin(AdminCalls calls)
         };
     }
 
-    internal Task AddVoterAsync(NewVoter voter, CancellationToken ct) => calls.RequestAnyAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
-        calls.NewDeadline($"Adding voter {voter.Id}"),
-        new AddRaftVoterRequest
-        {
-            ClusterId = null,
-            TimeoutMs = calls.TimeoutMs,
-            VoterId = voter.Id,
-            VoterDirectoryId = voter.DirectoryId,
-            Listeners = [.. voter.Listeners.Select(static l => new AddRaftVoterRequest.Listener { Name = l.Key, Host = l.Value.Host, Port = (ushort)l.Value.Port })],
-        },
-        static (r, mayHaveSucceeded) => r.ErrorCode == ErrorCode.DuplicateVoter && mayHaveSucceeded ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
-        ct);
+    internal Task AddVoterAsync(NewVoter voter, CancellationToken ct) =>
+        calls.RequestAnyAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
+            calls.NewDeadline($"Adding voter {voter.Id}"),
+            new AddRaftVoterRequest
+            {
+                ClusterId = null,
+                TimeoutMs = calls.TimeoutMs,
+                VoterId = voter.Id,
+                VoterDirectoryId = voter.DirectoryId,
+                Listeners =
+                [
+                    .. voter.Listeners.Select(static l => new AddRaftVoterRequest.Listener
+                    {
+                        Name = l.Key,
+                        Host = l.Value.Host,
+                        Port = (ushort)l.Value.Port,
+                    }),
+                ],
+            },
+            static (r, mayHaveSucceeded) =>
+                r.ErrorCode == ErrorCode.DuplicateVoter && mayHaveSucceeded
+                    ? null
+                    : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+            ct
+        );
 
-    internal Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct) => calls.RequestAnyAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-        calls.NewDeadline($"Removing voter {voter}"),
-        new RemoveRaftVoterRequest { ClusterId = null, VoterId = voter, VoterDirectoryId = directoryId },
-        static (r, mayHaveSucceeded) => r.ErrorCode == ErrorCode.VoterNotFound && mayHaveSucceeded ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
-        ct);
+    internal Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct) =>
+        calls.RequestAnyAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+            calls.NewDeadline($"Removing voter {voter}"),
+            new RemoveRaftVoterRequest
+            {
+                ClusterId = null,
+                VoterId = voter,
+                VoterDirectoryId = directoryId,
+            },
+            static (r, mayHaveSucceeded) =>
+                r.ErrorCode == ErrorCode.VoterNotFound && mayHaveSucceeded
+                    ? null
+                    : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+            ct
+        );
 
     internal async Task<Dictionary<string, FeatureDescription>> DescribeFeaturesAsync(CancellationToken ct)
     {
-        var response = await calls.ReadAnyAsync<ApiVersionsRequest, ApiVersionsResponse>(
-            calls.NewDeadline("Describing features"), BrokerApiVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
+        var response = await calls
+            .ReadAnyAsync<ApiVersionsRequest, ApiVersionsResponse>(
+                calls.NewDeadline("Describing features"),
+                BrokerApiVersions.NewRequest(),
+                static r => AdminCalls.ProblemOf(r.ErrorCode),
+                ct
+            )
+            .ConfigureAwait(false);
         var features = new Dictionary<string, FeatureDescription>();
-        foreach (var feature in response.SupportedFeatures) features[feature.Name] = new FeatureDescription { LevelMin = feature.MinVersion, LevelMax = feature.MaxVersion };
+        foreach (var feature in response.SupportedFeatures)
+            features[feature.Name] = new FeatureDescription
+            {
+                LevelMin = feature.MinVersion,
+                LevelMax = feature.MaxVersion,
+            };
         foreach (var feature in response.FinalizedFeatures)
-            features[feature.Name] = (features.GetValueOrDefault(feature.Name) ?? new FeatureDescription()) with { Level = feature.MaxVersionLevel };
+            features[feature.Name] = (features.GetValueOrDefault(feature.Name) ?? new FeatureDescription()) with
+            {
+                Level = feature.MaxVersionLevel,
+            };
         return features;
     }
 
-    internal async Task UpgradeFeaturesAsync(IReadOnlyDictionary<string, short> levels, bool validateOnly, CancellationToken ct)
+    internal async Task UpgradeFeaturesAsync(
+        IReadOnlyDictionary<string, short> levels,
+        bool validateOnly,
+        CancellationToken ct
+    )
     {
         var retryDeadline = calls.NewDeadline("Upgrading features");
 
@@ -120,19 +207,36 @@ internal sealed class ClusterAdmin(AdminCalls calls)
         foreach (var (name, feature) in await DescribeFeaturesAsync(ct).ConfigureAwait(false))
         {
             if (levels.TryGetValue(name, out var level) && level < feature.Level)
-                throw retryDeadline.Failure(new Problem(ErrorCode.InvalidUpdateVersion, Detail: $"Feature {name} is at level {feature.Level}, above {level}."));
+                throw retryDeadline.Failure(
+                    new Problem(
+                        ErrorCode.InvalidUpdateVersion,
+                        Detail: $"Feature {name} is at level {feature.Level}, above {level}."
+                    )
+                );
         }
 
-        await calls.RequestAnyAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
-            retryDeadline,
-            new UpdateFeaturesRequest
-            {
-                TimeoutMs = calls.TimeoutMs,
-                ValidateOnly = validateOnly,
-                FeatureUpdates = [.. levels.Select(static l => new UpdateFeaturesRequest.FeatureUpdateKey { Feature = l.Key, MaxVersionLevel = l.Value })],
-            },
-            static (r, _) => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage) ?? AdminCalls.FirstProblem(r.Results.Select(static f => (f.ErrorCode, f.ErrorMessage))),
-            ct).ConfigureAwait(false);
+        await calls
+            .RequestAnyAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
+                retryDeadline,
+                new UpdateFeaturesRequest
+                {
+                    TimeoutMs = calls.TimeoutMs,
+                    ValidateOnly = validateOnly,
+                    FeatureUpdates =
+                    [
+                        .. levels.Select(static l => new UpdateFeaturesRequest.FeatureUpdateKey
+                        {
+                            Feature = l.Key,
+                            MaxVersionLevel = l.Value,
+                        }),
+                    ],
+                },
+                static (r, _) =>
+                    AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage)
+                    ?? AdminCalls.FirstProblem(r.Results.Select(static f => (f.ErrorCode, f.ErrorMessage))),
+                ct
+            )
+            .ConfigureAwait(false);
     }
 
     private static LogDirDescription LogDirOf(DescribeLogDirsResponse.DescribeLogDirsResult directory)
@@ -141,7 +245,11 @@ internal sealed class ClusterAdmin(AdminCalls calls)
         foreach (var topic in directory.Topics)
         {
             foreach (var row in topic.Partitions)
-                replicas[new TopicPartition(topic.Name, row.PartitionIndex)] = new ReplicaDescription { Bytes = row.PartitionSize, OffsetLag = row.OffsetLag };
+                replicas[new TopicPartition(topic.Name, row.PartitionIndex)] = new ReplicaDescription
+                {
+                    Bytes = row.PartitionSize,
+                    OffsetLag = row.OffsetLag,
+                };
         }
 
         return new LogDirDescription
@@ -155,14 +263,16 @@ internal sealed class ClusterAdmin(AdminCalls calls)
     }
 
     private static List<QuorumMember> MembersOf(List<DescribeQuorumResponse.ReplicaState> members) =>
-    [
-        .. members.OrderBy(static m => m.ReplicaId).Select(static m => new QuorumMember
-        {
-            Id = m.ReplicaId,
-            DirectoryId = m.ReplicaDirectoryId,
-            LogEndOffset = m.LogEndOffset,
-            LastHeardAt = AdminCalls.TimeOf(m.LastFetchTimestamp),
-            LastCaughtUpAt = AdminCalls.TimeOf(m.LastCaughtUpTimestamp),
-        }),
-    ];
+        [
+            .. members
+                .OrderBy(static m => m.ReplicaId)
+                .Select(static m => new QuorumMember
+                {
+                    Id = m.ReplicaId,
+                    DirectoryId = m.ReplicaDirectoryId,
+                    LogEndOffset = m.LogEndOffset,
+                    LastHeardAt = AdminCalls.TimeOf(m.LastFetchTimestamp),
+                    LastCaughtUpAt = AdminCalls.TimeOf(m.LastCaughtUpTimestamp),
+                }),
+        ];
 }

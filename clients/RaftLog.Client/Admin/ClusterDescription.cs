@@ -7,7 +7,8 @@ public sealed record ClusterDescription
     public string ClusterId { get; init; } = "";
 
     /// <summary>
-    /// The controller's broker id, or -1 if there is none. Apache Kafka reports an arbitrary broker; see <see cref="QuorumDescription.Leader"/>.
+    /// The controller's broker id, or -1 if there is none. Apache Kafka reports an arbitrary broker; see
+    /// <see cref="QuorumDescription.Leader"/>.
     /// </summary>
     public int Controller { get; init; } = -1;
 

@@ -12,60 +12,122 @@ internal sealed class ConfigAdmin(AdminCalls calls)
 
     internal async Task<Dictionary<string, ConfigValue>> DescribeTopicAsync(string topic, CancellationToken ct)
     {
-        var response = await calls.ReadAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
-            calls.NewDeadline($"Reading the config of topic {topic}"), RequestFor(TopicResource, topic), ProblemOf, ct).ConfigureAwait(false);
+        var response = await calls
+            .ReadAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+                calls.NewDeadline($"Reading the config of topic {topic}"),
+                RequestFor(TopicResource, topic),
+                ProblemOf,
+                ct
+            )
+            .ConfigureAwait(false);
         return ValuesOf(response, ConfigSource.Topic);
     }
 
     internal async Task<Dictionary<string, ConfigValue>> DescribeBrokerAsync(int broker, CancellationToken ct)
     {
         var request = RequestFor(BrokerResource, broker.ToString(CultureInfo.InvariantCulture));
-        var response = await calls.ReadBrokerAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
-            $"Reading the config of broker {broker}", broker, request, ProblemOf, ct).ConfigureAwait(false);
+        var response = await calls
+            .ReadBrokerAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+                $"Reading the config of broker {broker}",
+                broker,
+                request,
+                ProblemOf,
+                ct
+            )
+            .ConfigureAwait(false);
         return ValuesOf(response, ConfigSource.Broker);
     }
 
     internal Task AlterTopicAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         calls.RequestAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            calls.NewDeadline($"Changing the config of topic {topic}"), RequestFor(TopicResource, topic, changes), static (response, _) => ProblemOf(response), ct);
+            calls.NewDeadline($"Changing the config of topic {topic}"),
+            RequestFor(TopicResource, topic, changes),
+            static (response, _) => ProblemOf(response),
+            ct
+        );
 
     /// <summary>Sends a per-broker change to that broker, because Apache Kafka validates it there.</summary>
     internal Task AlterBrokerAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
     {
         var request = RequestFor(BrokerResource, broker?.ToString(CultureInfo.InvariantCulture) ?? "", changes);
         return broker is { } id
-            ? calls.ReadBrokerAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>($"Changing the config of broker {id}", id, request, ProblemOf, ct)
+            ? calls.ReadBrokerAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+                $"Changing the config of broker {id}",
+                id,
+                request,
+                ProblemOf,
+                ct
+            )
             : calls.RequestAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-                calls.NewDeadline("Changing the config of all brokers"), request, static (response, _) => ProblemOf(response), ct);
+                calls.NewDeadline("Changing the config of all brokers"),
+                request,
+                static (response, _) => ProblemOf(response),
+                ct
+            );
     }
 
-    private static IncrementalAlterConfigsRequest RequestFor(sbyte type, string resourceName, IReadOnlyDictionary<string, string?> changes)
+    private static IncrementalAlterConfigsRequest RequestFor(
+        sbyte type,
+        string resourceName,
+        IReadOnlyDictionary<string, string?> changes
+    )
     {
-        var resource = new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = type, ResourceName = resourceName };
+        var resource = new IncrementalAlterConfigsRequest.AlterConfigsResource
+        {
+            ResourceType = type,
+            ResourceName = resourceName,
+        };
         foreach (var (name, value) in changes)
         {
-            resource.Configs.Add(new IncrementalAlterConfigsRequest.AlterableConfig
-            { Name = name, Value = value, ConfigOperation = value is null ? DeleteOperation : SetOperation });
+            resource.Configs.Add(
+                new IncrementalAlterConfigsRequest.AlterableConfig
+                {
+                    Name = name,
+                    Value = value,
+                    ConfigOperation = value is null ? DeleteOperation : SetOperation,
+                }
+            );
         }
 
         return new IncrementalAlterConfigsRequest { Resources = [resource] };
     }
 
-    private static Problem? ProblemOf(IncrementalAlterConfigsResponse response) => AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage);
+    private static Problem? ProblemOf(IncrementalAlterConfigsResponse response) =>
+        AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage);
 
     private static DescribeConfigsRequest RequestFor(sbyte resource, string name) =>
-        new() { Resources = [new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = resource, ResourceName = name, ConfigurationKeys = null }] };
+        new()
+        {
+            Resources =
+            [
+                new DescribeConfigsRequest.DescribeConfigsResource
+                {
+                    ResourceType = resource,
+                    ResourceName = name,
+                    ConfigurationKeys = null,
+                },
+            ],
+        };
 
-    private static Problem? ProblemOf(DescribeConfigsResponse response) => AdminCalls.ProblemOf(response.Results[0].ErrorCode, response.Results[0].ErrorMessage);
+    private static Problem? ProblemOf(DescribeConfigsResponse response) =>
+        AdminCalls.ProblemOf(response.Results[0].ErrorCode, response.Results[0].ErrorMessage);
 
     private static Dictionary<string, ConfigValue> ValuesOf(DescribeConfigsResponse response, ConfigSource own)
     {
         var values = new Dictionary<string, ConfigValue>();
         foreach (var config in response.Results[0].Configs)
         {
-            var source = Enum.IsDefined((ConfigSource)config.ConfigSource) ? (ConfigSource)config.ConfigSource : ConfigSource.Unknown;
+            var source = Enum.IsDefined((ConfigSource)config.ConfigSource)
+                ? (ConfigSource)config.ConfigSource
+                : ConfigSource.Unknown;
             values[config.Name] = new ConfigValue
-            { Value = config.Value, IsOverridden = source == own, Source = source, IsSensitive = config.IsSensitive, IsReadOnly = config.ReadOnly };
+            {
+                Value = config.Value,
+                IsOverridden = source == own,
+                Source = source,
+                IsSensitive = config.IsSensitive,
+                IsReadOnly = config.ReadOnly,
+            };
         }
 
         return values;

@@ -2,7 +2,8 @@ namespace RaftLog.Client;
 
 /// <summary>The value of one topic or broker config.</summary>
 /// <remarks>
-/// Equality compares only <see cref="Value"/> and <see cref="IsOverridden"/>, because the other properties depend on the responding broker.
+/// Equality compares only <see cref="Value"/> and <see cref="IsOverridden"/>, because the other properties depend on
+/// the responding broker.
 /// </remarks>
 public readonly record struct ConfigValue
 {

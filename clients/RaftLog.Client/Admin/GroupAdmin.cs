@@ -7,21 +7,35 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 {
     private const string StopConsumersRemedy = "Stop the group's consumers first.";
 
-    internal Task<List<GroupListing>> ListAsync(CancellationToken ct) => calls.ListAsync<ListGroupsRequest, ListGroupsResponse, GroupListing>(
-        calls.NewDeadline("Listing groups"),
-        new ListGroupsRequest(),
-        static response => (response.ErrorCode, response.Groups.Select(static g => new GroupListing { GroupId = g.GroupId, State = g.GroupState, Type = g.GroupType })),
-        static g => g.GroupId,
-        ct);
+    internal Task<List<GroupListing>> ListAsync(CancellationToken ct) =>
+        calls.ListAsync<ListGroupsRequest, ListGroupsResponse, GroupListing>(
+            calls.NewDeadline("Listing groups"),
+            new ListGroupsRequest(),
+            static response =>
+                (
+                    response.ErrorCode,
+                    response.Groups.Select(static g => new GroupListing
+                    {
+                        GroupId = g.GroupId,
+                        State = g.GroupState,
+                        Type = g.GroupType,
+                    })
+                ),
+            static g => g.GroupId,
+            ct
+        );
 
-    /// <summary>Describes a group, trying the consumer protocol (KIP-848) first and then the classic protocol.</summary>
+    /// <summary>
+    /// Describes a group, trying the consumer protocol (KIP-848) first and then the classic protocol.
+    /// </summary>
     internal async Task<GroupDescription> DescribeAsync(string groupId, CancellationToken ct)
     {
         var retryDeadline = calls.NewDeadline($"Describing group {groupId}");
         var hasConsumers = true;
         try
         {
-            if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } found) return found;
+            if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } found)
+                return found;
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnsupportedVersion)
         {
@@ -36,21 +50,26 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && hasConsumers)
         {
             // A KIP-848 group may have been created between the two requests.
-            if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } made) return made;
+            if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } made)
+                return made;
             throw;
         }
     }
 
-    internal Task DeleteAsync(string groupId, CancellationToken ct) => calls.RequestCoordinatorAsync<DeleteGroupsRequest, DeleteGroupsResponse>(
-        calls.NewDeadline($"Deleting group {groupId}"),
-        new Coordinator(client, groupId),
-        new DeleteGroupsRequest { GroupsNames = [groupId] },
-        static (response, mayHaveSucceeded) =>
-        {
-            var code = response.Results[0].ErrorCode;
-            return code == ErrorCode.GroupIdNotFound && mayHaveSucceeded ? null : AdminCalls.ProblemOf(code, remedy: code == ErrorCode.NonEmptyGroup ? StopConsumersRemedy : null);
-        },
-        ct);
+    internal Task DeleteAsync(string groupId, CancellationToken ct) =>
+        calls.RequestCoordinatorAsync<DeleteGroupsRequest, DeleteGroupsResponse>(
+            calls.NewDeadline($"Deleting group {groupId}"),
+            new Coordinator(client, groupId),
+            new DeleteGroupsRequest { GroupsNames = [groupId] },
+            static (response, mayHaveSucceeded) =>
+            {
+                var code = response.Results[0].ErrorCode;
+                return code == ErrorCode.GroupIdNotFound && mayHaveSucceeded
+                    ? null
+                    : AdminCalls.ProblemOf(code, remedy: code == ErrorCode.NonEmptyGroup ? StopConsumersRemedy : null);
+            },
+            ct
+        );
 
     internal Task RemoveMembersAsync(string groupId, IEnumerable<GroupMember> members, CancellationToken ct) =>
         calls.RequestCoordinatorAsync<LeaveGroupRequest, LeaveGroupResponse>(
@@ -62,63 +81,105 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
                 Members =
                 [
                     .. members.Select(static m => new LeaveGroupRequest.MemberIdentity
-                    { MemberId = m.InstanceId is null ? m.MemberId : "", GroupInstanceId = m.InstanceId, Reason = "removed by an administrator" }),
+                    {
+                        MemberId = m.InstanceId is null ? m.MemberId : "",
+                        GroupInstanceId = m.InstanceId,
+                        Reason = "removed by an administrator",
+                    }),
                 ],
             },
             static (response, mayHaveSucceeded) =>
             {
-                var rejected = response.Members.Find(m => m.ErrorCode != ErrorCode.None && !(m.ErrorCode == ErrorCode.UnknownMemberId && mayHaveSucceeded));
+                var rejected = response.Members.Find(m =>
+                    m.ErrorCode != ErrorCode.None && !(m.ErrorCode == ErrorCode.UnknownMemberId && mayHaveSucceeded)
+                );
                 var code = rejected?.ErrorCode ?? response.ErrorCode;
-                var detail = rejected is null ? null : $"Member {rejected.GroupInstanceId ?? rejected.MemberId}: {code.DefaultMessage()}";
-                return AdminCalls.ProblemOf(code, detail, code == ErrorCode.UnknownMemberId ? "Describe the group to list its members." : null);
+                var detail = rejected is null
+                    ? null
+                    : $"Member {rejected.GroupInstanceId ?? rejected.MemberId}: {code.DefaultMessage()}";
+                return AdminCalls.ProblemOf(
+                    code,
+                    detail,
+                    code == ErrorCode.UnknownMemberId ? "Describe the group to list its members." : null
+                );
             },
-            ct);
+            ct
+        );
 
     internal async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(string groupId, CancellationToken ct)
     {
         var found = new Dictionary<TopicPartition, long>();
-        await calls.RequestCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
-            calls.NewDeadline($"Reading the offsets of group {groupId}"),
-            new Coordinator(client, groupId),
-            new OffsetFetchRequest { GroupId = groupId, Topics = null },
-            (response, _) =>
-            {
-                found.Clear();
-                var problem = AdminCalls.ProblemOf(response.ErrorCode);
-                foreach (var topic in response.Topics)
+        await calls
+            .RequestCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
+                calls.NewDeadline($"Reading the offsets of group {groupId}"),
+                new Coordinator(client, groupId),
+                new OffsetFetchRequest { GroupId = groupId, Topics = null },
+                (response, _) =>
                 {
-                    foreach (var partition in topic.Partitions)
+                    found.Clear();
+                    var problem = AdminCalls.ProblemOf(response.ErrorCode);
+                    foreach (var topic in response.Topics)
                     {
-                        problem ??= AdminCalls.ProblemOf(partition.ErrorCode);
-                        if (partition.CommittedOffset >= 0) found[new TopicPartition(topic.Name, partition.PartitionIndex)] = partition.CommittedOffset;
+                        foreach (var partition in topic.Partitions)
+                        {
+                            problem ??= AdminCalls.ProblemOf(partition.ErrorCode);
+                            if (partition.CommittedOffset >= 0)
+                                found[new TopicPartition(topic.Name, partition.PartitionIndex)] =
+                                    partition.CommittedOffset;
+                        }
                     }
-                }
 
-                return problem;
-            },
-            ct).ConfigureAwait(false);
+                    return problem;
+                },
+                ct
+            )
+            .ConfigureAwait(false);
         return found;
     }
 
-    internal Task AlterOffsetsAsync(string groupId, IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct)
+    internal Task AlterOffsetsAsync(
+        string groupId,
+        IReadOnlyDictionary<TopicPartition, long> offsets,
+        CancellationToken ct
+    )
     {
         // Commit as a standalone consumer, which the coordinator accepts only for an empty group.
-        var request = new OffsetCommitRequest { GroupId = groupId, GenerationIdOrMemberEpoch = -1, MemberId = "" };
+        var request = new OffsetCommitRequest
+        {
+            GroupId = groupId,
+            GenerationIdOrMemberEpoch = -1,
+            MemberId = "",
+        };
         foreach (var topic in offsets.GroupBy(static o => o.Key.Topic))
         {
-            request.Topics.Add(new OffsetCommitRequest.Topic
-            {
-                Name = topic.Key,
-                Partitions = [.. topic.Select(static o => new OffsetCommitRequest.Partition { PartitionIndex = o.Key.Partition, CommittedOffset = o.Value })],
-            });
+            request.Topics.Add(
+                new OffsetCommitRequest.Topic
+                {
+                    Name = topic.Key,
+                    Partitions =
+                    [
+                        .. topic.Select(static o => new OffsetCommitRequest.Partition
+                        {
+                            PartitionIndex = o.Key.Partition,
+                            CommittedOffset = o.Value,
+                        }),
+                    ],
+                }
+            );
         }
 
         return calls.RequestCoordinatorAsync<OffsetCommitRequest, OffsetCommitResponse>(
             calls.NewDeadline($"Changing the offsets of group {groupId}"),
             new Coordinator(client, groupId),
             request,
-            static (response, _) => FirstProblem(response.Topics.SelectMany(static t => t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode)))),
-            ct);
+            static (response, _) =>
+                FirstProblem(
+                    response.Topics.SelectMany(static t =>
+                        t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode))
+                    )
+                ),
+            ct
+        );
     }
 
     internal Task DeleteOffsetsAsync(string groupId, IEnumerable<TopicPartition> partitions, CancellationToken ct)
@@ -126,82 +187,139 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         var request = new OffsetDeleteRequest { GroupId = groupId };
         foreach (var topic in partitions.GroupBy(static p => p.Topic))
         {
-            request.Topics.Add(new OffsetDeleteRequest.Topic
-            { Name = topic.Key, Partitions = [.. topic.Select(static p => new OffsetDeleteRequest.Partition { PartitionIndex = p.Partition })] });
+            request.Topics.Add(
+                new OffsetDeleteRequest.Topic
+                {
+                    Name = topic.Key,
+                    Partitions =
+                    [
+                        .. topic.Select(static p => new OffsetDeleteRequest.Partition { PartitionIndex = p.Partition }),
+                    ],
+                }
+            );
         }
 
         return calls.RequestCoordinatorAsync<OffsetDeleteRequest, OffsetDeleteResponse>(
             calls.NewDeadline($"Deleting offsets of group {groupId}"),
             new Coordinator(client, groupId),
             request,
-            static (response, _) => AdminCalls.ProblemOf(response.ErrorCode, remedy: RemedyFor(response.ErrorCode))
-                ?? FirstProblem(response.Topics.SelectMany(static t => t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode)))),
-            ct);
+            static (response, _) =>
+                AdminCalls.ProblemOf(response.ErrorCode, remedy: RemedyFor(response.ErrorCode))
+                ?? FirstProblem(
+                    response.Topics.SelectMany(static t =>
+                        t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode))
+                    )
+                ),
+            ct
+        );
     }
 
-    private async Task<GroupDescription?> DescribeConsumersAsync(string groupId, RetryDeadline retryDeadline, CancellationToken ct)
+    private async Task<GroupDescription?> DescribeConsumersAsync(
+        string groupId,
+        RetryDeadline retryDeadline,
+        CancellationToken ct
+    )
     {
         GroupDescription? found = null;
-        await calls.RequestCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
-            retryDeadline,
-            new Coordinator(client, groupId),
-            new ConsumerGroupDescribeRequest { GroupIds = [groupId] },
-            (response, _) =>
-            {
-                var group = response.Groups[0];
-                if (group.ErrorCode == ErrorCode.GroupIdNotFound) return null;
-                found = new GroupDescription
-                { GroupId = groupId, State = group.GroupState, Assignor = group.AssignorName, Members = [.. group.Members.Select(MemberOf)] };
-                return AdminCalls.ProblemOf(group.ErrorCode, group.ErrorMessage);
-            },
-            ct).ConfigureAwait(false);
+        await calls
+            .RequestCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
+                retryDeadline,
+                new Coordinator(client, groupId),
+                new ConsumerGroupDescribeRequest { GroupIds = [groupId] },
+                (response, _) =>
+                {
+                    var group = response.Groups[0];
+                    if (group.ErrorCode == ErrorCode.GroupIdNotFound)
+                        return null;
+                    found = new GroupDescription
+                    {
+                        GroupId = groupId,
+                        State = group.GroupState,
+                        Assignor = group.AssignorName,
+                        Members = [.. group.Members.Select(MemberOf)],
+                    };
+                    return AdminCalls.ProblemOf(group.ErrorCode, group.ErrorMessage);
+                },
+                ct
+            )
+            .ConfigureAwait(false);
         return found;
     }
 
-    private async Task<GroupDescription> DescribeClassicAsync(string groupId, RetryDeadline retryDeadline, CancellationToken ct)
+    private async Task<GroupDescription> DescribeClassicAsync(
+        string groupId,
+        RetryDeadline retryDeadline,
+        CancellationToken ct
+    )
     {
         GroupDescription? found = null;
-        await calls.RequestCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
-            retryDeadline,
-            new Coordinator(client, groupId),
-            new DescribeGroupsRequest { Groups = [groupId] },
-            (response, _) =>
-            {
-                var group = response.Groups[0];
+        await calls
+            .RequestCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
+                retryDeadline,
+                new Coordinator(client, groupId),
+                new DescribeGroupsRequest { Groups = [groupId] },
+                (response, _) =>
+                {
+                    var group = response.Groups[0];
 
-                // Older brokers report a nonexistent group as Dead.
-                if (group is { ErrorCode: ErrorCode.None, GroupState: "Dead" }) return new Problem(ErrorCode.GroupIdNotFound);
-                found = new GroupDescription
-                { GroupId = groupId, State = group.GroupState, Assignor = group.ProtocolData, Members = [.. group.Members.Select(MemberOf)] };
-                return AdminCalls.ProblemOf(group.ErrorCode, group.ErrorMessage);
-            },
-            ct).ConfigureAwait(false);
+                    // Older brokers report a nonexistent group as Dead.
+                    if (group is { ErrorCode: ErrorCode.None, GroupState: "Dead" })
+                        return new Problem(ErrorCode.GroupIdNotFound);
+                    found = new GroupDescription
+                    {
+                        GroupId = groupId,
+                        State = group.GroupState,
+                        Assignor = group.ProtocolData,
+                        Members = [.. group.Members.Select(MemberOf)],
+                    };
+                    return AdminCalls.ProblemOf(group.ErrorCode, group.ErrorMessage);
+                },
+                ct
+            )
+            .ConfigureAwait(false);
         return found!; // set on success
     }
 
     private static Problem? FirstProblem(IEnumerable<(string Topic, int Partition, ErrorCode Code)> results) =>
         AdminCalls.FirstProblem(results.Select(static r => (r.Topic, r.Partition, r.Code, (string?)null)), RemedyFor);
 
-    private static string? RemedyFor(ErrorCode code) => code is ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration or ErrorCode.StaleMemberEpoch
-        or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic or ErrorCode.RebalanceInProgress ? StopConsumersRemedy : null;
+    private static string? RemedyFor(ErrorCode code) =>
+        code
+            is ErrorCode.UnknownMemberId
+                or ErrorCode.IllegalGeneration
+                or ErrorCode.StaleMemberEpoch
+                or ErrorCode.NonEmptyGroup
+                or ErrorCode.GroupSubscribedToTopic
+                or ErrorCode.RebalanceInProgress
+            ? StopConsumersRemedy
+            : null;
 
-    private static GroupMember MemberOf(ConsumerGroupDescribeResponse.Member member) => new()
-    {
-        MemberId = member.MemberId,
-        InstanceId = member.InstanceId,
-        ClientId = member.ClientId,
-        Host = member.ClientHost,
-        Partitions = [.. member.Assignment.TopicPartitions.SelectMany(static t => t.Partitions.Select(p => new TopicPartition(t.TopicName, p)))],
-    };
+    private static GroupMember MemberOf(ConsumerGroupDescribeResponse.Member member) =>
+        new()
+        {
+            MemberId = member.MemberId,
+            InstanceId = member.InstanceId,
+            ClientId = member.ClientId,
+            Host = member.ClientHost,
+            Partitions =
+            [
+                .. member.Assignment.TopicPartitions.SelectMany(static t =>
+                    t.Partitions.Select(p => new TopicPartition(t.TopicName, p))
+                ),
+            ],
+        };
 
     private static GroupMember MemberOf(DescribeGroupsResponse.DescribedGroupMember member)
     {
         // Other protocol types, such as Kafka Connect's, use a different assignment format.
-        var hasPartitions = WireFormat.TryReadPrefix(member.MemberAssignment, out var version, out var rest) & version >= 0;
+        var hasPartitions =
+            WireFormat.TryReadPrefix(member.MemberAssignment, out var version, out var rest) & version >= 0;
         var highest = ConsumerProtocolAssignment.Versions.Highest;
-        var assigned = hasPartitions && WireFormat.TryDecode<ConsumerProtocolAssignment>(rest, Math.Min(version, highest), out var assignment)
-            ? assignment.AssignedPartitions
-            : [];
+        var assigned =
+            hasPartitions
+            && WireFormat.TryDecode<ConsumerProtocolAssignment>(rest, Math.Min(version, highest), out var assignment)
+                ? assignment.AssignedPartitions
+                : [];
         return new GroupMember
         {
             MemberId = member.MemberId,

@@ -16,5 +16,6 @@ public sealed record LogDirDescription
     public long? UsableBytes { get; init; }
 
     /// <summary>The replicas stored in the directory.</summary>
-    public IReadOnlyDictionary<TopicPartition, ReplicaDescription> Replicas { get; init; } = new Dictionary<TopicPartition, ReplicaDescription>();
+    public IReadOnlyDictionary<TopicPartition, ReplicaDescription> Replicas { get; init; } =
+        new Dictionary<TopicPartition, ReplicaDescription>();
 }

@@ -7,6 +7,8 @@ namespace RaftLog.Client;
 /// <param name="DirectoryId">The node's <see cref="QuorumMember.DirectoryId"/>.</param>
 public sealed record NewVoter(int Id, Guid DirectoryId)
 {
-    /// <summary>The endpoints for other voters, keyed by listener name. Required by Apache Kafka, but not by RaftLog.</summary>
+    /// <summary>
+    /// The endpoints for other voters, keyed by listener name. Required by Apache Kafka, but not by RaftLog.
+    /// </summary>
     public IDictionary<string, DnsEndPoint> Listeners { get; init; } = new Dictionary<string, DnsEndPoint>();
 }

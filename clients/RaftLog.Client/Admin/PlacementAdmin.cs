@@ -5,64 +5,104 @@ internal sealed class PlacementAdmin(AdminCalls calls)
 {
     internal async Task<Dictionary<TopicPartition, Reassignment>> ListAsync(CancellationToken ct)
     {
-        var response = await calls.ReadAnyAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-            calls.NewDeadline("Listing reassignments"),
-            new ListPartitionReassignmentsRequest { TimeoutMs = calls.TimeoutMs, Topics = null },
-            static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
-            ct).ConfigureAwait(false);
+        var response = await calls
+            .ReadAnyAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
+                calls.NewDeadline("Listing reassignments"),
+                new ListPartitionReassignmentsRequest { TimeoutMs = calls.TimeoutMs, Topics = null },
+                static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+                ct
+            )
+            .ConfigureAwait(false);
         var found = new Dictionary<TopicPartition, Reassignment>();
         foreach (var topic in response.Topics)
         {
             foreach (var row in topic.Partitions)
-                found[new TopicPartition(topic.Name, row.PartitionIndex)] = new Reassignment { Replicas = row.Replicas, Adding = row.AddingReplicas, Removing = row.RemovingReplicas };
+                found[new TopicPartition(topic.Name, row.PartitionIndex)] = new Reassignment
+                {
+                    Replicas = row.Replicas,
+                    Adding = row.AddingReplicas,
+                    Removing = row.RemovingReplicas,
+                };
         }
 
         return found;
     }
 
-    internal Task ReassignAsync(IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> replicas, CancellationToken ct) =>
-        AlterAsync("Reassigning partitions", replicas.Keys, partition => [.. replicas[partition]], ct);
+    internal Task ReassignAsync(
+        IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> replicas,
+        CancellationToken ct
+    ) => AlterAsync("Reassigning partitions", replicas.Keys, partition => [.. replicas[partition]], ct);
 
-    internal Task CancelAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) => AlterAsync("Cancelling reassignments", partitions, static _ => null, ct);
+    internal Task CancelAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) =>
+        AlterAsync("Cancelling reassignments", partitions, static _ => null, ct);
 
-    internal Task ElectPreferredAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) => calls.RequestAnyAsync<ElectLeadersRequest, ElectLeadersResponse>(
-        calls.NewDeadline("Electing preferred leaders"),
-        new ElectLeadersRequest
-        {
-            TimeoutMs = calls.TimeoutMs,
-            TopicPartitions =
-            [
-                .. partitions.Distinct().GroupBy(static p => p.Topic, static p => p.Partition)
-                    .Select(static t => new ElectLeadersRequest.TopicPartitionsRow { Topic = t.Key, Partitions = [.. t] }),
-            ],
-        },
-        static (response, _) => AdminCalls.ProblemOf(response.ErrorCode) ?? AdminCalls.FirstProblem(
-            from topic in response.ReplicaElectionResults
-            from row in topic.PartitionResult
-            where row.ErrorCode != ErrorCode.ElectionNotNeeded
-            select (topic.Topic, row.PartitionId, row.ErrorCode, row.ErrorMessage)),
-        ct);
+    internal Task ElectPreferredAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) =>
+        calls.RequestAnyAsync<ElectLeadersRequest, ElectLeadersResponse>(
+            calls.NewDeadline("Electing preferred leaders"),
+            new ElectLeadersRequest
+            {
+                TimeoutMs = calls.TimeoutMs,
+                TopicPartitions =
+                [
+                    .. partitions
+                        .Distinct()
+                        .GroupBy(static p => p.Topic, static p => p.Partition)
+                        .Select(static t => new ElectLeadersRequest.TopicPartitionsRow
+                        {
+                            Topic = t.Key,
+                            Partitions = [.. t],
+                        }),
+                ],
+            },
+            static (response, _) =>
+                AdminCalls.ProblemOf(response.ErrorCode)
+                ?? AdminCalls.FirstProblem(
+                    from topic in response.ReplicaElectionResults
+                    from row in topic.PartitionResult
+                    where row.ErrorCode != ErrorCode.ElectionNotNeeded
+                    select (topic.Topic, row.PartitionId, row.ErrorCode, row.ErrorMessage)
+                ),
+            ct
+        );
 
-    private Task AlterAsync(string operation, IEnumerable<TopicPartition> partitions, Func<TopicPartition, List<int>?> replicasOf, CancellationToken ct)
+    private Task AlterAsync(
+        string operation,
+        IEnumerable<TopicPartition> partitions,
+        Func<TopicPartition, List<int>?> replicasOf,
+        CancellationToken ct
+    )
     {
         var request = new AlterPartitionReassignmentsRequest { TimeoutMs = calls.TimeoutMs };
         foreach (var topic in partitions.Distinct().GroupBy(static p => p.Topic))
         {
-            request.Topics.Add(new AlterPartitionReassignmentsRequest.ReassignableTopic
-            {
-                Name = topic.Key,
-                Partitions = [.. topic.Select(p => new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = p.Partition, Replicas = replicasOf(p) })],
-            });
+            request.Topics.Add(
+                new AlterPartitionReassignmentsRequest.ReassignableTopic
+                {
+                    Name = topic.Key,
+                    Partitions =
+                    [
+                        .. topic.Select(p => new AlterPartitionReassignmentsRequest.ReassignablePartition
+                        {
+                            PartitionIndex = p.Partition,
+                            Replicas = replicasOf(p),
+                        }),
+                    ],
+                }
+            );
         }
 
         return calls.RequestAnyAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
             calls.NewDeadline(operation),
             request,
-            static (response, mayHaveSucceeded) => AdminCalls.ProblemOf(response.ErrorCode, response.ErrorMessage) ?? AdminCalls.FirstProblem(
-                from topic in response.Responses
-                from row in topic.Partitions
-                where !(row.ErrorCode == ErrorCode.NoReassignmentInProgress && mayHaveSucceeded)
-                select (topic.Name, row.PartitionIndex, row.ErrorCode, row.ErrorMessage)),
-            ct);
+            static (response, mayHaveSucceeded) =>
+                AdminCalls.ProblemOf(response.ErrorCode, response.ErrorMessage)
+                ?? AdminCalls.FirstProblem(
+                    from topic in response.Responses
+                    from row in topic.Partitions
+                    where !(row.ErrorCode == ErrorCode.NoReassignmentInProgress && mayHaveSucceeded)
+                    select (topic.Name, row.PartitionIndex, row.ErrorCode, row.ErrorMessage)
+                ),
+            ct
+        );
     }
 }

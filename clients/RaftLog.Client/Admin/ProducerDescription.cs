@@ -9,7 +9,9 @@ public sealed record ProducerDescription
     /// <summary>The latest epoch that the partition has seen.</summary>
     public int ProducerEpoch { get; init; }
 
-    /// <summary>The coordinator epoch of the producer's last transaction marker in this partition, or -1 if there is none.</summary>
+    /// <summary>
+    /// The coordinator epoch of the producer's last transaction marker in this partition, or -1 if there is none.
+    /// </summary>
     public int CoordinatorEpoch { get; init; }
 
     /// <summary>The last sequence number in the current producer epoch, or -1 if there is none.</summary>
@@ -18,6 +20,9 @@ public sealed record ProducerDescription
     /// <summary>The timestamp of the producer's last write; null if unknown.</summary>
     public DateTimeOffset? LastTimestamp { get; init; }
 
-    /// <summary>The first offset of the producer's open transaction, where <c>read_committed</c> consumers stop; null if none is open here.</summary>
+    /// <summary>
+    /// The first offset of the producer's open transaction, where <c>read_committed</c> consumers stop; null if none is
+    /// open here.
+    /// </summary>
     public long? TransactionStartOffset { get; init; }
 }

@@ -13,10 +13,14 @@ public sealed record QuorumMember
     public long LogEndOffset { get; init; }
 
     /// <summary>
-    /// The time of the member's last contact with the leader; null if unknown. RaftLog reports it only for members that currently respond.
+    /// The time of the member's last contact with the leader; null if unknown. RaftLog reports it only for members that
+    /// currently respond.
     /// </summary>
     public DateTimeOffset? LastHeardAt { get; init; }
 
-    /// <summary>The last time the member was caught up; null if unknown. RaftLog reports it only for members that are currently caught up.</summary>
+    /// <summary>
+    /// The last time the member was caught up; null if unknown. RaftLog reports it only for members that are currently
+    /// caught up.
+    /// </summary>
     public DateTimeOffset? LastCaughtUpAt { get; init; }
 }

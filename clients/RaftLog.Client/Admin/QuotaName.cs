@@ -11,9 +11,7 @@ public sealed record QuotaName
         Value = value;
     }
 
-    private QuotaName()
-    {
-    }
+    private QuotaName() { }
 
     /// <summary>The default entity. Its quota applies separately to each entity that has no specific quota.</summary>
     public static QuotaName Default { get; } = new();

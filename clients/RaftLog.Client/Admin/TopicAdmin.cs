@@ -9,23 +9,43 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 {
     internal async Task<IEnumerable<TopicListing>> ListAsync(CancellationToken ct) =>
         from topic in await DescribeAllAsync(ct).ConfigureAwait(false)
-        select new TopicListing { Name = topic.Name, Id = topic.Id, Partitions = topic.Partitions.Count, IsInternal = topic.IsInternal };
+        select new TopicListing
+        {
+            Name = topic.Name,
+            Id = topic.Id,
+            Partitions = topic.Partitions.Count,
+            IsInternal = topic.IsInternal,
+        };
 
     internal async Task<IEnumerable<TopicDescription>> DescribeAllAsync(CancellationToken ct)
     {
-        var response = await calls.ReadAnyAsync<MetadataRequest, MetadataResponse>(
-            calls.NewDeadline("Listing topics"), new MetadataRequest { Topics = null }, static _ => null, ct).ConfigureAwait(false);
-        return response.Topics.OrderBy(static t => t.Name, StringComparer.Ordinal).Select(static t => new TopicDescription
-        {
-            Name = t.Name!, // all have names
-            Id = t.TopicId,
-            IsInternal = t.IsInternal,
-            Partitions =
-            [
-                .. t.Partitions.OrderBy(static p => p.PartitionIndex)
-                    .Select(static p => new PartitionDescription { Leader = p.LeaderId, Replicas = p.ReplicaNodes, InSyncReplicas = p.IsrNodes }),
-            ],
-        });
+        var response = await calls
+            .ReadAnyAsync<MetadataRequest, MetadataResponse>(
+                calls.NewDeadline("Listing topics"),
+                new MetadataRequest { Topics = null },
+                static _ => null,
+                ct
+            )
+            .ConfigureAwait(false);
+        return response
+            .Topics.OrderBy(static t => t.Name, StringComparer.Ordinal)
+            .Select(static t => new TopicDescription
+            {
+                Name = t.Name!, // all have names
+                Id = t.TopicId,
+                IsInternal = t.IsInternal,
+                Partitions =
+                [
+                    .. t
+                        .Partitions.OrderBy(static p => p.PartitionIndex)
+                        .Select(static p => new PartitionDescription
+                        {
+                            Leader = p.LeaderId,
+                            Replicas = p.ReplicaNodes,
+                            InSyncReplicas = p.IsrNodes,
+                        }),
+                ],
+            });
     }
 
     internal async Task CreateAsync(NewTopic topic, bool ifNotExists, CancellationToken ct)
@@ -36,34 +56,44 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
             NumPartitions = topic.Partitions ?? -1,
             ReplicationFactor = topic.ReplicationFactor ?? -1,
         };
-        foreach (var (name, value) in topic.Config) row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = name, Value = value });
+        foreach (var (name, value) in topic.Config)
+            row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = name, Value = value });
         var retryDeadline = calls.NewDeadline($"Creating topic {topic.Name}");
         Problem? rejection = null;
-        await calls.RequestAnyAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            retryDeadline,
-            new CreateTopicsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] },
-            (response, mayHaveSucceeded) =>
-            {
-                var result = response.Topics[0];
-                var problem = AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
-                if (result.ErrorCode != ErrorCode.TopicAlreadyExists || !(ifNotExists || mayHaveSucceeded)) return problem;
-                if (!ifNotExists) rejection = problem;
-                return null;
-            },
-            ct).ConfigureAwait(false);
+        await calls
+            .RequestAnyAsync<CreateTopicsRequest, CreateTopicsResponse>(
+                retryDeadline,
+                new CreateTopicsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] },
+                (response, mayHaveSucceeded) =>
+                {
+                    var result = response.Topics[0];
+                    var problem = AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
+                    if (result.ErrorCode != ErrorCode.TopicAlreadyExists || !(ifNotExists || mayHaveSucceeded))
+                        return problem;
+                    if (!ifNotExists)
+                        rejection = problem;
+                    return null;
+                },
+                ct
+            )
+            .ConfigureAwait(false);
         var view = await WaitForLeadersAsync(topic.Name, partitions: 1, retryDeadline, ct).ConfigureAwait(false);
         VerifyEarlierAttempt(rejection, view, topic.Partitions, retryDeadline);
     }
 
-    internal Task DeleteAsync(string topic, CancellationToken ct) => calls.RequestAnyAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-        calls.NewDeadline($"Deleting topic {topic}"),
-        new DeleteTopicsRequest { TimeoutMs = calls.TimeoutMs, TopicNames = [topic] },
-        static (response, mayHaveSucceeded) =>
-        {
-            var result = response.Responses[0];
-            return result.ErrorCode == ErrorCode.UnknownTopicOrPartition && mayHaveSucceeded ? null : AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
-        },
-        ct);
+    internal Task DeleteAsync(string topic, CancellationToken ct) =>
+        calls.RequestAnyAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+            calls.NewDeadline($"Deleting topic {topic}"),
+            new DeleteTopicsRequest { TimeoutMs = calls.TimeoutMs, TopicNames = [topic] },
+            static (response, mayHaveSucceeded) =>
+            {
+                var result = response.Responses[0];
+                return result.ErrorCode == ErrorCode.UnknownTopicOrPartition && mayHaveSucceeded
+                    ? null
+                    : AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
+            },
+            ct
+        );
 
     internal async Task<TopicDescription> DescribeAsync(string topic, CancellationToken ct)
     {
@@ -75,7 +105,8 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         var (view, code) = await FetchMetadataAsync(topic, retryDeadline, ct).ConfigureAwait(false);
         while (view is null)
         {
-            if (code == ErrorCode.TopicAuthorizationFailed) throw retryDeadline.Failure(new Problem(code));
+            if (code == ErrorCode.TopicAuthorizationFailed)
+                throw retryDeadline.Failure(new Problem(code));
             await propagationDeadline.BackOffAsync(ClusterMetadata.NoSuchTopic(topic), ct).ConfigureAwait(false);
             (view, code) = await FetchMetadataAsync(topic, retryDeadline, ct).ConfigureAwait(false);
         }
@@ -85,7 +116,15 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
             Name = view.Name,
             Id = view.Id,
             IsInternal = view.IsInternal,
-            Partitions = [.. view.Partitions.Select(static p => new PartitionDescription { Leader = p.Leader, Replicas = p.Replicas, InSyncReplicas = p.InSyncReplicas })],
+            Partitions =
+            [
+                .. view.Partitions.Select(static p => new PartitionDescription
+                {
+                    Leader = p.Leader,
+                    Replicas = p.Replicas,
+                    InSyncReplicas = p.InSyncReplicas,
+                }),
+            ],
         };
     }
 
@@ -93,22 +132,34 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     {
         var retryDeadline = calls.NewDeadline($"Adding partitions to topic {topic}");
         Problem? rejection = null;
-        await calls.RequestAnyAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
-            retryDeadline,
-            new CreatePartitionsRequest
-            {
-                TimeoutMs = calls.TimeoutMs,
-                Topics = [new CreatePartitionsRequest.CreatePartitionsTopic { Name = topic, Count = total, Assignments = null }],
-            },
-            (response, mayHaveSucceeded) =>
-            {
-                var result = response.Results[0];
-                var problem = AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
-                if (result.ErrorCode != ErrorCode.InvalidPartitions || !mayHaveSucceeded) return problem;
-                rejection = problem;
-                return null;
-            },
-            ct).ConfigureAwait(false);
+        await calls
+            .RequestAnyAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
+                retryDeadline,
+                new CreatePartitionsRequest
+                {
+                    TimeoutMs = calls.TimeoutMs,
+                    Topics =
+                    [
+                        new CreatePartitionsRequest.CreatePartitionsTopic
+                        {
+                            Name = topic,
+                            Count = total,
+                            Assignments = null,
+                        },
+                    ],
+                },
+                (response, mayHaveSucceeded) =>
+                {
+                    var result = response.Results[0];
+                    var problem = AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
+                    if (result.ErrorCode != ErrorCode.InvalidPartitions || !mayHaveSucceeded)
+                        return problem;
+                    rejection = problem;
+                    return null;
+                },
+                ct
+            )
+            .ConfigureAwait(false);
         var view = await WaitForLeadersAsync(topic, total, retryDeadline, ct, rejection).ConfigureAwait(false);
         VerifyEarlierAttempt(rejection, view, total, retryDeadline);
     }
@@ -116,20 +167,50 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<Dictionary<int, long>> DeleteRecordsAsync(string topic, Position before, CancellationToken ct)
     {
         var offsets = await OffsetLookup.FindAsync(client, topic, before, ct).ConfigureAwait(false);
-        return await client.Leaders.RequestEachAsync<long>($"Deleting records of topic {topic}", topic, offsets.Keys, RequestAsync, ct).ConfigureAwait(false);
+        return await client
+            .Leaders.RequestEachAsync<long>($"Deleting records of topic {topic}", topic, offsets.Keys, RequestAsync, ct)
+            .ConfigureAwait(false);
 
-        async Task<Problem?> RequestAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> partitions, Dictionary<int, long> done, RetryDeadline retryDeadline)
+        async Task<Problem?> RequestAsync(
+            BrokerAddress leader,
+            IReadOnlyCollection<TopicPartition> partitions,
+            Dictionary<int, long> done,
+            RetryDeadline retryDeadline
+        )
         {
             var row = new DeleteRecordsRequest.DeleteRecordsTopic { Name = topic };
             foreach (var partition in partitions)
-                row.Partitions.Add(new DeleteRecordsRequest.DeleteRecordsPartition { PartitionIndex = partition.Partition, Offset = offsets[partition.Partition] });
-            using var response = await client.Leaders.RequestAsync<DeleteRecordsRequest, DeleteRecordsResponse>(
-                leader, partitions, new DeleteRecordsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] }, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
+                row.Partitions.Add(
+                    new DeleteRecordsRequest.DeleteRecordsPartition
+                    {
+                        PartitionIndex = partition.Partition,
+                        Offset = offsets[partition.Partition],
+                    }
+                );
+            using var response = await client
+                .Leaders.RequestAsync<DeleteRecordsRequest, DeleteRecordsResponse>(
+                    leader,
+                    partitions,
+                    new DeleteRecordsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] },
+                    TimeSpan.Zero,
+                    ct,
+                    retryDeadline
+                )
+                .ConfigureAwait(false);
             Problem? problem = null;
             foreach (var result in response.Body.Topics.SelectMany(static t => t.Partitions))
             {
-                if (result.ErrorCode == ErrorCode.None) done[result.PartitionIndex] = result.LowWatermark;
-                else problem = Problem.OfPartitions(problem, Problem.At(new TopicPartition(topic, result.PartitionIndex), result.ErrorCode, leader.ToString()));
+                if (result.ErrorCode == ErrorCode.None)
+                    done[result.PartitionIndex] = result.LowWatermark;
+                else
+                    problem = Problem.OfPartitions(
+                        problem,
+                        Problem.At(
+                            new TopicPartition(topic, result.PartitionIndex),
+                            result.ErrorCode,
+                            leader.ToString()
+                        )
+                    );
             }
 
             return problem;
@@ -137,36 +218,75 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     }
 
     /// <summary>
-    /// Decides whether an "already exists" error after a lost response counts as success. This call or another client may have made the change, so it
-    /// succeeds if the topic has the requested partition count. Throws the error otherwise, or if the user may not describe the topic.
+    /// Decides whether an "already exists" error after a lost response counts as success. This call or another client
+    /// may have made the change, so it succeeds if the topic has the requested partition count. Throws the error
+    /// otherwise, or if the user may not describe the topic.
     /// </summary>
-    private static void VerifyEarlierAttempt(Problem? rejection, Metadata.TopicView? topic, int? partitions, RetryDeadline retryDeadline)
+    private static void VerifyEarlierAttempt(
+        Problem? rejection,
+        Metadata.TopicView? topic,
+        int? partitions,
+        RetryDeadline retryDeadline
+    )
     {
-        if (rejection is null || partitions is not { } requested || requested == topic?.Partitions.Length) return;
-        if (topic is null) throw retryDeadline.Failure(rejection with { Detail = $"{rejection.Description} An earlier attempt of this call may have succeeded; its response was lost." });
-        throw retryDeadline.Failure(rejection with { Detail = $"{rejection.Description} It has {topic.Partitions.Length} partitions, not {requested}." });
+        if (rejection is null || partitions is not { } requested || requested == topic?.Partitions.Length)
+            return;
+        if (topic is null)
+            throw retryDeadline.Failure(
+                rejection with
+                {
+                    Detail =
+                        $"{rejection.Description} An earlier attempt of this call may have succeeded; its response was lost.",
+                }
+            );
+        throw retryDeadline.Failure(
+            rejection with
+            {
+                Detail = $"{rejection.Description} It has {topic.Partitions.Length} partitions, not {requested}.",
+            }
+        );
     }
 
     /// <summary>Waits until a topic has at least the given number of partitions, each with a leader.</summary>
     /// <returns>Null if the user is not authorized to describe the topic; Create does not imply Describe.</returns>
-    private async Task<Metadata.TopicView?> WaitForLeadersAsync(string topic, int partitions, RetryDeadline retryDeadline, CancellationToken ct, Problem? rejection = null)
+    private async Task<Metadata.TopicView?> WaitForLeadersAsync(
+        string topic,
+        int partitions,
+        RetryDeadline retryDeadline,
+        CancellationToken ct,
+        Problem? rejection = null
+    )
     {
         while (true)
         {
             var (view, code) = await FetchMetadataAsync(topic, retryDeadline, ct).ConfigureAwait(false);
-            if (code == ErrorCode.TopicAuthorizationFailed) return null;
-            if (view is not null && view.Partitions.Length >= partitions && view.AvailablePartitions.Length == view.Partitions.Length) return view;
-            await retryDeadline.BackOffAsync(rejection ?? new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
+            if (code == ErrorCode.TopicAuthorizationFailed)
+                return null;
+            if (
+                view is not null
+                && view.Partitions.Length >= partitions
+                && view.AvailablePartitions.Length == view.Partitions.Length
+            )
+                return view;
+            await retryDeadline
+                .BackOffAsync(rejection ?? new Problem(ErrorCode.LeaderNotAvailable), ct)
+                .ConfigureAwait(false);
         }
     }
 
-    private async Task<(Metadata.TopicView? Topic, ErrorCode Code)> FetchMetadataAsync(string topic, RetryDeadline retryDeadline, CancellationToken ct)
+    private async Task<(Metadata.TopicView? Topic, ErrorCode Code)> FetchMetadataAsync(
+        string topic,
+        RetryDeadline retryDeadline,
+        CancellationToken ct
+    )
     {
         while (true)
         {
             try
             {
-                return await client.Metadata.RequestTopicAsync(topic, mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
+                return await client
+                    .Metadata.RequestTopicAsync(topic, mayCreate: false, ct, retryDeadline)
+                    .ConfigureAwait(false);
             }
             catch (CallFailedException e)
             {

@@ -3,7 +3,11 @@ using System.Threading.Tasks.Sources;
 namespace RaftLog.Client.Connections;
 
 /// <summary>A request whose response is awaited once. The awaiter releases the frame.</summary>
-internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCall(api, request), IContinuation, IValueTaskSource<Payload>, IDisposable
+internal sealed class AwaitedCall(ApiKey api, IWireMessage request)
+    : PendingCall(api, request),
+        IContinuation,
+        IValueTaskSource<Payload>,
+        IDisposable
 {
     private ManualResetValueTaskSourceCore<Payload> _result;
     private CancellationTokenRegistration _cancellation;
@@ -13,10 +17,15 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
     /// <inheritdoc/>
     internal override bool IsCompleted => Volatile.Read(ref _isEnded) != 0;
 
-    /// <summary>Waits for the response. Cancellation ends only the wait: the request keeps its place in the response order.</summary>
+    /// <summary>
+    /// Waits for the response. Cancellation ends only the wait: the request keeps its place in the response order.
+    /// </summary>
     internal ValueTask<Payload> WaitAsync(CancellationToken ct)
     {
-        _cancellation = ct.UnsafeRegister(static (state, token) => ((AwaitedCall)state!).End(new OperationCanceledException(token)), this);
+        _cancellation = ct.UnsafeRegister(
+            static (state, token) => ((AwaitedCall)state!).End(new OperationCanceledException(token)),
+            this
+        );
         return new ValueTask<Payload>(this, _result.Version);
     }
 
@@ -28,7 +37,8 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
     }
 
     /// <inheritdoc/>
-    internal override void Fail(Problem problem, bool mayHaveArrived) => End(new CallFailedException(problem, mayHaveArrived));
+    internal override void Fail(Problem problem, bool mayHaveArrived) =>
+        End(new CallFailedException(problem, mayHaveArrived));
 
     public void Dispose()
     {
@@ -53,12 +63,17 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
 
     ValueTaskSourceStatus IValueTaskSource<Payload>.GetStatus(short token) => _result.GetStatus(token);
 
-    void IValueTaskSource<Payload>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _result.OnCompleted(continuation, state, token, flags);
+    void IValueTaskSource<Payload>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _result.OnCompleted(continuation, state, token, flags);
 
     private void End(Exception failure)
     {
-        if (Interlocked.Exchange(ref _isEnded, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isEnded, 1) != 0)
+            return;
         _result.RunContinuationsAsynchronously = true;
         _result.SetException(failure);
     }

@@ -16,7 +16,11 @@ internal readonly record struct BrokerAddress(string Host, int Port)
     {
         ArgumentNullException.ThrowIfNull(servers);
         var parts = servers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (parts.Length == 0) throw new ArgumentException("BootstrapServers names no broker: write host:port, as in localhost:9092.", nameof(servers));
+        if (parts.Length == 0)
+            throw new ArgumentException(
+                "BootstrapServers names no broker: write host:port, as in localhost:9092.",
+                nameof(servers)
+            );
         return Array.ConvertAll(parts, Parse);
     }
 
@@ -24,13 +28,23 @@ internal readonly record struct BrokerAddress(string Host, int Port)
     {
         // An IPv6 address without brackets has colons, but no port.
         var colon = text.LastIndexOf(':');
-        var hasPort = colon >= 0 && (text[0] == '[' ? text[colon - 1] == ']' : text.IndexOf(':', StringComparison.Ordinal) == colon);
+        var hasPort =
+            colon >= 0
+            && (text[0] == '[' ? text[colon - 1] == ']' : text.IndexOf(':', StringComparison.Ordinal) == colon);
         var host = (hasPort ? text[..colon] : text).Trim('[', ']');
         var port = DefaultPort;
-        var isRight = host.Length > 0 && !host.Contains('/')
-            && (!hasPort || int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port));
+        var isRight =
+            host.Length > 0
+            && !host.Contains('/')
+            && (
+                !hasPort
+                || int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port)
+            );
         return isRight && port is > 0 and <= ushort.MaxValue
             ? new BrokerAddress(host, port)
-            : throw new ArgumentException($"'{text}' in BootstrapServers is not host:port, as in localhost:9092.", nameof(text));
+            : throw new ArgumentException(
+                $"'{text}' in BootstrapServers is not host:port, as in localhost:9092.",
+                nameof(text)
+            );
     }
 }

@@ -9,12 +9,15 @@ internal sealed class BrokerApiVersions
     internal BrokerApiVersions(ApiVersionsResponse response)
     {
         // Tolerate duplicate entries.
-        foreach (var api in response.ApiKeys) _offered[(ApiKey)api.ApiKey] = new VersionRange(api.MinVersion, api.MaxVersion);
-        foreach (var feature in response.FinalizedFeatures) _features[feature.Name] = feature.MaxVersionLevel;
+        foreach (var api in response.ApiKeys)
+            _offered[(ApiKey)api.ApiKey] = new VersionRange(api.MinVersion, api.MaxVersion);
+        foreach (var feature in response.FinalizedFeatures)
+            _features[feature.Name] = feature.MaxVersionLevel;
     }
 
     /// <summary>Creates the request for a broker's API versions and features.</summary>
-    internal static ApiVersionsRequest NewRequest() => new() { ClientSoftwareName = "raftlog-dotnet", ClientSoftwareVersion = ConnectionServices.Version };
+    internal static ApiVersionsRequest NewRequest() =>
+        new() { ClientSoftwareName = "raftlog-dotnet", ClientSoftwareVersion = ConnectionServices.Version };
 
     /// <summary>Returns true if a feature is finalized at the given level or higher (KIP-584).</summary>
     internal bool HasFeature(string name, short level = 1) => _features.GetValueOrDefault(name) >= level;
@@ -32,21 +35,24 @@ internal sealed class BrokerApiVersions
         }
 
         version = Math.Min(Math.Min(known.Highest, versionMax), offered.Highest);
-        if (known.Contains(version) && offered.Contains(version)) return true;
+        if (known.Contains(version) && offered.Contains(version))
+            return true;
         problem = $"The broker supports {api} {offered}, but this client supports {known}.";
         return false;
     }
 
     /// <summary>The newest version for a request that may lack topic ids, as with brokers that have none.</summary>
-    internal static short VersionMaxOf(IWireMessage request) => request switch
-    {
-        OffsetCommitRequest commit when commit.Topics.Exists(static t => t.TopicId == Guid.Empty) => 9,
-        ProduceRequest produce when produce.TopicData.Exists(static t => t.TopicId == Guid.Empty) => 12,
-        _ => short.MaxValue,
-    };
+    internal static short VersionMaxOf(IWireMessage request) =>
+        request switch
+        {
+            OffsetCommitRequest commit when commit.Topics.Exists(static t => t.TopicId == Guid.Empty) => 9,
+            ProduceRequest produce when produce.TopicData.Exists(static t => t.TopicId == Guid.Empty) => 12,
+            _ => short.MaxValue,
+        };
 
     /// <summary>
-    /// Returns the versions that this client uses. Some APIs are capped because later versions identify topics by id instead of name.
+    /// Returns the versions that this client uses. Some APIs are capped because later versions identify topics by id
+    /// instead of name.
     /// </summary>
     private static VersionRange ClientVersions(ApiKey api)
     {

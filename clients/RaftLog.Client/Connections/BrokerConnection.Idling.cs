@@ -1,11 +1,15 @@
 namespace RaftLog.Client.Connections;
 
 /// <content>
-/// The idle limit. A load balancer may drop an idle connection without notifying either side, and the next request then waits for its whole timeout.
+/// The idle limit. A load balancer may drop an idle connection without notifying either side, and the next request then
+/// waits for its whole timeout.
 /// </content>
 internal sealed partial class BrokerConnection
 {
-    private static readonly Problem IdleProblem = new(ErrorCode.NetworkException, Detail: "The client closed an idle connection.");
+    private static readonly Problem IdleProblem = new(
+        ErrorCode.NetworkException,
+        Detail: "The client closed an idle connection."
+    );
 
     /// <summary>When the last response arrived, or the connection was last handed out.</summary>
     private long _usedAt;
@@ -15,7 +19,10 @@ internal sealed partial class BrokerConnection
     /// <summary>The caller must hold the lock.</summary>
     private bool IsBusy => _isAuthenticating || PendingCalls.Any();
 
-    /// <summary>Restarts the idle time, so that the caller's request does not race with the limit. False if the connection is closed.</summary>
+    /// <summary>
+    /// Restarts the idle time, so that the caller's request does not race with the limit. False if the connection is
+    /// closed.
+    /// </summary>
     internal bool TryReuse()
     {
         // The timer is late after the process was suspended.
@@ -34,7 +41,8 @@ internal sealed partial class BrokerConnection
     /// <summary>Closes the connection if it is idle for too long, or else sets the timer for the next check.</summary>
     private void CheckIdle()
     {
-        if (IdleMax == Timeout.InfiniteTimeSpan) return;
+        if (IdleMax == Timeout.InfiniteTimeSpan)
+            return;
         var now = Time.GetTimestamp();
         Close(IdleProblem, ifIdleAt: now);
         lock (_gate)

@@ -4,16 +4,19 @@ using System.Runtime.ExceptionServices;
 namespace RaftLog.Client.Connections;
 
 /// <content>
-/// Response handling. A dedicated thread reads responses and, if no other response is pending, runs the awaiting application code inline. Sequential
-/// requests thus avoid waking a second thread, which costs more than handling most responses. A new reader thread takes over if another thread sends
-/// a request in the meantime, or if the application code runs too long.
+/// Response handling. A dedicated thread reads responses and, if no other response is pending, runs the awaiting
+/// application code inline. Sequential requests thus avoid waking a second thread, which costs more than handling most
+/// responses. A new reader thread takes over if another thread sends a request in the meantime, or if the application
+/// code runs too long.
 /// </content>
 internal sealed partial class BrokerConnection
 {
     /// <summary>The watchdog interval. Application code may hold the reader thread for one to two intervals.</summary>
     private static readonly TimeSpan InlineTimeMax = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Larger fetch responses are processed on another thread, so that the next records can arrive meanwhile.</summary>
+    /// <summary>
+    /// Larger fetch responses are processed on another thread, so that the next records can arrive meanwhile.
+    /// </summary>
     private const int InlineFetchBytesMax = 16 << 10;
 
     private readonly FrameReceiver _frames;
@@ -25,7 +28,11 @@ internal sealed partial class BrokerConnection
     {
         try
         {
-            new Thread(static connection => ((BrokerConnection)connection!).Receive()) { IsBackground = true, Name = "RaftLog reader" }.UnsafeStart(this);
+            new Thread(static connection => ((BrokerConnection)connection!).Receive())
+            {
+                IsBackground = true,
+                Name = "RaftLog reader",
+            }.UnsafeStart(this);
         }
         catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
@@ -51,10 +58,13 @@ internal sealed partial class BrokerConnection
                 }
 
                 RunInline(continuation);
-                if (readerContext is not null) ExecutionContext.Restore(readerContext); // application code may have changed the context
+                // application code may have changed the context
+                if (readerContext is not null)
+                    ExecutionContext.Restore(readerContext);
                 lock (_gate)
                 {
-                    if (!_handoff.EndInline(Environment.CurrentManagedThreadId)) return;
+                    if (!_handoff.EndInline(Environment.CurrentManagedThreadId))
+                        return;
                 }
             }
         }
@@ -75,14 +85,22 @@ internal sealed partial class BrokerConnection
             _usedAt = Time.GetTimestamp();
         }
 
-        if (call is not null && frame.Length >= sizeof(int) && BinaryPrimitives.ReadInt32BigEndian(frame.Span) == call.CorrelationId)
+        if (
+            call is not null
+            && frame.Length >= sizeof(int)
+            && BinaryPrimitives.ReadInt32BigEndian(frame.Span) == call.CorrelationId
+        )
         {
             _hasServedRequest |= !IsSasl(call) && call.Api != ApiKey.ApiVersions;
             return call;
         }
 
         frame.Release();
-        var problem = new Problem(ErrorCode.NetworkException, _address.ToString(), "The broker sent a response with an unexpected correlation id.");
+        var problem = new Problem(
+            ErrorCode.NetworkException,
+            _address.ToString(),
+            "The broker sent a response with an unexpected correlation id."
+        );
         call?.Fail(problem, mayHaveArrived: true);
         throw new IOException(problem.Detail);
     }
@@ -92,9 +110,17 @@ internal sealed partial class BrokerConnection
     {
         lock (_gate)
         {
-            if (_closeReason is not null || _isSending || _isAuthenticating || _inFlight.Count + _unsent.Count + _unsentSasl.Count > 0) return false;
-            if (!_handoff.TryBeginInline(Environment.CurrentManagedThreadId)) return false;
-            if (!_isWatchdogArmed) _isWatchdogArmed = _watchdog.Change(InlineTimeMax, Timeout.InfiniteTimeSpan);
+            if (
+                _closeReason is not null
+                || _isSending
+                || _isAuthenticating
+                || _inFlight.Count + _unsent.Count + _unsentSasl.Count > 0
+            )
+                return false;
+            if (!_handoff.TryBeginInline(Environment.CurrentManagedThreadId))
+                return false;
+            if (!_isWatchdogArmed)
+                _isWatchdogArmed = _watchdog.Change(InlineTimeMax, Timeout.InfiniteTimeSpan);
             return true;
         }
     }
@@ -107,9 +133,13 @@ internal sealed partial class BrokerConnection
         }
         catch (Exception e)
         {
-            // An unhandled application exception. Rethrow on the thread pool, so that it ends the process as usual and is not reported as a
-            // connection error.
-            ThreadPool.UnsafeQueueUserWorkItem(static thrown => thrown.Throw(), ExceptionDispatchInfo.Capture(e), preferLocal: false);
+            // An unhandled application exception. Rethrow on the thread pool, so that it ends the process as usual and
+            // is not reported as a connection error.
+            ThreadPool.UnsafeQueueUserWorkItem(
+                static thrown => thrown.Throw(),
+                ExceptionDispatchInfo.Capture(e),
+                preferLocal: false
+            );
         }
     }
 
@@ -117,10 +147,12 @@ internal sealed partial class BrokerConnection
     {
         lock (_gate)
         {
-            if (_closeReason is not null) return;
+            if (_closeReason is not null)
+                return;
             var (isOverdue, checkAgain) = _handoff.CheckOverdue();
             _isWatchdogArmed = checkAgain && _watchdog.Change(InlineTimeMax, Timeout.InfiniteTimeSpan);
-            if (!isOverdue) return;
+            if (!isOverdue)
+                return;
         }
 
         StartReceiving();

@@ -3,7 +3,9 @@ namespace RaftLog.Client.Connections;
 /// <content>Request timeouts. One timer serves all calls and the idle limit.</content>
 internal sealed partial class BrokerConnection
 {
-    /// <summary>The start of the error message for a broker that does not respond to a connection's first request.</summary>
+    /// <summary>
+    /// The start of the error message for a broker that does not respond to a connection's first request.
+    /// </summary>
     internal const string NoResponseAfterConnect = "The broker accepted the connection but did not respond";
 
     private readonly ITimer _timeoutTimer;
@@ -11,24 +13,31 @@ internal sealed partial class BrokerConnection
 
     private TimeProvider Time => _services.Options.TimeProvider;
 
-    private IEnumerable<PendingCall> PendingCalls => _inFlight.Concat(_unsentSasl).Concat(_unsent).Where(static call => !call.IsCompleted);
+    private IEnumerable<PendingCall> PendingCalls =>
+        _inFlight.Concat(_unsentSasl).Concat(_unsent).Where(static call => !call.IsCompleted);
 
     /// <summary>Starts a call's timeout. The caller must hold the lock.</summary>
     private void SetDeadline(PendingCall call)
     {
         var now = Time.GetTimestamp();
         call.Deadline = now + Ticks(call.Timeout);
-        call.CheckAt = call.LeaderDetector is { } leaderDetector ? Math.Min(call.Deadline, now + Ticks(leaderDetector.InitialDelay)) : call.Deadline;
+        call.CheckAt = call.LeaderDetector is { } leaderDetector
+            ? Math.Min(call.Deadline, now + Ticks(leaderDetector.InitialDelay))
+            : call.Deadline;
         Arm(call.CheckAt, now);
     }
 
     private void Arm(long checkAt, long now)
     {
-        if (checkAt >= _timerDueAt || _closeReason is not null) return;
+        if (checkAt >= _timerDueAt || _closeReason is not null)
+            return;
         _timerDueAt = checkAt;
 
         // Round up: timers count whole milliseconds, and rounding down would fire repeatedly before the deadline.
-        _timeoutTimer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(Time.GetElapsedTime(now, checkAt).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+        _timeoutTimer.Change(
+            TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(Time.GetElapsedTime(now, checkAt).TotalMilliseconds))),
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     private void CheckTimeouts()
@@ -56,18 +65,32 @@ internal sealed partial class BrokerConnection
 
         lock (_gate)
         {
-            foreach (var call in PendingCalls) Arm(call.CheckAt, now);
+            foreach (var call in PendingCalls)
+                Arm(call.CheckAt, now);
         }
 
         CheckIdle();
     }
 
-    private Problem NoResponseProblem(PendingCall call, bool isTimedOut) => (isTimedOut, IsOpening: _versions is null) switch
-    {
-        (true, true) => new(ErrorCode.NetworkException, _address.ToString(), $"{NoResponseAfterConnect} within {call.Timeout.TotalSeconds} s."),
-        (true, false) => new(ErrorCode.RequestTimedOut, _address.ToString(), $"The broker did not respond to {call.Api} within {call.Timeout.TotalSeconds} s."),
-        _ => new(ErrorCode.NetworkException, _address.ToString(), $"The broker did not respond to {call.Api}, and the leader has changed."),
-    };
+    private Problem NoResponseProblem(PendingCall call, bool isTimedOut) =>
+        (isTimedOut, IsOpening: _versions is null) switch
+        {
+            (true, true) => new(
+                ErrorCode.NetworkException,
+                _address.ToString(),
+                $"{NoResponseAfterConnect} within {call.Timeout.TotalSeconds} s."
+            ),
+            (true, false) => new(
+                ErrorCode.RequestTimedOut,
+                _address.ToString(),
+                $"The broker did not respond to {call.Api} within {call.Timeout.TotalSeconds} s."
+            ),
+            _ => new(
+                ErrorCode.NetworkException,
+                _address.ToString(),
+                $"The broker did not respond to {call.Api}, and the leader has changed."
+            ),
+        };
 
     private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * Time.TimestampFrequency);
 }

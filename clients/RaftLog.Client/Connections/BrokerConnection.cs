@@ -7,10 +7,13 @@ using RaftLog.Client.Connections.Security;
 namespace RaftLog.Client.Connections;
 
 /// <summary>
-/// A connection to one broker. Requests are pipelined in call order, and requests queued during a write are sent together. The broker responds in the
-/// same order. Thread-safe.
+/// A connection to one broker. Requests are pipelined in call order, and requests queued during a write are sent
+/// together. The broker responds in the same order. Thread-safe.
 /// </summary>
-/// <remarks>Any connection error closes the connection and fails all its calls, because responses can no longer be matched to requests.</remarks>
+/// <remarks>
+/// Any connection error closes the connection and fails all its calls, because responses can no longer be matched to
+/// requests.
+/// </remarks>
 internal sealed partial class BrokerConnection : IDisposable
 {
     private const int SendBytesMax = 1 << 20;
@@ -38,10 +41,20 @@ internal sealed partial class BrokerConnection : IDisposable
         (_stream, _address, _services) = (stream, address, services);
         _header = new RequestHeader { ClientId = services.Options.ClientId };
         _frames = new FrameReceiver(stream, services.Frames);
-        _timeoutTimer = Time.CreateTimer(static state => ((BrokerConnection)state!).CheckTimeouts(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timeoutTimer = Time.CreateTimer(
+            static state => ((BrokerConnection)state!).CheckTimeouts(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
 
         // The watchdog monitors real threads, so it must not use a test clock.
-        _watchdog = TimeProvider.System.CreateTimer(static state => ((BrokerConnection)state!).OnWatchdog(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _watchdog = TimeProvider.System.CreateTimer(
+            static state => ((BrokerConnection)state!).OnWatchdog(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     /// <summary>False once the connection is closed and every call would fail.</summary>
@@ -55,7 +68,12 @@ internal sealed partial class BrokerConnection : IDisposable
     /// <summary>Connects, negotiates API versions, and authenticates if SASL is configured.</summary>
     /// <inheritdoc cref="BrokerConnector.ConnectAsync"/>
     /// <exception cref="CallFailedException">The endpoint is unreachable or is not a Kafka broker.</exception>
-    internal static async Task<BrokerConnection> OpenAsync(BrokerAddress address, ConnectionServices services, Action accepted, CancellationToken ct)
+    internal static async Task<BrokerConnection> OpenAsync(
+        BrokerAddress address,
+        ConnectionServices services,
+        Action accepted,
+        CancellationToken ct
+    )
     {
         var stream = await BrokerConnector.ConnectAsync(address, services.Options, accepted, ct).ConfigureAwait(false);
         var connection = new BrokerConnection(stream, address, services);
@@ -63,7 +81,8 @@ internal sealed partial class BrokerConnection : IDisposable
         try
         {
             connection._versions = await connection.NegotiateAsync(ct).ConfigureAwait(false);
-            if (services.Options.Sasl is not null) await connection.AuthenticateAsync(ct).ConfigureAwait(false);
+            if (services.Options.Sasl is not null)
+                await connection.AuthenticateAsync(ct).ConfigureAwait(false);
             connection.CheckIdle();
             return connection;
         }
@@ -78,26 +97,50 @@ internal sealed partial class BrokerConnection : IDisposable
     /// <param name="request">The request.</param>
     /// <param name="timeout">The response timeout.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <param name="leaderDetector">Ends the wait early if the leader changes; null if the request is not for a partition leader.</param>
+    /// <param name="leaderDetector">
+    /// Ends the wait early if the leader changes; null if the request is not for a partition leader.
+    /// </param>
     /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
     /// <exception cref="CallFailedException">No response arrived.</exception>
-    /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled. The broker may still process the request.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// <paramref name="ct"/> was cancelled. The broker may still process the request.
+    /// </exception>
     internal ValueTask<PooledResponse<TResponse>> CallAsync<TRequest, TResponse>(
-        TRequest request, TimeSpan timeout, CancellationToken ct, ILeaderChangeDetector? leaderDetector = null, short versionMax = short.MaxValue)
+        TRequest request,
+        TimeSpan timeout,
+        CancellationToken ct,
+        ILeaderChangeDetector? leaderDetector = null,
+        short versionMax = short.MaxValue
+    )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var call = new AwaitedCall(TRequest.Api, request) { Timeout = timeout, LeaderDetector = leaderDetector, VersionMax = versionMax };
+        var call = new AwaitedCall(TRequest.Api, request)
+        {
+            Timeout = timeout,
+            LeaderDetector = leaderDetector,
+            VersionMax = versionMax,
+        };
         var response = AwaitAsync<TResponse>(call, ct);
         Send(call);
         return response;
     }
 
-    /// <summary>Sends a request in the highest version that both sides support. The call may complete before this method returns.</summary>
+    /// <summary>
+    /// Sends a request in the highest version that both sides support. The call may complete before this method
+    /// returns.
+    /// </summary>
     internal void Send(PendingCall call)
     {
         Invariant.Check(_versions is not null);
-        if (!_versions.TryChoose(call.Api, out var version, out var problem, Math.Min(call.VersionMax, BrokerApiVersions.VersionMaxOf(call.Request))))
+        if (
+            !_versions.TryChoose(
+                call.Api,
+                out var version,
+                out var problem,
+                Math.Min(call.VersionMax, BrokerApiVersions.VersionMaxOf(call.Request))
+            )
+        )
         {
             call.Fail(new Problem(ErrorCode.UnsupportedVersion, _address.ToString(), problem), mayHaveArrived: false);
             return;
@@ -123,13 +166,20 @@ internal sealed partial class BrokerConnection : IDisposable
     internal TResponse Decode<TResponse>(Payload frame, ApiKey api, short version)
         where TResponse : class, IWireMessage
     {
-        if (ResponseDecoder.TryDecode(frame.Memory, api, version, out _, out var body) == DecodeStatus.Done) return (TResponse)body!; // decoded
-        var problem = new Problem(ErrorCode.NetworkException, _address.ToString(), $"The broker sent a malformed {api} response.");
+        // decoded
+        if (ResponseDecoder.TryDecode(frame.Memory, api, version, out _, out var body) == DecodeStatus.Done)
+            return (TResponse)body!;
+        var problem = new Problem(
+            ErrorCode.NetworkException,
+            _address.ToString(),
+            $"The broker sent a malformed {api} response."
+        );
         Close(problem);
         throw new CallFailedException(problem, mayHaveArrived: true);
     }
 
-    public void Dispose() => Close(new Problem(ErrorCode.NetworkException, _address.ToString(), "The client closed the connection."));
+    public void Dispose() =>
+        Close(new Problem(ErrorCode.NetworkException, _address.ToString(), "The client closed the connection."));
 
     private async Task<BrokerApiVersions> NegotiateAsync(CancellationToken ct)
     {
@@ -145,20 +195,32 @@ internal sealed partial class BrokerConnection : IDisposable
 
         return response.ErrorCode == ErrorCode.None
             ? new BrokerApiVersions(response)
-            : throw new CallFailedException(new Problem(response.ErrorCode, _address.ToString()), mayHaveArrived: false);
+            : throw new CallFailedException(
+                new Problem(response.ErrorCode, _address.ToString()),
+                mayHaveArrived: false
+            );
     }
 
-    private async Task<ApiVersionsResponse> RequestVersionsAsync(ApiVersionsRequest request, short version, CancellationToken ct)
+    private async Task<ApiVersionsResponse> RequestVersionsAsync(
+        ApiVersionsRequest request,
+        short version,
+        CancellationToken ct
+    )
     {
         const int ErrorAt = sizeof(int);
-        using var call = new AwaitedCall(ApiKey.ApiVersions, request) { Timeout = _services.Options.ConnectTimeout, Version = version };
+        using var call = new AwaitedCall(ApiKey.ApiVersions, request)
+        {
+            Timeout = _services.Options.ConnectTimeout,
+            Version = version,
+        };
         var response = call.WaitAsync(ct);
         Enqueue(call);
         var frame = await response.ConfigureAwait(false);
         try
         {
             // An UNSUPPORTED_VERSION response is always encoded as version 0.
-            var isUnsupported = frame.Length >= ErrorAt + sizeof(short)
+            var isUnsupported =
+                frame.Length >= ErrorAt + sizeof(short)
                 && BinaryPrimitives.ReadInt16BigEndian(frame.Span[ErrorAt..]) == (short)ErrorCode.UnsupportedVersion;
             return Decode<ApiVersionsResponse>(frame, ApiKey.ApiVersions, isUnsupported ? (short)0 : version);
         }
@@ -202,9 +264,12 @@ internal sealed partial class BrokerConnection : IDisposable
             }
         }
 
-        if (needsReader) StartReceiving();
-        if (closeReason is null) StartSending();
-        else call.Fail(closeReason, mayHaveArrived: false);
+        if (needsReader)
+            StartReceiving();
+        if (closeReason is null)
+            StartSending();
+        else
+            call.Fail(closeReason, mayHaveArrived: false);
     }
 
     private static bool IsSasl(PendingCall call) => call.Api is ApiKey.SaslHandshake or ApiKey.SaslAuthenticate;
@@ -213,7 +278,8 @@ internal sealed partial class BrokerConnection : IDisposable
     {
         lock (_gate)
         {
-            if (_isSending) return;
+            if (_isSending)
+                return;
             _isSending = true;
         }
 
@@ -221,23 +287,30 @@ internal sealed partial class BrokerConnection : IDisposable
     }
 
     /// <summary>
-    /// Authenticates and schedules reauthentication before the session expires (KIP-368). New requests are held back during the exchange. In-flight
-    /// requests still complete, so calls are only briefly delayed.
+    /// Authenticates and schedules reauthentication before the session expires (KIP-368). New requests are held back
+    /// during the exchange. In-flight requests still complete, so calls are only briefly delayed.
     /// </summary>
     private async Task AuthenticateAsync(CancellationToken ct)
     {
         // Reauthenticate late in the session, with jitter so that connections do not all do so at once.
         var part = 0.8 + (0.1 * Random.Shared.NextDouble());
         var options = _services.Options;
-        lock (_gate) _isAuthenticating = true;
+        lock (_gate)
+            _isAuthenticating = true;
         var lifetime = await SaslClientAuthenticator.RunAsync(this, _services, ct).ConfigureAwait(false);
         lock (_gate)
         {
             _isAuthenticating = false;
             _reauthenticationTimer?.Dispose();
-            _reauthenticationTimer = lifetime is { } time && _closeReason is null
-                ? options.TimeProvider.CreateTimer(static state => _ = ((BrokerConnection)state!).ReauthenticateAsync(), this, time * part, Timeout.InfiniteTimeSpan)
-                : null;
+            _reauthenticationTimer =
+                lifetime is { } time && _closeReason is null
+                    ? options.TimeProvider.CreateTimer(
+                        static state => _ = ((BrokerConnection)state!).ReauthenticateAsync(),
+                        this,
+                        time * part,
+                        Timeout.InfiniteTimeSpan
+                    )
+                    : null;
         }
 
         StartSending();
@@ -260,7 +333,8 @@ internal sealed partial class BrokerConnection : IDisposable
     {
         try
         {
-            while (EncodeUnsent()) await _stream.WriteAsync(_output.WrittenMemory).ConfigureAwait(false);
+            while (EncodeUnsent())
+                await _stream.WriteAsync(_output.WrittenMemory).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -269,11 +343,15 @@ internal sealed partial class BrokerConnection : IDisposable
         }
     }
 
-    /// <summary>Encodes the queued requests. Returns false if there are none; the next call then restarts the send loop.</summary>
+    /// <summary>
+    /// Encodes the queued requests. Returns false if there are none; the next call then restarts the send loop.
+    /// </summary>
     private bool EncodeUnsent()
     {
-        if (_output.Capacity > RetainedBufferBytesMax) _output = new ArrayBufferWriter<byte>();
-        else _output.ResetWrittenCount();
+        if (_output.Capacity > RetainedBufferBytesMax)
+            _output = new ArrayBufferWriter<byte>();
+        else
+            _output.ResetWrittenCount();
         while (_output.WrittenCount < SendBytesMax)
         {
             PendingCall? call;
@@ -290,7 +368,11 @@ internal sealed partial class BrokerConnection : IDisposable
                 _inFlight.Enqueue(call);
             }
 
-            (_header.RequestApiKey, _header.RequestApiVersion, _header.CorrelationId) = (call.Api, call.Version, call.CorrelationId);
+            (_header.RequestApiKey, _header.RequestApiVersion, _header.CorrelationId) = (
+                call.Api,
+                call.Version,
+                call.CorrelationId
+            );
             FrameEncoder.WriteRequest(_output, _header, call.Request);
         }
 
@@ -302,12 +384,20 @@ internal sealed partial class BrokerConnection : IDisposable
         // Brokers silently close connections that use the wrong security protocol, so suggest a likely cause.
         var hint = "";
         var isDisconnect = cause is EndOfStreamException or IOException { InnerException: SocketException };
-        if (_versions is null && _services.Options.Tls is { Enabled: true } tls) hint = $" {tls.AdviceOnClose()}";
-        else if (_versions is null && isDisconnect) hint = " If the listener uses TLS, set Tls in the client's options.";
+        if (_versions is null && _services.Options.Tls is { Enabled: true } tls)
+            hint = $" {tls.AdviceOnClose()}";
+        else if (_versions is null && isDisconnect)
+            hint = " If the listener uses TLS, set Tls in the client's options.";
         else if (!_hasServedRequest && isDisconnect && _services.Options.Sasl is null)
             hint = " If the listener requires SASL authentication, set Sasl in the client's options.";
         var detail = $"The connection was lost: {cause.Message}{hint}";
-        return new Problem(ErrorCode.NetworkException, _address.ToString(), detail, cause, (cause as InvalidFrameException)?.Remedy);
+        return new Problem(
+            ErrorCode.NetworkException,
+            _address.ToString(),
+            detail,
+            cause,
+            (cause as InvalidFrameException)?.Remedy
+        );
     }
 
     /// <summary>Closes the connection and fails its calls.</summary>
@@ -319,7 +409,8 @@ internal sealed partial class BrokerConnection : IDisposable
         PendingCall[] inFlight;
         lock (_gate)
         {
-            if (_closeReason is not null || (ifIdleAt is { } now && !IsIdle(now))) return;
+            if (_closeReason is not null || (ifIdleAt is { } now && !IsIdle(now)))
+                return;
             _closeReason = problem;
             unsent = [.. _unsentSasl, .. _unsent];
             inFlight = [.. _inFlight];
@@ -332,7 +423,9 @@ internal sealed partial class BrokerConnection : IDisposable
         }
 
         _stream.Dispose();
-        foreach (var call in inFlight) call.Fail(problem, mayHaveArrived: true);
-        foreach (var call in unsent) call.Fail(problem, mayHaveArrived: false);
+        foreach (var call in inFlight)
+            call.Fail(problem, mayHaveArrived: true);
+        foreach (var call in unsent)
+            call.Fail(problem, mayHaveArrived: false);
     }
 }

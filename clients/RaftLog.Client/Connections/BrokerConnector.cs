@@ -6,7 +6,8 @@ using RaftLog.Client.Connections.Security;
 namespace RaftLog.Client.Connections;
 
 /// <summary>
-/// Opens a TCP stream to a broker, with TLS if configured. Blocking steps run on dedicated threads; see <see cref="SocketStream"/>.
+/// Opens a TCP stream to a broker, with TLS if configured. Blocking steps run on dedicated threads; see
+/// <see cref="SocketStream"/>.
 /// </summary>
 internal static class BrokerConnector
 {
@@ -18,7 +19,12 @@ internal static class BrokerConnector
     /// <param name="accepted">Called when the TCP connection is established.</param>
     /// <param name="ct">Cancels the attempt.</param>
     /// <exception cref="CallFailedException">The broker is unreachable, or its certificate is not trusted.</exception>
-    internal static async Task<Stream> ConnectAsync(BrokerAddress address, RaftLogClientOptions options, Action accepted, CancellationToken ct)
+    internal static async Task<Stream> ConnectAsync(
+        BrokerAddress address,
+        RaftLogClientOptions options,
+        Action accepted,
+        CancellationToken ct
+    )
     {
         using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
@@ -26,43 +32,59 @@ internal static class BrokerConnector
         var isAccepted = false;
         try
         {
-            await RunOnDedicatedThreadAsync(() => socket.Connect(address.Host, address.Port), linked.Token).ConfigureAwait(false);
+            await RunOnDedicatedThreadAsync(() => socket.Connect(address.Host, address.Port), linked.Token)
+                .ConfigureAwait(false);
             isAccepted = true;
             accepted();
             var stream = new SocketStream(socket);
             KeepAlive(stream.Socket, options.TcpKeepAlive);
-            return options.Tls is { Enabled: true } tls ? await HandshakeTlsAsync(stream, address, tls, options, linked.Token).ConfigureAwait(false) : stream;
+            return options.Tls is { Enabled: true } tls
+                ? await HandshakeTlsAsync(stream, address, tls, options, linked.Token).ConfigureAwait(false)
+                : stream;
         }
         catch (Exception e)
         {
             // On some systems Dispose blocks until a pending connect finishes, which can take minutes.
             _ = Task.Run(socket.Dispose, CancellationToken.None);
-            if (e is CallFailedException) throw;
+            if (e is CallFailedException)
+                throw;
             ct.ThrowIfCancellationRequested();
             var detail = e switch
             {
                 _ when limit.IsCancellationRequested =>
                     $"The broker {(isAccepted ? "accepted the connection but did not complete the TLS handshake" : "did not accept the connection")} within {options.ConnectTimeout.TotalSeconds} s.",
-                IOException => $"The broker closed the connection during the TLS handshake: the listener may not use TLS. {options.Tls?.AdviceOnClose()}",
+                IOException =>
+                    $"The broker closed the connection during the TLS handshake: the listener may not use TLS. {options.Tls?.AdviceOnClose()}",
 
                 // Recreate the message without the raw socket address, such as [::ffff:127.0.0.1].
-                SocketException rejection => $"{new SocketException((int)rejection.SocketErrorCode).Message.TrimEnd('.')}.",
+                SocketException rejection =>
+                    $"{new SocketException((int)rejection.SocketErrorCode).Message.TrimEnd('.')}.",
                 _ => $"{e.Message.TrimEnd('.')}.",
             };
-            throw new CallFailedException(new Problem(ErrorCode.NetworkException, address.ToString(), detail, e), mayHaveArrived: false);
+            throw new CallFailedException(
+                new Problem(ErrorCode.NetworkException, address.ToString(), detail, e),
+                mayHaveArrived: false
+            );
         }
     }
 
-    /// <summary>Call it after connecting: with these options set, a socket on Unix cannot try a host's second address.</summary>
+    /// <summary>
+    /// Call it after connecting: with these options set, a socket on Unix cannot try a host's second address.
+    /// </summary>
     private static void KeepAlive(Socket socket, TimeSpan idle)
     {
-        if (idle == Timeout.InfiniteTimeSpan) return;
+        if (idle == Timeout.InfiniteTimeSpan)
+            return;
         var seconds = (int)idle.TotalSeconds;
         try
         {
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Min(seconds, KeepAliveIntervalSecondsMax));
+            socket.SetSocketOption(
+                SocketOptionLevel.Tcp,
+                SocketOptionName.TcpKeepAliveInterval,
+                Math.Min(seconds, KeepAliveIntervalSecondsMax)
+            );
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
         }
         catch (SocketException)
@@ -72,7 +94,12 @@ internal static class BrokerConnector
     }
 
     private static async Task<SslStream> HandshakeTlsAsync(
-        SocketStream plain, BrokerAddress address, TlsOptions tls, RaftLogClientOptions options, CancellationToken ct)
+        SocketStream plain,
+        BrokerAddress address,
+        TlsOptions tls,
+        RaftLogClientOptions options,
+        CancellationToken ct
+    )
     {
         (string Detail, string Remedy)? rejection = null;
         var name = tls.ServerName ?? address.Host;
@@ -81,14 +108,21 @@ internal static class BrokerConnector
             tls = await TlsProviders.ResolveAsync(tls, address, ct).ConfigureAwait(false);
             var (trust, clientCertificate) = await ReadFilesAsync(tls, options, ct).ConfigureAwait(false);
             var secured = new SslStream(plain);
-            await RunOnDedicatedThreadAsync(() => secured.AuthenticateAsClient(new SslClientAuthenticationOptions
-            {
-                TargetHost = name,
-                ClientCertificateContext = clientCertificate,
-                CertificateChainPolicy = trust.Policy(),
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                    (rejection = trust.ProblemWith(name, certificate, chain, errors)) is null,
-            }), ct).ConfigureAwait(false);
+            await RunOnDedicatedThreadAsync(
+                    () =>
+                        secured.AuthenticateAsClient(
+                            new SslClientAuthenticationOptions
+                            {
+                                TargetHost = name,
+                                ClientCertificateContext = clientCertificate,
+                                CertificateChainPolicy = trust.Policy(),
+                                RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                                    (rejection = trust.ProblemWith(name, certificate, chain, errors)) is null,
+                            }
+                        ),
+                    ct
+                )
+                .ConfigureAwait(false);
             return secured;
         }
         catch (TlsFileException e)
@@ -97,19 +131,29 @@ internal static class BrokerConnector
         }
         catch (AuthenticationException e)
         {
-            var (detail, remedy) = rejection ?? (
-                $"The TLS handshake failed: {(e.InnerException ?? e).Message.TrimEnd('.')}.",
-                $"If this listener does not use TLS, use another listener{(options.Sasl is null ? ", or leave Tls out of the client's options" : "")}.");
+            var (detail, remedy) = rejection
+                ?? (
+                    $"The TLS handshake failed: {(e.InnerException ?? e).Message.TrimEnd('.')}.",
+                    $"If this listener does not use TLS, use another listener{(options.Sasl is null ? ", or leave Tls out of the client's options" : "")}."
+                );
             throw NonRetriable(detail, remedy, e);
         }
 
         CallFailedException NonRetriable(string detail, string remedy, Exception cause) =>
-            new(new Problem(ErrorCode.NetworkException, address.ToString(), detail, cause, remedy), mayHaveArrived: false);
+            new(
+                new Problem(ErrorCode.NetworkException, address.ToString(), detail, cause, remedy),
+                mayHaveArrived: false
+            );
     }
 
     private static async Task RunOnDedicatedThreadAsync(Action action, CancellationToken ct)
     {
-        var work = Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var work = Task.Factory.StartNew(
+            action,
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
         try
         {
             await work.WaitAsync(ct).ConfigureAwait(false);
@@ -117,13 +161,21 @@ internal static class BrokerConnector
         catch (OperationCanceledException)
         {
             // The abandoned task faults when the socket closes. Observe its exception.
-            _ = work.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            _ = work.ContinueWith(
+                static t => t.Exception,
+                CancellationToken.None,
+                TaskContinuationOptions.OnlyOnFaulted,
+                TaskScheduler.Default
+            );
             throw;
         }
     }
 
     private static async Task<(TlsTrust Trust, SslStreamCertificateContext? Own)> ReadFilesAsync(
-        TlsOptions tls, RaftLogClientOptions options, CancellationToken ct)
+        TlsOptions tls,
+        RaftLogClientOptions options,
+        CancellationToken ct
+    )
     {
         try
         {

@@ -1,12 +1,17 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>One connection to each broker, opened when it is first needed and again after it broke or was idle. Thread-safe.</summary>
+/// <summary>
+/// One connection to each broker, opened when it is first needed and again after it broke or was idle. Thread-safe.
+/// </summary>
 internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<BrokerAddress, Task<BrokerConnection>> _connections = [];
 
-    /// <summary>Brokers that accepted the latest connection attempt. An entry outlives a failed attempt, because a caller's timeout may fire at the same moment.</summary>
+    /// <summary>
+    /// Brokers that accepted the latest connection attempt. An entry outlives a failed attempt, because a caller's
+    /// timeout may fire at the same moment.
+    /// </summary>
     private readonly HashSet<BrokerAddress> _accepted = [];
     private readonly CancellationTokenSource _shutdown = new();
     private bool _isDisposed;
@@ -19,9 +24,11 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, typeof(RaftLogClient));
-            var isUsable = _connections.TryGetValue(address, out opening)
+            var isUsable =
+                _connections.TryGetValue(address, out opening)
                 && (!opening.IsCompleted || (opening.IsCompletedSuccessfully && opening.Result.TryReuse()));
-            if (!isUsable) _connections[address] = opening = OpenAsync(address, _shutdown.Token);
+            if (!isUsable)
+                _connections[address] = opening = OpenAsync(address, _shutdown.Token);
         }
 
         return opening!.WaitAsync(ct); // found or created above
@@ -32,10 +39,13 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     {
         lock (_gate)
         {
-            if (!_accepted.Contains(address)) return "The broker did not accept the connection";
+            if (!_accepted.Contains(address))
+                return "The broker did not accept the connection";
         }
 
-        return services.Tokens is { IsWaiting: true } tokens ? tokens.NoResponseMessage : BrokerConnection.NoResponseAfterConnect;
+        return services.Tokens is { IsWaiting: true } tokens
+            ? tokens.NoResponseMessage
+            : BrokerConnection.NoResponseAfterConnect;
     }
 
     public void Dispose()
@@ -43,7 +53,8 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
         Task<BrokerConnection>[] connections;
         lock (_gate)
         {
-            if (_isDisposed) return;
+            if (_isDisposed)
+                return;
             _isDisposed = true;
             connections = [.. _connections.Values];
             _connections.Clear();
@@ -56,12 +67,15 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
             _ = connection.ContinueWith(
                 static opened =>
                 {
-                    if (opened.IsCompletedSuccessfully) opened.Result.Dispose();
-                    else _ = opened.Exception;
+                    if (opened.IsCompletedSuccessfully)
+                        opened.Result.Dispose();
+                    else
+                        _ = opened.Exception;
                 },
                 CancellationToken.None,
                 TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default);
+                TaskScheduler.Default
+            );
         }
 
         _shutdown.Dispose();
@@ -70,11 +84,14 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     private async Task<BrokerConnection> OpenAsync(BrokerAddress address, CancellationToken ct)
     {
         SetAccepted(isAccepted: false);
-        return await BrokerConnection.OpenAsync(address, services, () => SetAccepted(isAccepted: true), ct).ConfigureAwait(false);
+        return await BrokerConnection
+            .OpenAsync(address, services, () => SetAccepted(isAccepted: true), ct)
+            .ConfigureAwait(false);
 
         void SetAccepted(bool isAccepted)
         {
-            lock (_gate) _ = isAccepted ? _accepted.Add(address) : _accepted.Remove(address);
+            lock (_gate)
+                _ = isAccepted ? _accepted.Add(address) : _accepted.Remove(address);
         }
     }
 }

@@ -2,12 +2,16 @@ using System.Buffers.Binary;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>Splits a broker's byte stream into frames. Large frames are read directly into their destination buffer.</summary>
+/// <summary>
+/// Splits a broker's byte stream into frames. Large frames are read directly into their destination buffer.
+/// </summary>
 internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
 {
     private const int BufferBytes = 16 << 10;
 
-    /// <summary>Exceeds every fetch size limit. A larger length means that the peer does not speak the Kafka protocol.</summary>
+    /// <summary>
+    /// Exceeds every fetch size limit. A larger length means that the peer does not speak the Kafka protocol.
+    /// </summary>
     private const int FrameBytesMax = 256 << 20;
 
     private readonly byte[] _buffer = new byte[BufferBytes];
@@ -18,9 +22,11 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
     /// <exception cref="IOException">The connection closed, or the data is not a valid frame.</exception>
     internal Payload Receive()
     {
-        while (_end - _start < sizeof(int)) Fill();
+        while (_end - _start < sizeof(int))
+            Fill();
         var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_start));
-        if (length is < sizeof(int) or > FrameBytesMax) throw InvalidFrame(length);
+        if (length is < sizeof(int) or > FrameBytesMax)
+            throw InvalidFrame(length);
         _start += sizeof(int);
         var frame = pool.Rent(length);
         try
@@ -44,7 +50,9 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
         var isTls = (length >> 8) is 0x150300 or 0x150301 or 0x150302 or 0x150303 or 0x160301 or 0x160303;
         return isTls
             ? new InvalidFrameException("the listener uses TLS.", "Set Tls in the client's options.")
-            : new InvalidFrameException($"the response has an invalid length of {length}, so this is not a Kafka broker.");
+            : new InvalidFrameException(
+                $"the response has an invalid length of {length}, so this is not a Kafka broker."
+            );
     }
 
     private void Fill()
@@ -52,7 +60,8 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
         _buffer.AsSpan(_start, _end - _start).CopyTo(_buffer);
         (_start, _end) = (0, _end - _start);
         var read = stream.Read(_buffer.AsSpan(_end));
-        if (read == 0) throw new EndOfStreamException("the broker closed it.");
+        if (read == 0)
+            throw new EndOfStreamException("the broker closed it.");
         _end += read;
     }
 }

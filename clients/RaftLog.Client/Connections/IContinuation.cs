@@ -5,8 +5,8 @@ internal interface IContinuation
 {
     /// <summary>Runs the continuation.</summary>
     /// <param name="mayRunUserCode">
-    /// True if the current thread is free to run the awaiting application code inline, which avoids a costly thread wake-up. If false, that code must
-    /// run on another thread.
+    /// True if the current thread is free to run the awaiting application code inline, which avoids a costly thread
+    /// wake-up. If false, that code must run on another thread.
     /// </param>
     void Continue(bool mayRunUserCode);
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>Lets a connection fail an in-flight request before its timeout, once the broker is no longer the leader.</summary>
+/// <summary>
+/// Lets a connection fail an in-flight request before its timeout, once the broker is no longer the leader.
+/// </summary>
 internal interface ILeaderChangeDetector
 {
     /// <summary>The delay before the first check.</summary>

@@ -21,7 +21,9 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
     /// <summary>Detects a leader change so that the wait can end early; null to wait for the full timeout.</summary>
     internal ILeaderChangeDetector? LeaderDetector { get; init; }
 
-    /// <summary>The timestamp at which the call times out. Managed by the connection, like <see cref="CheckAt"/>.</summary>
+    /// <summary>
+    /// The timestamp at which the call times out. Managed by the connection, like <see cref="CheckAt"/>.
+    /// </summary>
     internal long Deadline { get; set; }
 
     /// <summary>The timestamp of the next check for a timeout or leader change.</summary>
@@ -31,7 +33,8 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
     internal virtual bool IsCompleted => false;
 
     /// <summary>
-    /// Takes ownership of the response frame, which has no size prefix. Blocks the reader, so it must be fast and run no application code.
+    /// Takes ownership of the response frame, which has no size prefix. Blocks the reader, so it must be fast and run
+    /// no application code.
     /// </summary>
     /// <returns>The continuation for the connection to run.</returns>
     internal abstract IContinuation OnResponse(Payload frame);

@@ -1,6 +1,8 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>A response and the frame that backs its records. Dispose it when the records are no longer needed.</summary>
+/// <summary>
+/// A response and the frame that backs its records. Dispose it when the records are no longer needed.
+/// </summary>
 internal sealed class PooledResponse<TResponse>(TResponse body, Payload frame) : IDisposable
 {
     private Payload? _frame = frame;

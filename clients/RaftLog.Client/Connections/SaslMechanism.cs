@@ -9,9 +9,15 @@ public enum SaslMechanism
     /// <summary>SCRAM-SHA-256.</summary>
     ScramSha256,
 
-    /// <summary>PLAIN, which sends the password to the broker. Requires TLS or <see cref="SaslOptions.AllowUnencryptedSecrets"/>.</summary>
+    /// <summary>
+    /// PLAIN, which sends the password to the broker. Requires TLS or
+    /// <see cref="SaslOptions.AllowUnencryptedSecrets"/>.
+    /// </summary>
     Plain,
 
-    /// <summary>OAUTHBEARER, which sends a token to the broker. Requires TLS or <see cref="SaslOptions.AllowUnencryptedSecrets"/>.</summary>
+    /// <summary>
+    /// OAUTHBEARER, which sends a token to the broker. Requires TLS or
+    /// <see cref="SaslOptions.AllowUnencryptedSecrets"/>.
+    /// </summary>
     OAuthBearer,
 }

@@ -3,8 +3,9 @@ using System.Net.Sockets;
 namespace RaftLog.Client.Connections;
 
 /// <summary>
-/// A TCP stream that blocks the reading thread instead of using the runtime's async socket I/O. Async I/O wakes an event thread and then pool threads
-/// that spin before sleeping, which costs more than a small response. Writes do not block while the send buffer has room.
+/// A TCP stream that blocks the reading thread instead of using the runtime's async socket I/O. Async I/O wakes an
+/// event thread and then pool threads that spin before sleeping, which costs more than a small response. Writes do not
+/// block while the send buffer has room.
 /// </summary>
 internal sealed class SocketStream : Stream
 {
@@ -13,7 +14,9 @@ internal sealed class SocketStream : Stream
     private Task _pendingWrite = Task.CompletedTask;
     private bool _isDrained;
 
-    /// <param name="socket">A connected socket that has never been used asynchronously. The stream takes ownership.</param>
+    /// <param name="socket">
+    /// A connected socket that has never been used asynchronously. The stream takes ownership.
+    /// </param>
     internal SocketStream(Socket socket)
     {
         _socket = socket;
@@ -46,11 +49,15 @@ internal sealed class SocketStream : Stream
     {
         while (true)
         {
-            if (_isDrained) _socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
+            if (_isDrained)
+                _socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
             var read = _socket.Receive(buffer, SocketFlags.None, out var error);
-            _isDrained = read < buffer.Length || error == SocketError.WouldBlock; // a zero-byte read only waits for data
-            if (error == SocketError.Success) return read;
-            if (error != SocketError.WouldBlock) throw ToException(error);
+            // a zero-byte read only waits for data
+            _isDrained = read < buffer.Length || error == SocketError.WouldBlock;
+            if (error == SocketError.Success)
+                return read;
+            if (error != SocketError.WouldBlock)
+                throw ToException(error);
         }
     }
 
@@ -81,9 +88,7 @@ internal sealed class SocketStream : Stream
     }
 
     /// <inheritdoc/>
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     /// <inheritdoc/>
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
@@ -94,7 +99,8 @@ internal sealed class SocketStream : Stream
     /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
-        if (disposing) _socket.Dispose();
+        if (disposing)
+            _socket.Dispose();
         base.Dispose(disposing);
     }
 
@@ -117,17 +123,24 @@ internal sealed class SocketStream : Stream
     }
 
     /// <summary>
-    /// Uses a dedicated thread. An async write would register the socket with the runtime, which would then also wake for all incoming data.
+    /// Uses a dedicated thread. An async write would register the socket with the runtime, which would then also wake
+    /// for all incoming data.
     /// </summary>
     private Task WriteRestAsync(ReadOnlyMemory<byte> rest) =>
-        Task.Factory.StartNew(() => WriteAll(rest.Span), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(
+            () => WriteAll(rest.Span),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     private void WriteAll(ReadOnlySpan<byte> buffer)
     {
         while (true)
         {
             buffer = buffer[Send(buffer)..];
-            if (buffer.IsEmpty) return;
+            if (buffer.IsEmpty)
+                return;
             _socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectWrite);
         }
     }

@@ -1,7 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// An async change notification. To avoid missed wake-ups, read <see cref="Next"/>, check the condition, and then await the task. Thread-safe.
+/// An async change notification. To avoid missed wake-ups, read <see cref="Next"/>, check the condition, and then await
+/// the task. Thread-safe.
 /// </summary>
 internal sealed class AsyncSignal
 {
@@ -15,7 +16,8 @@ internal sealed class AsyncSignal
     /// <summary>Waits for a signal or a timeout.</summary>
     internal static async ValueTask WaitAsync(Task next, TimeSpan limit, TimeProvider time)
     {
-        if (limit > TimeSpan.Zero) await next.WaitAsync(limit, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (limit > TimeSpan.Zero)
+            await next.WaitAsync(limit, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);

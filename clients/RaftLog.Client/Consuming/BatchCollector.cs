@@ -1,33 +1,46 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Collects records of all partitions into batches by count and time. Collected records are not delivered yet, so a rebalance drops them instead of
-/// waiting. Not thread-safe.
+/// Collects records of all partitions into batches by count and time. Collected records are not delivered yet, so a
+/// rebalance drops them instead of waiting. Not thread-safe.
 /// </summary>
-internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDecoder<TKey, TValue> decoder, ConsumerTelemetry telemetry, BatchOptions options)
+internal sealed class BatchCollector<TKey, TValue>(
+    ConsumerFlow flow,
+    ConsumerDecoder<TKey, TValue> decoder,
+    ConsumerTelemetry telemetry,
+    BatchOptions options
+)
 {
     private readonly Dictionary<PartitionFetchState, List<ConsumedRecord<TKey, TValue>>> _collected = [];
     private readonly bool _isExplicit = flow.Settings.AckMode == AckMode.Explicit;
     private int _count;
 
-    /// <summary>The last fetched batch. Its records starting at index <see cref="_taken"/> are not collected yet.</summary>
+    /// <summary>
+    /// The last fetched batch. Its records starting at index <see cref="_taken"/> are not collected yet.
+    /// </summary>
     private ReadyBatch _fetched;
     private IReadOnlyList<ConsumedRecord<TKey, TValue>> _decoded = [];
     private int _taken;
 
-    /// <summary>True if a partition of the delivered batch has since been revoked, lost or repositioned by a seek.</summary>
+    /// <summary>
+    /// True if a partition of the delivered batch has since been revoked, lost or repositioned by a seek.
+    /// </summary>
     internal bool HasEndedFetchState => _collected.Keys.Any(static p => p.IsEnded);
 
-    /// <summary>Delivers the next batch. Call <see cref="Complete"/> or <see cref="Redeliver"/> before the next call.</summary>
+    /// <summary>
+    /// Delivers the next batch. Call <see cref="Complete"/> or <see cref="Redeliver"/> before the next call.
+    /// </summary>
     internal async ValueTask<ConsumedRecord<TKey, TValue>[]> CollectAsync(CancellationToken ct)
     {
         while (true)
         {
             await FillAsync(ct).ConfigureAwait(false);
             ct.ThrowIfCancellationRequested();
-            if (flow.NeedsReconciliation) await flow.ReconcileAsync(ct).ConfigureAwait(false);
+            if (flow.NeedsReconciliation)
+                await flow.ReconcileAsync(ct).ConfigureAwait(false);
             DropEndedOrPaused();
-            if (_count > 0) return Deliver();
+            if (_count > 0)
+                return Deliver();
         }
     }
 
@@ -36,7 +49,8 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     {
         foreach (var (fetchState, records) in _collected)
         {
-            if (!_isExplicit) fetchState.MarkProcessed(records[^1].Offset + 1);
+            if (!_isExplicit)
+                fetchState.MarkProcessed(records[^1].Offset + 1);
             fetchState.IsCollected = false;
         }
 
@@ -46,7 +60,8 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     /// <summary>Rewinds so that the unprocessed batch is redelivered.</summary>
     internal void Redeliver()
     {
-        foreach (var fetchState in _collected.Keys.Where(static p => !p.IsEnded)) fetchState.Partition.ResetTo(fetchState.ProcessedOffset);
+        foreach (var fetchState in _collected.Keys.Where(static p => !p.IsEnded))
+            fetchState.Partition.ResetTo(fetchState.ProcessedOffset);
         Clear();
     }
 
@@ -61,48 +76,59 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     private async ValueTask FillAsync(CancellationToken ct)
     {
         using var due = new CancellationTokenSource(Timeout.InfiniteTimeSpan, flow.PollTimer.Time);
-        using var waking = due.Token.UnsafeRegister(static state => ((ConsumerFlow)state!).Wake(), flow); // the state argument
+        // the state argument
+        using var waking = due.Token.UnsafeRegister(static state => ((ConsumerFlow)state!).Wake(), flow);
         var isTimed = false;
         while (true)
         {
             TakeDecoded();
-            if (_count == options.MaxRecords) return;
+            if (_count == options.MaxRecords)
+                return;
             if (_count > 0 && !isTimed)
             {
                 isTimed = true;
-                if (options.MaxWait == TimeSpan.Zero) await due.CancelAsync().ConfigureAwait(false);
-                else due.CancelAfter(options.MaxWait);
+                if (options.MaxWait == TimeSpan.Zero)
+                    await due.CancelAsync().ConfigureAwait(false);
+                else
+                    due.CancelAfter(options.MaxWait);
             }
 
             _fetched = await flow.NextAsync(ct, due.Token).ConfigureAwait(false);
-            if (_fetched.FetchState is null) return;
+            if (_fetched.FetchState is null)
+                return;
             await decoder.PrepareAsync(_fetched, ct).ConfigureAwait(false);
             (_decoded, _taken) = (decoder.Decode(_fetched, out var failure), 0);
-            if (failure is null) continue;
-            if (_count > 0) return;
+            if (failure is null)
+                continue;
+            if (_count > 0)
+                return;
             await decoder.SkipAsync(_fetched, failure, ct).ConfigureAwait(false);
         }
     }
 
     private void TakeDecoded()
     {
-        if (_taken == _decoded.Count) return;
+        if (_taken == _decoded.Count)
+            return;
         if (!_fetched.IsCurrent)
         {
             _taken = _decoded.Count;
             return;
         }
 
-        if (!_collected.TryGetValue(_fetched.FetchState, out var records)) _collected[_fetched.FetchState] = records = [];
+        if (!_collected.TryGetValue(_fetched.FetchState, out var records))
+            _collected[_fetched.FetchState] = records = [];
         _fetched.FetchState.IsCollected = true;
-        for (; _taken < _decoded.Count && _count < options.MaxRecords; _count++) records.Add(_decoded[_taken++]);
+        for (; _taken < _decoded.Count && _count < options.MaxRecords; _count++)
+            records.Add(_decoded[_taken++]);
     }
 
     private void DropEndedOrPaused()
     {
         foreach (var (fetchState, records) in _collected)
         {
-            if (!fetchState.IsEnded && !fetchState.Partition.IsPaused) continue;
+            if (!fetchState.IsEnded && !fetchState.Partition.IsPaused)
+                continue;
             fetchState.Rewind(records[0].Offset);
             fetchState.IsCollected = false;
             _collected.Remove(fetchState);
@@ -118,7 +144,8 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
         {
             if (_isExplicit)
             {
-                foreach (var record in records) fetchState.Begin(record.Offset);
+                foreach (var record in records)
+                    fetchState.Begin(record.Offset);
             }
 
             fetchState.MarkDelivered(records[^1].Offset + 1);

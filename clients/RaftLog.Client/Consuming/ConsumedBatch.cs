@@ -4,8 +4,8 @@ using RaftLog.Client.Consuming;
 namespace RaftLog.Client;
 
 /// <summary>
-/// Consecutive records of one partition, in offset order. Transactions and compaction can leave gaps in the offsets. The application may retain the
-/// batch and its records.
+/// Consecutive records of one partition, in offset order. Transactions and compaction can leave gaps in the offsets.
+/// The application may retain the batch and its records.
 /// </summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
@@ -22,7 +22,10 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
         ArgumentNullException.ThrowIfNull(records);
         _records = [.. records];
         if (_records.DistinctBy(static r => (r.Topic, r.Partition)).Count() != 1)
-            throw new ArgumentException("A batch needs at least one record, and all records must be of the same partition.", nameof(records));
+            throw new ArgumentException(
+                "A batch needs at least one record, and all records must be of the same partition.",
+                nameof(records)
+            );
         (Topic, Partition) = (_records[0].Topic, _records[0].Partition);
     }
 
@@ -39,7 +42,10 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
     public int Count => _records.Length;
 
     internal BatchOrigin Origin =>
-        _origin ?? throw new InvalidOperationException("This batch was not read by a consumer. A transaction needs a batch of ReadBatchesAsync.");
+        _origin
+        ?? throw new InvalidOperationException(
+            "This batch was not read by a consumer. A transaction needs a batch of ReadBatchesAsync."
+        );
 
     /// <summary>Gets the record at an index.</summary>
     public ConsumedRecord<TKey, TValue> this[int index] => _records[index];
@@ -48,7 +54,8 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
     public ReadOnlyMemory<ConsumedRecord<TKey, TValue>> Memory => _records;
 
     /// <inheritdoc/>
-    public IEnumerator<ConsumedRecord<TKey, TValue>> GetEnumerator() => ((IEnumerable<ConsumedRecord<TKey, TValue>>)_records).GetEnumerator();
+    public IEnumerator<ConsumedRecord<TKey, TValue>> GetEnumerator() =>
+        ((IEnumerable<ConsumedRecord<TKey, TValue>>)_records).GetEnumerator();
 
     /// <inheritdoc/>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

@@ -7,16 +7,21 @@ namespace RaftLog.Client;
 public sealed partial class Consumer<TKey, TValue>
 {
     /// <summary>
-    /// Reads batches of records from any partitions, limited by count and time. A batch is never empty, and is grouped by partition and in offset
-    /// order. Requesting the next batch acknowledges the previous batch. Use this instead of <c>ReadAsync().Chunk(n)</c>, which commits records
-    /// before they are processed.
+    /// Reads batches of records from any partitions, limited by count and time. A batch is never empty, and is grouped
+    /// by partition and in offset order. Requesting the next batch acknowledges the previous batch. Use this instead of
+    /// <c>ReadAsync().Chunk(n)</c>, which commits records before they are processed.
     /// </summary>
-    /// <remarks>A rebalance or cancellation does not wait for an incomplete batch: the affected records are left out, and are not committed.</remarks>
+    /// <remarks>
+    /// A rebalance or cancellation does not wait for an incomplete batch: the affected records are left out, and are
+    /// not committed.
+    /// </remarks>
     /// <param name="options">The limits; null for 500 records and one second.</param>
     /// <param name="ct">Stops reading. The consumer stays in its group until it is disposed.</param>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     public async IAsyncEnumerable<IReadOnlyList<ConsumedRecord<TKey, TValue>>> CollectBatchesAsync(
-        BatchOptions? options = null, [EnumeratorCancellation] CancellationToken ct = default)
+        BatchOptions? options = null,
+        [EnumeratorCancellation] CancellationToken ct = default
+    )
     {
         var collector = NewCollector(options);
         using var reading = _flow.BeginReading();
@@ -28,16 +33,21 @@ public sealed partial class Consumer<TKey, TValue>
     }
 
     /// <summary>
-    /// Calls a handler for each batch of <see cref="CollectBatchesAsync"/>, one at a time. A batch is acknowledged when the handler returns, or by
-    /// <see cref="Acknowledge"/> with <see cref="AckMode.Explicit"/>. A revocation waits for the handler. Runs until <paramref name="ct"/> is
-    /// cancelled or an exception occurs.
+    /// Calls a handler for each batch of <see cref="CollectBatchesAsync"/>, one at a time. A batch is acknowledged when
+    /// the handler returns, or by <see cref="Acknowledge"/> with <see cref="AckMode.Explicit"/>. A revocation waits for
+    /// the handler. Runs until <paramref name="ct"/> is cancelled or an exception occurs.
     /// </summary>
-    /// <param name="handler">Processes one batch. If it throws, this method rethrows, and a later call redelivers the records.</param>
+    /// <param name="handler">
+    /// Processes one batch. If it throws, this method rethrows, and a later call redelivers the records.
+    /// </param>
     /// <param name="options">The limits; null for 500 records and one second.</param>
     /// <param name="ct">Stops reading. Also passed to the handler.</param>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     public async Task RunBatchesAsync(
-        Func<IReadOnlyList<ConsumedRecord<TKey, TValue>>, CancellationToken, ValueTask> handler, BatchOptions? options = null, CancellationToken ct = default)
+        Func<IReadOnlyList<ConsumedRecord<TKey, TValue>>, CancellationToken, ValueTask> handler,
+        BatchOptions? options = null,
+        CancellationToken ct = default
+    )
     {
         ArgumentNullException.ThrowIfNull(handler);
         var collector = NewCollector(options);
@@ -65,7 +75,8 @@ public sealed partial class Consumer<TKey, TValue>
 
         async Task ProcessAsync(ConsumedRecord<TKey, TValue>[] batch)
         {
-            // DisposeAsync ends each Passage and then reads this task. Here the order is reversed, so at least one side sees the other's write.
+            // DisposeAsync ends each Passage and then reads this task. Here the order is reversed, so at least one side
+            // sees the other's write.
             var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _ = Interlocked.Exchange(ref handled, done.Task);
             FlushScope.Current = new FlushScope();
@@ -78,8 +89,10 @@ public sealed partial class Consumer<TKey, TValue>
                 }
 
                 // A hosted handler retries until it succeeds, so it has to be stopped when the reading fails.
-                if (_isHosted) await handler(batch, stop.Token).ConfigureAwait(false);
-                else await _telemetry.ProcessBatchAsync(handler, batch, ct).ConfigureAwait(false);
+                if (_isHosted)
+                    await handler(batch, stop.Token).ConfigureAwait(false);
+                else
+                    await _telemetry.ProcessBatchAsync(handler, batch, ct).ConfigureAwait(false);
                 collector.Complete();
             }
             catch (OperationCanceledException) when (collector.HasEndedFetchState || stop.IsCancellationRequested)

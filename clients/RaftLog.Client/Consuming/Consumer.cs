@@ -6,12 +6,12 @@ using RaftLog.Client.Consuming;
 namespace RaftLog.Client;
 
 /// <summary>
-/// Consumes topics as a member of a consumer group, in which each partition is assigned to one consumer at a time. Created by
-/// <see cref="RaftLogClient.CreateConsumer{TKey,TValue}"/>.
+/// Consumes topics as a member of a consumer group, in which each partition is assigned to one consumer at a time.
+/// Created by <see cref="RaftLogClient.CreateConsumer{TKey,TValue}"/>.
 /// </summary>
 /// <remarks>
-/// Delivery is at least once. Requesting the next record acknowledges the previous record. If the loop exits through an exception or <c>break</c>,
-/// its last record is redelivered.
+/// Delivery is at least once. Requesting the next record acknowledges the previous record. If the loop exits through an
+/// exception or <c>break</c>, its last record is redelivered.
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
@@ -29,7 +29,12 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     private readonly bool _isHosted;
     private volatile bool _hasAcknowledged;
 
-    internal Consumer(RaftLogClient client, ConsumerSettings settings, IDeserializer<TKey> keys, IDeserializer<TValue> values)
+    internal Consumer(
+        RaftLogClient client,
+        ConsumerSettings settings,
+        IDeserializer<TKey> keys,
+        IDeserializer<TValue> values
+    )
     {
         (_keys, _values, _log) = (keys, values, ConsumerLog.Of(client));
         _flow = new ConsumerFlow(client, settings, unregister: () => client.Unregister(this));
@@ -38,7 +43,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     }
 
     /// <summary>The currently assigned partitions. A partition appears once its start offset is known.</summary>
-    public IReadOnlyCollection<TopicPartition> Partitions => [.. _flow.Owned.Values.Where(static p => p.IsVisible).Select(static p => p.Id.Name)];
+    public IReadOnlyCollection<TopicPartition> Partitions =>
+        [.. _flow.Owned.Values.Where(static p => p.IsVisible).Select(static p => p.Id.Name)];
 
     /// <summary>Exposed for exactly-once handlers, which commit offsets in their own transactions.</summary>
     internal ConsumerFlow Flow => _flow;
@@ -46,20 +52,29 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <summary>Notifies an exactly-once host each time <see cref="RunAsync"/> finishes a record.</summary>
     internal Action? OnFinished { get; set; }
 
-    /// <summary>Returns true while an exactly-once host cannot buffer more output for records that follow an unfinished record.</summary>
+    /// <summary>
+    /// Returns true while an exactly-once host cannot buffer more output for records that follow an unfinished record.
+    /// </summary>
     internal Func<bool>? IsBackpressured { get; set; }
 
     /// <summary>
-    /// Reads one record at a time, joining the group first if needed. Runs until <paramref name="ct"/> is cancelled or an exception occurs. A later
-    /// call resumes at the first unacknowledged record. Concurrent reads are not allowed.
+    /// Reads one record at a time, joining the group first if needed. Runs until <paramref name="ct"/> is cancelled or
+    /// an exception occurs. A later call resumes at the first unacknowledged record. Concurrent reads are not allowed.
     /// </summary>
     /// <param name="ct">Stops reading. The consumer stays in its group until it is disposed.</param>
-    /// <exception cref="RaftLogException">The group rejected this consumer, or reading kept failing for the whole call timeout.</exception>
-    /// <exception cref="RecordFormatException">
-    /// A record cannot be deserialized. All earlier records of its partition were delivered, and a later call retries the same record.
+    /// <exception cref="RaftLogException">
+    /// The group rejected this consumer, or reading kept failing for the whole call timeout.
     /// </exception>
-    /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
-    public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync([EnumeratorCancellation] CancellationToken ct = default)
+    /// <exception cref="RecordFormatException">
+    /// A record cannot be deserialized. All earlier records of its partition were delivered, and a later call retries
+    /// the same record.
+    /// </exception>
+    /// <exception cref="InvalidOffsetException">
+    /// An offset is missing or out of range, and the options forbid a reset.
+    /// </exception>
+    public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(
+        [EnumeratorCancellation] CancellationToken ct = default
+    )
     {
         using var reading = _flow.BeginReading();
         var decoder = NewDecoder();
@@ -69,7 +84,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             var fetchState = batch.FetchState;
             await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var failure);
-            if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
+            if (failure is not null)
+                await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             for (var i = 0; i < records.Count && batch.IsCurrent; i++)
             {
                 var offset = records[i].Offset;
@@ -79,26 +95,32 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                     break;
                 }
 
-                if (_isExplicit) fetchState.Begin(offset);
-                else fetchState.MarkDelivered(offset + 1);
+                if (_isExplicit)
+                    fetchState.Begin(offset);
+                else
+                    fetchState.MarkDelivered(offset + 1);
                 _telemetry.Consumed(fetchState.Partition.Id.Name, records: 1);
                 yield return records[i];
 
                 // The application requested the next record, so this record was processed.
-                if (!_isExplicit) fetchState.MarkProcessed(offset + 1);
+                if (!_isExplicit)
+                    fetchState.MarkProcessed(offset + 1);
                 _flow.PollTimer.RecordProgress();
                 ct.ThrowIfCancellationRequested();
-                if (_flow.NeedsReconciliation) await _flow.ReconcileAsync(ct).ConfigureAwait(false);
+                if (_flow.NeedsReconciliation)
+                    await _flow.ReconcileAsync(ct).ConfigureAwait(false);
             }
         }
     }
 
     /// <summary>
-    /// Like <see cref="ReadAsync"/>, but returns the records fetched together from one partition as a batch. Requesting the next batch acknowledges
-    /// the previous batch.
+    /// Like <see cref="ReadAsync"/>, but returns the records fetched together from one partition as a batch. Requesting
+    /// the next batch acknowledges the previous batch.
     /// </summary>
     /// <inheritdoc cref="ReadAsync"/>
-    public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync([EnumeratorCancellation] CancellationToken ct = default)
+    public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync(
+        [EnumeratorCancellation] CancellationToken ct = default
+    )
     {
         using var reading = _flow.BeginReading(inBatches: true);
         var decoder = NewDecoder();
@@ -113,78 +135,112 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             {
                 await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
                 records.AddRange(decoder.Decode(batch, out failure));
-            }
-            while (_flow.TryTakeMore(ref batch));
-            if (records.Count == 0 && failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
-            if (records.Count == 0 || fetchState.IsEnded) continue;
+            } while (_flow.TryTakeMore(ref batch));
+            if (records.Count == 0 && failure is not null)
+                await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
+            if (records.Count == 0 || fetchState.IsEnded)
+                continue;
             if (_isExplicit)
             {
-                foreach (var record in records) fetchState.Begin(record.Offset);
+                foreach (var record in records)
+                    fetchState.Begin(record.Offset);
             }
 
             _telemetry.Consumed(fetchState.Partition.Id.Name, records.Count);
             var origin = fetchState.Claims.Deliver(_flow, records[^1].Offset + 1);
             fetchState.MarkDelivered(origin.End);
-            yield return new ConsumedBatch<TKey, TValue>(fetchState.Partition.Id.Topic, fetchState.Partition.Id.Partition, [.. records], origin);
-            if (!_isExplicit && !_flow.Offsets.IsTransactional) fetchState.MarkProcessed(origin.End);
+            yield return new ConsumedBatch<TKey, TValue>(
+                fetchState.Partition.Id.Topic,
+                fetchState.Partition.Id.Partition,
+                [.. records],
+                origin
+            );
+            if (!_isExplicit && !_flow.Offsets.IsTransactional)
+                fetchState.MarkProcessed(origin.End);
             _flow.PollTimer.RecordProgress();
         }
     }
 
     /// <summary>
-    /// Calls a handler for each record, concurrently. A record is acknowledged when the handler returns, or by <see cref="Acknowledge"/> with
-    /// <see cref="AckMode.Explicit"/>. Offsets are committed up to the first unacknowledged record. Runs until <paramref name="ct"/> is cancelled or
-    /// an exception occurs.
+    /// Calls a handler for each record, concurrently. A record is acknowledged when the handler returns, or by
+    /// <see cref="Acknowledge"/> with <see cref="AckMode.Explicit"/>. Offsets are committed up to the first
+    /// unacknowledged record. Runs until <paramref name="ct"/> is cancelled or an exception occurs.
     /// </summary>
     /// <param name="handler">
-    /// Processes one record. If it throws, this method stops dispatching, waits for running calls, and rethrows. A later call redelivers the record.
+    /// Processes one record. If it throws, this method stops dispatching, waits for running calls, and rethrows. A
+    /// later call redelivers the record.
     /// </param>
     /// <param name="options">Ordering and concurrency; null for 16 concurrent records, ordered per key.</param>
     /// <param name="ct">Stops reading. Also passed to the handler.</param>
-    /// <exception cref="RaftLogException">The group rejected this consumer, or reading kept failing for the whole call timeout.</exception>
-    /// <exception cref="RecordFormatException">
-    /// A record cannot be deserialized. All earlier records of its partition were delivered, and a later call retries the same record.
+    /// <exception cref="RaftLogException">
+    /// The group rejected this consumer, or reading kept failing for the whole call timeout.
     /// </exception>
-    /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
+    /// <exception cref="RecordFormatException">
+    /// A record cannot be deserialized. All earlier records of its partition were delivered, and a later call retries
+    /// the same record.
+    /// </exception>
+    /// <exception cref="InvalidOffsetException">
+    /// An offset is missing or out of range, and the options forbid a reset.
+    /// </exception>
     public async Task RunAsync(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions? options = null, CancellationToken ct = default)
+        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
+        ProcessingOptions? options = null,
+        CancellationToken ct = default
+    )
     {
         ArgumentNullException.ThrowIfNull(handler);
         options ??= new ProcessingOptions();
         options.Check();
-        while (true) await RunWorkersAsync(handler, options, ct).ConfigureAwait(false);
+        while (true)
+            await RunWorkersAsync(handler, options, ct).ConfigureAwait(false);
     }
 
     /// <summary>
-    /// Marks a record as processed. With <see cref="AckMode.Explicit"/>, call it for every record, in any order. Records of partitions that are no
-    /// longer assigned are ignored.
+    /// Marks a record as processed. With <see cref="AckMode.Explicit"/>, call it for every record, in any order.
+    /// Records of partitions that are no longer assigned are ignored.
     /// </summary>
     public void Acknowledge(in ConsumedRecord<TKey, TValue> record)
     {
-        if (!_isExplicit) throw new InvalidOperationException("Acknowledge is not available in this AckMode. To acknowledge records yourself, set AckMode to Explicit.");
+        if (!_isExplicit)
+            throw new InvalidOperationException(
+                "Acknowledge is not available in this AckMode. To acknowledge records yourself, set AckMode to Explicit."
+            );
         _hasAcknowledged = true;
         OwnerOf(record)?.Acknowledge(record.Offset);
     }
 
     /// <summary>
-    /// Commits the acknowledged offsets now. This excludes the record being processed; use <see cref="CommitThroughAsync"/> to include it. Partitions
-    /// that are no longer assigned are skipped, and their new owner receives the records again.
+    /// Commits the acknowledged offsets now. This excludes the record being processed; use
+    /// <see cref="CommitThroughAsync"/> to include it. Partitions that are no longer assigned are skipped, and their
+    /// new owner receives the records again.
     /// </summary>
-    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
+    /// <exception cref="RaftLogException">
+    /// The coordinator rejected the commit, or was unreachable until the call timed out.
+    /// </exception>
     public Task CommitAsync(CancellationToken ct = default) => _flow.CommitAsync([.. _flow.Owned.Values], ct);
 
     /// <summary>
-    /// Acknowledges a record from <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> and all earlier records of its partition, then commits
-    /// like <see cref="CommitAsync"/>. For a batch, pass its last record. Records that the loop has already moved past are committed too; to commit
-    /// only up to specific records, call <see cref="CommitRecordsAsync"/>.
+    /// Acknowledges a record from <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> and all earlier records of
+    /// its partition, then commits like <see cref="CommitAsync"/>. For a batch, pass its last record. Records that the
+    /// loop has already moved past are committed too; to commit only up to specific records, call
+    /// <see cref="CommitRecordsAsync"/>.
     /// </summary>
-    /// <remarks>In a <see cref="RunAsync"/> handler it marks only this record, and commits up to the partition's first unfinished record.</remarks>
-    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
-    /// <exception cref="InvalidOperationException">The mode is <see cref="AckMode.Explicit"/> or <see cref="AckMode.Transactional"/>.</exception>
+    /// <remarks>
+    /// In a <see cref="RunAsync"/> handler it marks only this record, and commits up to the partition's first
+    /// unfinished record.
+    /// </remarks>
+    /// <exception cref="RaftLogException">
+    /// The coordinator rejected the commit, or was unreachable until the call timed out.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The mode is <see cref="AckMode.Explicit"/> or <see cref="AckMode.Transactional"/>.
+    /// </exception>
     public Task CommitThroughAsync(ConsumedRecord<TKey, TValue> record, CancellationToken ct = default)
     {
         if (_isExplicit || _flow.Offsets.IsTransactional)
-            throw new InvalidOperationException("CommitThroughAsync needs AckMode.OnNext or Manual. With Explicit call Acknowledge and CommitAsync; with Transactional call SendOffsetsAsync.");
+            throw new InvalidOperationException(
+                "CommitThroughAsync needs AckMode.OnNext or Manual. With Explicit call Acknowledge and CommitAsync; with Transactional call SendOffsetsAsync."
+            );
         var fetchState = OwnerOf(record)?.FetchState;
         fetchState?.Finish(record.Offset);
         fetchState?.MarkProcessedThrough(record.Offset);
@@ -192,12 +248,13 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     }
 
     /// <summary>
-    /// Seeks in the partitions of a topic that are currently assigned or listed in <see cref="ConsumerOptions{TKey,TValue}.Partitions"/>. A group
-    /// member has no partitions before its first read, so seek in <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsAssigned"/>.
+    /// Seeks in the partitions of a topic that are currently assigned or listed in
+    /// <see cref="ConsumerOptions{TKey,TValue}.Partitions"/>. A group member has no partitions before its first read,
+    /// so seek in <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsAssigned"/>.
     /// </summary>
     /// <remarks>
-    /// The next commit stores the new position, except after a seek to <see cref="RecordFormatException.Offset"/> + 1 with
-    /// <see cref="AckMode.Explicit"/>: the earlier records must still be acknowledged.
+    /// The next commit stores the new position, except after a seek to <see cref="RecordFormatException.Offset"/> + 1
+    /// with <see cref="AckMode.Explicit"/>: the earlier records must still be acknowledged.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="position">The new position. Partitions that it does not name are unchanged.</param>
@@ -210,7 +267,9 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         return _flow.SeekAsync([.. _flow.Owned.Values], topic, only: null, position, ct);
     }
 
-    /// <summary>Like <see cref="SeekAsync"/>, for one partition. A partition that the consumer does not own is ignored.</summary>
+    /// <summary>
+    /// Like <see cref="SeekAsync"/>, for one partition. A partition that the consumer does not own is ignored.
+    /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="position">The new position.</param>
     /// <param name="ct">Cancels the wait.</param>
@@ -221,20 +280,26 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         return _flow.SeekAsync([.. _flow.Owned.Values], partition.Topic, partition.Partition, position, ct);
     }
 
-    /// <summary>Pauses delivery from the given partitions, which stay assigned. Unassigned partitions are ignored.</summary>
+    /// <summary>
+    /// Pauses delivery from the given partitions, which stay assigned. Unassigned partitions are ignored.
+    /// </summary>
     public void Pause(IEnumerable<TopicPartition> partitions) => _flow.Pause(partitions, isPaused: true);
 
     /// <summary>Resumes delivery from paused partitions.</summary>
     public void Resume(IEnumerable<TopicPartition> partitions) => _flow.Pause(partitions, isPaused: false);
 
     /// <summary>
-    /// Calls <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsRevoked"/>, commits the acknowledged offsets, and leaves the group. An active read
-    /// throws <see cref="ObjectDisposedException"/>. Waits for the shutdown, unless called from a consumer callback or a <see cref="RunAsync"/>
-    /// handler; the shutdown then completes after that code returns.
+    /// Calls <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsRevoked"/>, commits the acknowledged offsets, and
+    /// leaves the group. An active read throws <see cref="ObjectDisposedException"/>. Waits for the shutdown, unless
+    /// called from a consumer callback or a <see cref="RunAsync"/> handler; the shutdown then completes after that code
+    /// returns.
     /// </summary>
     public ValueTask DisposeAsync() => _flow.DisposeAsync();
 
-    /// <summary>Like <see cref="DisposeAsync"/>, but does not wait for records in progress. They are redelivered to the next owner.</summary>
+    /// <summary>
+    /// Like <see cref="DisposeAsync"/>, but does not wait for records in progress. They are redelivered to the next
+    /// owner.
+    /// </summary>
     internal Task LeaveAsync() => _flow.LeaveAsync();
 
     /// <summary>Returns a token that is cancelled when the record's partition is revoked or lost.</summary>
@@ -246,18 +311,38 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal Task AbandonAsync() => _flow.AbandonAsync();
 
-    /// <summary>Returns only if the lanes were drained for an undeserializable record that the consumer no longer has to report.</summary>
-    private async Task RunWorkersAsync(Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, CancellationToken ct)
+    /// <summary>
+    /// Returns only if the lanes were drained for an undeserializable record that the consumer no longer has to report.
+    /// </summary>
+    private async Task RunWorkersAsync(
+        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
+        ProcessingOptions options,
+        CancellationToken ct
+    )
     {
         using var reading = _flow.BeginReading();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using var call = _flow.BeginCall(); // the lane workers inherit this AsyncLocal
 
-        // A hosted handler retries until it succeeds. Cancel it when reading fails, or this run would never end; the next run retries.
+        // A hosted handler retries until it succeeds. Cancel it when reading fails, or this run would never end; the
+        // next run retries.
         var workers = _isHosted
-            ? new HandlerWorkers<TKey, TValue>(handler, options, _flow.PollTimer, stop, stop.Token) { OnCapacity = _flow.Wake, OnFinished = OnFinished }
-            : new HandlerWorkers<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.PollTimer, stop, ct)
-            { OnCapacity = _flow.Wake, IsExplicit = _isExplicit };
+            ? new HandlerWorkers<TKey, TValue>(handler, options, _flow.PollTimer, stop, stop.Token)
+            {
+                OnCapacity = _flow.Wake,
+                OnFinished = OnFinished,
+            }
+            : new HandlerWorkers<TKey, TValue>(
+                (record, token) => _telemetry.ProcessAsync(handler, record, token),
+                options,
+                _flow.PollTimer,
+                stop,
+                ct
+            )
+            {
+                OnCapacity = _flow.Wake,
+                IsExplicit = _isExplicit,
+            };
         (_flow.DrainHandlers, _flow.OnResumed) = (workers.WaitForHandlersAsync, workers.Wake);
         Exception? failure;
         try
@@ -274,9 +359,15 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             (_flow.DrainHandlers, _flow.OnResumed) = (null, null);
         }
 
-        if (_isExplicit && !_hasAcknowledged && failure is null && _flow.Owned.Values.Any(static p => p.FetchState.HasUnfinished))
+        if (
+            _isExplicit
+            && !_hasAcknowledged
+            && failure is null
+            && _flow.Owned.Values.Any(static p => p.FetchState.HasUnfinished)
+        )
             ConsumerLog.NothingAcknowledged(_log, _flow.Offsets.GroupId);
-        if (failure is not null) ExceptionDispatchInfo.Throw(failure);
+        if (failure is not null)
+            ExceptionDispatchInfo.Throw(failure);
         ct.ThrowIfCancellationRequested();
     }
 
@@ -291,7 +382,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             var records = decoder.Decode(batch, out var failure);
             try
             {
-                if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
+                if (failure is not null)
+                    await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             }
             catch (Exception e)
             {
@@ -300,7 +392,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                 ct.ThrowIfCancellationRequested();
 
                 // A revocation drops the queued records, and a seek past this one would then commit them unprocessed.
-                if (fetchState.IsEnded && e == failure) return;
+                if (fetchState.IsEnded && e == failure)
+                    return;
                 throw;
             }
 
@@ -308,12 +401,18 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             var keys = decoded.KeyHashes!; // requested with hashesKeys
 
             // The partitions of a topic get consecutive lanes.
-            var partitionWorker = (fetchState.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + fetchState.Partition.Id.Partition;
+            var partitionWorker =
+                (fetchState.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue)
+                + fetchState.Partition.Id.Partition;
             for (var i = 0; i < records.Count && batch.IsCurrent; i++)
             {
-                if (fetchState.Partition.IsPaused || !fetchState.TryBegin(records[i].Offset, _flow.Wake, alone: IsBackpressured?.Invoke() == true))
+                if (
+                    fetchState.Partition.IsPaused
+                    || !fetchState.TryBegin(records[i].Offset, _flow.Wake, alone: IsBackpressured?.Invoke() == true)
+                )
                 {
-                    if (_isExplicit && fetchState.IsFull) ReportStall(fetchState);
+                    if (_isExplicit && fetchState.IsFull)
+                        ReportStall(fetchState);
                     fetchState.Rewind(records[i].Offset);
                     break;
                 }
@@ -324,27 +423,42 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                     Ordering.PerPartition => partitionWorker,
                     _ => null,
                 };
-                var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoded.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
+                var bytes =
+                    ordering == Ordering.PerPartition && i == records.Count - 1
+                        ? decoded.Bytes + ((long)records.Count * QueuedRecordBytes)
+                        : 0;
                 while (!workers.TryAdd(records[i], fetchState, order, bytes) && batch.IsCurrent)
                 {
                     var capacity = workers.NextFinished();
-                    if (workers.TryAdd(records[i], fetchState, order, bytes)) break;
+                    if (workers.TryAdd(records[i], fetchState, order, bytes))
+                        break;
                     await _flow.WaitAsync(capacity, ct).ConfigureAwait(false);
                 }
 
                 _telemetry.Consumed(fetchState.Partition.Id.Name, records: 1);
                 _flow.PollTimer.RecordProgress();
-                if (_flow.NeedsReconciliation) await _flow.ReconcileAsync(ct).ConfigureAwait(false);
+                if (_flow.NeedsReconciliation)
+                    await _flow.ReconcileAsync(ct).ConfigureAwait(false);
             }
         }
     }
 
-    /// <summary>Logs once per <c>PartitionFetchState</c>, because an application that acknowledges slowly hits the limit repeatedly.</summary>
+    /// <summary>
+    /// Logs once per <c>PartitionFetchState</c>, because an application that acknowledges slowly hits the limit
+    /// repeatedly.
+    /// </summary>
     private void ReportStall(PartitionFetchState fetchState)
     {
-        if (fetchState.IsStallReported) return;
+        if (fetchState.IsStallReported)
+            return;
         fetchState.IsStallReported = true;
-        ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, fetchState.Partition.Id.Name, fetchState.ProcessedOffset, OffsetTracker.UnfinishedMax);
+        ConsumerLog.StalledByUnacknowledged(
+            _log,
+            _flow.Offsets.GroupId,
+            fetchState.Partition.Id.Name,
+            fetchState.ProcessedOffset,
+            OffsetTracker.UnfinishedMax
+        );
     }
 
     private ConsumerDecoder<TKey, TValue> NewDecoder(bool hashesKeys = false) => new(_flow, _keys, _values, hashesKeys);

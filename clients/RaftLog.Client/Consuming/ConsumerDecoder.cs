@@ -3,31 +3,47 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>Deserializes the fetched batches of one reading loop.</summary>
-internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserializer<TKey> keys, IDeserializer<TValue> values, bool hashesKeys)
+internal sealed class ConsumerDecoder<TKey, TValue>(
+    ConsumerFlow flow,
+    IDeserializer<TKey> keys,
+    IDeserializer<TValue> values,
+    bool hashesKeys
+)
 {
     private readonly Dictionary<string, BatchDecoder<TKey, TValue>> _decoders = [];
 
     /// <summary>The decoder of a topic, which has the key hashes and the size of the topic's last batch.</summary>
     internal BatchDecoder<TKey, TValue> Of(string topic)
     {
-        if (_decoders.TryGetValue(topic, out var decoder)) return decoder;
+        if (_decoders.TryGetValue(topic, out var decoder))
+            return decoder;
 
         // ProcessingTimeMax limits the deserialization of one record, not of a whole batch.
-        return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null, OnProgress = flow.PollTimer.RecordProgress };
+        return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values)
+        {
+            KeyHashes = hashesKeys ? [] : null,
+            OnProgress = flow.PollTimer.RecordProgress,
+        };
     }
 
     /// <summary>Awaits async deserializers. <see cref="Decode"/> must follow for the same batch.</summary>
-    internal ValueTask PrepareAsync(in ReadyBatch batch, CancellationToken ct) => For(batch).PrepareAsync(batch.Batch, ct);
+    internal ValueTask PrepareAsync(in ReadyBatch batch, CancellationToken ct) =>
+        For(batch).PrepareAsync(batch.Batch, ct);
 
-    /// <summary>The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the flow's next batch.</summary>
+    /// <summary>
+    /// The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the
+    /// flow's next batch.
+    /// </summary>
     /// <param name="batch">The batch.</param>
     /// <param name="failure">
-    /// Null unless the first record is undeserializable. So the application gets all earlier records before the failure.
+    /// Null unless the first record is undeserializable. So the application gets all earlier records before the
+    /// failure.
     /// </param>
     internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in ReadyBatch batch, out RecordFormatException? failure)
     {
         var records = For(batch).Decode(batch.Batch, out failure);
-        if (failure is null) return records;
+        if (failure is null)
+            return records;
         if (!batch.IsCurrent)
         {
             // A seek or disposal occurred during deserialization, so the batch's bytes may have been released.
@@ -41,17 +57,27 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     }
 
     /// <summary>
-    /// Skips an undeserializable record if OnDeserializationError allows it; otherwise throws. Later commits cover the skipped offset.
+    /// Skips an undeserializable record if OnDeserializationError allows it; otherwise throws. Later commits cover the
+    /// skipped offset.
     /// </summary>
     internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
     {
-        if (!batch.IsCurrent) return;
-        if (flow.Settings.AckMode == AckMode.Explicit) batch.FetchState.UnreadableOffset = failure.Offset;
-        if (failure.IsRetriable || flow.Settings.OnDeserializationError is not { } onError) throw failure;
+        if (!batch.IsCurrent)
+            return;
+        if (flow.Settings.AckMode == AckMode.Explicit)
+            batch.FetchState.UnreadableOffset = failure.Offset;
+        if (failure.IsRetriable || flow.Settings.OnDeserializationError is not { } onError)
+            throw failure;
         await onError(failure, ct).ConfigureAwait(false);
         batch.FetchState.UnreadableOffset = null;
         flow.PutBack(batch, failure.Offset + 1);
-        ConsumerLog.RecordSkipped(flow.Log, flow.Offsets.GroupId, failure.Offset, failure.Partition, failure.InnerException?.Message);
+        ConsumerLog.RecordSkipped(
+            flow.Log,
+            flow.Offsets.GroupId,
+            failure.Offset,
+            failure.Partition,
+            failure.InnerException?.Message
+        );
     }
 
     private BatchDecoder<TKey, TValue> For(in ReadyBatch batch)

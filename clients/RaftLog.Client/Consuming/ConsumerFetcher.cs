@@ -6,12 +6,20 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Fetches a consumer's partitions from their leaders. Keeps one fetch in flight per leader while the application processes the previous response.
-/// The set of partitions may change between calls. Not thread-safe.
+/// Fetches a consumer's partitions from their leaders. Keeps one fetch in flight per leader while the application
+/// processes the previous response. The set of partitions may change between calls. Not thread-safe.
 /// </summary>
-internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connections, ConsumerSettings settings, CancellationToken closing)
+internal sealed class ConsumerFetcher(
+    RaftLogClient client,
+    ConnectionSet connections,
+    ConsumerSettings settings,
+    CancellationToken closing
+)
 {
-    /// <summary>The longest wait of a fetch while a partition waits for room in its lane: that partition cannot join a fetch that is in flight.</summary>
+    /// <summary>
+    /// The longest wait of a fetch while a partition waits for room in its lane: that partition cannot join a fetch
+    /// that is in flight.
+    /// </summary>
     private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(25);
 
     private readonly ILogger _log = ConsumerLog.Of(client);
@@ -26,7 +34,10 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     private RetryDeadline? _retryDeadline;
     private bool _hasHealthyPartition;
 
-    /// <summary>When the first fetch failed since the last successful one. An outage can span several periods of <see cref="_retryDeadline"/>.</summary>
+    /// <summary>
+    /// When the first fetch failed since the last successful one. An outage can span several periods of
+    /// <see cref="_retryDeadline"/>.
+    /// </summary>
     private long? _failingSince;
 
     /// <summary>True once a fetch has succeeded for some partition.</summary>
@@ -37,8 +48,10 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     {
         while (_ready.TryDequeue(out batch))
         {
-            if (!batch.IsCurrent) continue;
-            if (!batch.FetchState.Partition.IsPaused) return true;
+            if (!batch.IsCurrent)
+                continue;
+            if (!batch.FetchState.Partition.IsPaused)
+                return true;
 
             // Refetch the batch after the partition is resumed.
             batch.FetchState.Rewind(batch.Batch.From);
@@ -50,35 +63,53 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     /// <summary>Takes the next batch if it follows the given batch in its partition.</summary>
     internal bool TryTakeMore(ref ReadyBatch batch)
     {
-        if (!_ready.TryPeek(out var next) || !ReferenceEquals(next.Cursor, batch.Cursor) || !next.IsCurrent) return false;
+        if (!_ready.TryPeek(out var next) || !ReferenceEquals(next.Cursor, batch.Cursor) || !next.IsCurrent)
+            return false;
         batch = _ready.Dequeue();
         return true;
     }
 
-    /// <summary>Starts fetches and waits for a response or another event. Call it when no fetched batch is left.</summary>
+    /// <summary>
+    /// Starts fetches and waits for a response or another event. Call it when no fetched batch is left.
+    /// </summary>
     /// <param name="partitions">The owned partitions.</param>
     /// <param name="changed">Ends the wait when there is something else to do.</param>
     /// <param name="reader">Cancels work that only this call needs.</param>
     /// <param name="ct">Cancels background work that outlives this call.</param>
-    /// <exception cref="RaftLogException">All fetches failed for the whole call timeout, or a partition has a non-retriable error.</exception>
-    internal async Task AdvanceAsync(IEnumerable<OwnedPartition> partitions, Task changed, CancellationToken reader, CancellationToken ct)
+    /// <exception cref="RaftLogException">
+    /// All fetches failed for the whole call timeout, or a partition has a non-retriable error.
+    /// </exception>
+    internal async Task AdvanceAsync(
+        IEnumerable<OwnedPartition> partitions,
+        Task changed,
+        CancellationToken reader,
+        CancellationToken ct
+    )
     {
         Release();
         StartFetches(partitions, ct);
         var tasks = new List<Task>(_fetches.Count + 2) { changed };
-        if (_metadataRefresh is not null) tasks.Add(_metadataRefresh);
-        foreach (var fetch in _fetches) tasks.Add(fetch.Response);
+        if (_metadataRefresh is not null)
+            tasks.Add(_metadataRefresh);
+        foreach (var fetch in _fetches)
+            tasks.Add(fetch.Response);
         tasks.AddRange(_startOffsetLookups.Values);
         await Task.WhenAny(tasks).ConfigureAwait(false);
         await ApplyStartOffsetsAsync().ConfigureAwait(false);
-        if (_metadataRefresh is { IsCompleted: true }) await EndMetadataRefreshAsync().ConfigureAwait(false);
-        if (!TryGetFinished(out var finished)) return;
+        if (_metadataRefresh is { IsCompleted: true })
+            await EndMetadataRefreshAsync().ConfigureAwait(false);
+        if (!TryGetFinished(out var finished))
+            return;
 
         _response = await finished.TryGetAsync().ConfigureAwait(false);
         if (_response is null || _response.Body.ErrorCode != ErrorCode.None)
         {
-            var problem = _response is null ? finished.Problem! : new Problem(_response.Body.ErrorCode, finished.Leader.ToString()); // set on failure
-            foreach (var target in finished.Cursors) Block(target.FetchState, problem, ct);
+            // set on failure
+            var problem = _response is null
+                ? finished.Problem!
+                : new Problem(_response.Body.ErrorCode, finished.Leader.ToString());
+            foreach (var target in finished.Cursors)
+                Block(target.FetchState, problem, ct);
             return;
         }
 
@@ -89,7 +120,8 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     /// <summary>Discards all fetched data and in-flight fetches.</summary>
     internal void Reset()
     {
-        foreach (var fetch in _fetches) fetch.Abandon();
+        foreach (var fetch in _fetches)
+            fetch.Abandon();
         _fetches.Clear();
         _ready.Clear();
         Release();
@@ -112,45 +144,87 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
         foreach (var partition in partitions)
         {
             var fetchState = partition.FetchState;
-            if (!partition.HasStart && !partition.IsRevoking && !_startOffsetLookups.ContainsKey(partition)) (unstarted ??= []).Add(partition);
-            if (partition.IsPaused || partition.IsRevoking || !partition.IsAnnounced || fetchState.IsBlocked || fetchState.IsFull || fetchState.Cursor.IsFetching) continue;
+            if (!partition.HasStart && !partition.IsRevoking && !_startOffsetLookups.ContainsKey(partition))
+                (unstarted ??= []).Add(partition);
+            if (
+                partition.IsPaused
+                || partition.IsRevoking
+                || !partition.IsAnnounced
+                || fetchState.IsBlocked
+                || fetchState.IsFull
+                || fetchState.Cursor.IsFetching
+            )
+                continue;
             if (fetchState.Queued.IsFull)
             {
-                if (limits.WaitMax > ShortWait) limits = limits with { WaitMax = ShortWait };
+                if (limits.WaitMax > ShortWait)
+                    limits = limits with { WaitMax = ShortWait };
                 continue;
             }
 
             if (!client.Metadata.View.TryGetLeader(partition.Id.Name, out var leader))
             {
-                Block(fetchState, new Problem(ErrorCode.LeaderNotAvailable, null, $"{partition.Id.Name} has no leader."), ct);
+                Block(
+                    fetchState,
+                    new Problem(ErrorCode.LeaderNotAvailable, null, $"{partition.Id.Name} has no leader."),
+                    ct
+                );
                 continue;
             }
 
-            if (!idle.TryGetValue(leader, out var targets)) idle[leader] = targets = [];
+            if (!idle.TryGetValue(leader, out var targets))
+                idle[leader] = targets = [];
             targets.Add(new PartitionTarget(fetchState, fetchState.Cursor));
         }
 
-        if (unstarted is not null) LookUpStarts(unstarted, ct);
+        if (unstarted is not null)
+            LookUpStarts(unstarted, ct);
         foreach (var (leader, targets) in idle)
         {
-            if (_fetches.Exists(f => f.Leader == leader)) continue;
+            if (_fetches.Exists(f => f.Leader == leader))
+                continue;
             PartitionTarget[] all = [.. targets.OrderBy(static p => p.Cursor.Rotation.Order)];
-            foreach (var (_, cursor) in all) cursor.IsFetching = true;
-            _fetches.Add(_sessions.Start(leader, all,
-                static p => new FetchPosition(p.FetchState.Partition.Id.Name, p.FetchState.Partition.TopicId, p.Cursor.Next), limits, ct));
+            foreach (var (_, cursor) in all)
+                cursor.IsFetching = true;
+            _fetches.Add(
+                _sessions.Start(
+                    leader,
+                    all,
+                    static p => new FetchPosition(
+                        p.FetchState.Partition.Id.Name,
+                        p.FetchState.Partition.TopicId,
+                        p.Cursor.Next
+                    ),
+                    limits,
+                    ct
+                )
+            );
         }
     }
 
     /// <summary>
-    /// Starts one lookup per topic and leader. A leaderless partition gets a separate lookup, so that it does not delay the others.
+    /// Starts one lookup per topic and leader. A leaderless partition gets a separate lookup, so that it does not delay
+    /// the others.
     /// </summary>
     private void LookUpStarts(List<OwnedPartition> partitions, CancellationToken ct)
     {
         var view = client.Metadata.View;
-        foreach (var group in partitions.GroupBy(p => (p.Id.Topic, Leaderless: view.TryGetLeader(p.Id.Name, out var leader) ? null : p, leader)))
+        foreach (
+            var group in partitions.GroupBy(p =>
+                (p.Id.Topic, Leaderless: view.TryGetLeader(p.Id.Name, out var leader) ? null : p, leader)
+            )
+        )
         {
-            var lookup = OffsetLookup.FindAsync(client, group.Key.Topic, settings.StartAt, ct, [.. group.Select(static p => p.Id.Partition)], settings.Limits.Isolation);
-            foreach (var partition in group) _startOffsetLookups[partition] = lookup;
+            var lookup = OffsetLookup.FindAsync(
+                client,
+                group.Key.Topic,
+                settings.StartAt,
+                ct,
+                [.. group.Select(static p => p.Id.Partition)],
+                settings.Limits.Isolation
+            );
+            foreach (var partition in group)
+                _startOffsetLookups[partition] = lookup;
         }
     }
 
@@ -159,16 +233,19 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     {
         foreach (var (partition, lookup) in _startOffsetLookups)
         {
-            if (!lookup.IsCompleted) continue;
+            if (!lookup.IsCompleted)
+                continue;
             _startOffsetLookups.Remove(partition);
             try
             {
                 var starts = await lookup.ConfigureAwait(false);
-                if (partition.FetchState is { IsEnded: false, ProcessedOffset: OwnedPartition.UnknownOffset }) partition.ResetTo(starts[partition.Id.Partition]);
+                if (partition.FetchState is { IsEnded: false, ProcessedOffset: OwnedPartition.UnknownOffset })
+                    partition.ResetTo(starts[partition.Id.Partition]);
             }
             catch (RaftLogException e) when (partition.IsUnassigned || (e.IsRetriable && _hasFetched))
             {
-                if (!partition.IsUnassigned) ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
+                if (!partition.IsUnassigned)
+                    ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
             }
         }
     }
@@ -176,9 +253,11 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     private bool TryGetFinished([NotNullWhen(true)] out Fetch<PartitionTarget>? finished)
     {
         finished = _fetches.Find(static f => f.Response.IsCompleted);
-        if (finished is null) return false;
+        if (finished is null)
+            return false;
         _fetches.Remove(finished);
-        foreach (var (_, cursor) in finished.Cursors) cursor.IsFetching = false;
+        foreach (var (_, cursor) in finished.Cursors)
+            cursor.IsFetching = false;
         return true;
     }
 
@@ -187,31 +266,49 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
         foreach (var (index, row) in fetch.Rows)
         {
             var target = fetch.Cursors[index];
-            if (target.FetchState.IsEnded || !ReferenceEquals(target.FetchState.Cursor, target.Cursor)) continue;
+            if (target.FetchState.IsEnded || !ReferenceEquals(target.FetchState.Cursor, target.Cursor))
+                continue;
             var code = Problem.ByName(row.ErrorCode);
-            var problem = code == ErrorCode.None
-                ? HandlePartition(target, row, fetch.Leader)
-                : new Problem(code, fetch.Leader.ToString(), $"{target.FetchState.Partition.Id.Name} at offset {target.Cursor.Next}: {code.DefaultMessage()}");
-            if (problem is null) _hasHealthyPartition = _hasFetched = true;
-            else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryResetOffsetAsync(target, reader).ConfigureAwait(false)) Block(target.FetchState, problem, ct);
+            var problem =
+                code == ErrorCode.None
+                    ? HandlePartition(target, row, fetch.Leader)
+                    : new Problem(
+                        code,
+                        fetch.Leader.ToString(),
+                        $"{target.FetchState.Partition.Id.Name} at offset {target.Cursor.Next}: {code.DefaultMessage()}"
+                    );
+            if (problem is null)
+                _hasHealthyPartition = _hasFetched = true;
+            else if (
+                problem.Code != ErrorCode.OffsetOutOfRange
+                || !await TryResetOffsetAsync(target, reader).ConfigureAwait(false)
+            )
+                Block(target.FetchState, problem, ct);
         }
 
-        if (_blocked.Count == 0) _retryDeadline = null;
+        if (_blocked.Count == 0)
+            _retryDeadline = null;
     }
 
-    private Problem? HandlePartition(in PartitionTarget target, FetchResponse.PartitionData response, BrokerAddress leader)
+    private Problem? HandlePartition(
+        in PartitionTarget target,
+        FetchResponse.PartitionData response,
+        BrokerAddress leader
+    )
     {
-        target.FetchState.Partition.EndOffset = settings.Limits.Isolation == Isolation.ReadCommitted ? response.LastStableOffset : response.HighWatermark;
+        target.FetchState.Partition.EndOffset =
+            settings.Limits.Isolation == Isolation.ReadCommitted ? response.LastStableOffset : response.HighWatermark;
         _failingSince = null;
         _batches.Clear();
         var problem = target.Cursor.ReadBatches(response, _batches, leader);
-        foreach (var batch in _batches) _ready.Enqueue(new ReadyBatch(target.FetchState, target.Cursor, batch));
+        foreach (var batch in _batches)
+            _ready.Enqueue(new ReadyBatch(target.FetchState, target.Cursor, batch));
         return problem;
     }
 
     /// <summary>
-    /// Resets an out-of-range offset: to the log start offset after retention, or to StartAt after truncation. Returns false if the offset is in
-    /// range after all, because a new leader had not caught up.
+    /// Resets an out-of-range offset: to the log start offset after retention, or to StartAt after truncation. Returns
+    /// false if the offset is in range after all, because a new leader had not caught up.
     /// </summary>
     private async Task<bool> TryResetOffsetAsync(PartitionTarget target, CancellationToken reader)
     {
@@ -222,26 +319,38 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
         var start = await FindAsync(Position.Earliest).ConfigureAwait(false);
         if (at >= start)
         {
-            if (at <= await FindAsync(Position.End).ConfigureAwait(false)) return false;
+            if (at <= await FindAsync(Position.End).ConfigureAwait(false))
+                return false;
             start = await FindAsync(settings.StartAt, settings.Limits.Isolation).ConfigureAwait(false);
         }
 
         // The application may have called seek in the meantime.
-        if (target.FetchState.IsEnded) return true;
-        if (settings.FailOnOffsetOutOfRange) throw new InvalidOffsetException(partition.Id.Name, at);
+        if (target.FetchState.IsEnded)
+            return true;
+        if (settings.FailOnOffsetOutOfRange)
+            throw new InvalidOffsetException(partition.Id.Name, at);
         ConsumerLog.OffsetGone(_log, settings.Group.GroupId, partition.Id.Name, at, start);
         partition.ResetTo(start);
         return true;
 
         async Task<long> FindAsync(Position position, Isolation isolation = Isolation.ReadUncommitted) =>
-            (await OffsetLookup.FindAsync(client, partition.Id.Topic, position, ct, [partition.Id.Partition], isolation).ConfigureAwait(false))[partition.Id.Partition];
+            (
+                await OffsetLookup
+                    .FindAsync(client, partition.Id.Topic, position, ct, [partition.Id.Partition], isolation)
+                    .ConfigureAwait(false)
+            )[partition.Id.Partition];
     }
 
     /// <summary>Suspends fetching of a partition until the metadata is refreshed.</summary>
     private void Block(PartitionFetchState fetchState, Problem problem, CancellationToken ct)
     {
-        _retryDeadline ??= new RetryDeadline($"Reading as group {settings.Group.GroupId}", client.Options.CallTimeout, client.Options);
-        if (!problem.MayBeTransient && problem.Code != ErrorCode.OffsetOutOfRange) throw _retryDeadline.Failure(problem);
+        _retryDeadline ??= new RetryDeadline(
+            $"Reading as group {settings.Group.GroupId}",
+            client.Options.CallTimeout,
+            client.Options
+        );
+        if (!problem.MayBeTransient && problem.Code != ErrorCode.OffsetOutOfRange)
+            throw _retryDeadline.Failure(problem);
         _failingSince ??= client.Options.TimeProvider.GetTimestamp();
         fetchState.IsBlocked = true;
         _blocked.Add(fetchState);
@@ -258,7 +367,8 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     {
         var refresh = _metadataRefresh!; // checked by the caller
         _metadataRefresh = null;
-        foreach (var fetchState in _blocked) fetchState.IsBlocked = false;
+        foreach (var fetchState in _blocked)
+            fetchState.IsBlocked = false;
         _blocked.Clear();
         try
         {
@@ -268,7 +378,8 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
         {
             _retryDeadline = null;
             var elapsed = _failingSince is { } since ? client.Options.TimeProvider.GetElapsedTime(since) : e.Elapsed;
-            if (!_hasHealthyPartition) throw new RaftLogException(e.Operation, e.Problem, elapsed);
+            if (!_hasHealthyPartition)
+                throw new RaftLogException(e.Operation, e.Problem, elapsed);
             _hasHealthyPartition = false;
             ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
         }

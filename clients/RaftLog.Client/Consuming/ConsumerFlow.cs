@@ -6,9 +6,9 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// The consumer's work between records: revokes and assigns partitions as the group directs, invokes callbacks, and finds the next batch. As a
-/// result, callbacks never run concurrently with the application's read loop, and a partition is revoked only while none of its records is being
-/// processed.
+/// The consumer's work between records: revokes and assigns partitions as the group directs, invokes callbacks, and
+/// finds the next batch. As a result, callbacks never run concurrently with the application's read loop, and a
+/// partition is revoked only while none of its records is being processed.
 /// </summary>
 internal sealed class ConsumerFlow : IAsyncDisposable
 {
@@ -25,24 +25,34 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private readonly GroupOffsets _offsets;
     private readonly ConsumerFetcher _fetcher;
 
-    /// <summary>Held while the consumer works between records, and released while the application processes them.</summary>
+    /// <summary>
+    /// Held while the consumer works between records, and released while the application processes them.
+    /// </summary>
     private readonly SemaphoreSlim _pollLock = new(1);
     private readonly ConsumerShutdown _disposal;
 
-    /// <summary>Seeks in manually assigned partitions before the first read. Also the lock under which those partitions become owned.</summary>
+    /// <summary>
+    /// Seeks in manually assigned partitions before the first read. Also the lock under which those partitions become
+    /// owned.
+    /// </summary>
     private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
 
     /// <summary>Copy-on-write. Replaced only while holding <c>_pollLock</c>.</summary>
-    private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned = new Dictionary<TopicPartition, OwnedPartition>();
+    private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned =
+        new Dictionary<TopicPartition, OwnedPartition>();
     private TargetAssignment? _reconciled;
     private ClusterView? _checkedView;
 
-    /// <summary>Completes when the handlers of the revoked partitions have ended; null if no revocation waits for any.</summary>
+    /// <summary>
+    /// Completes when the handlers of the revoked partitions have ended; null if no revocation waits for any.
+    /// </summary>
     private Task? _draining;
     private Task? _timers;
     private int _readers;
 
-    /// <summary>The rest of a batch that was cut at an undeserializable record. It comes before all other batches.</summary>
+    /// <summary>
+    /// The rest of a batch that was cut at an undeserializable record. It comes before all other batches.
+    /// </summary>
     private ReadyBatch? _remainder;
 
     /// <summary>True while the start offsets of some partitions are looked up in the background.</summary>
@@ -53,13 +63,21 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <param name="unregister">Called when the consumer has closed.</param>
     internal ConsumerFlow(RaftLogClient client, ConsumerSettings settings, Action unregister)
     {
-        (_client, _settings, _disposal, _log) = (client, settings, new ConsumerShutdown(unregister), ConsumerLog.Of(client));
+        (_client, _settings, _disposal, _log) = (
+            client,
+            settings,
+            new ConsumerShutdown(unregister),
+            ConsumerLog.Of(client)
+        );
         PollTimer = new PollTimer(client.Options.TimeProvider);
         var coordinator = new Coordinator(client, settings.Group.GroupId);
         _membership = settings.Partitions is { } partitions
             ? new FixedMembership(partitions)
             : new GroupMembership(client, settings.Group, coordinator, _changed, PollTimer);
-        _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership) { IsTransactional = settings.AckMode == AckMode.Transactional };
+        _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership)
+        {
+            IsTransactional = settings.AckMode == AckMode.Transactional,
+        };
         _connections = new ConnectionSet(client.Services);
         _fetcher = new ConsumerFetcher(client, _connections, settings, _closing.Token);
         Lag = new LagMonitor(client, this);
@@ -71,7 +89,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal PollTimer PollTimer { get; }
 
     /// <summary>True when <see cref="ReconcileAsync"/> has something to do.</summary>
-    internal bool NeedsReconciliation => !ReferenceEquals(_membership.Target, _reconciled) || _draining is { IsCompleted: true };
+    internal bool NeedsReconciliation =>
+        !ReferenceEquals(_membership.Target, _reconciled) || _draining is { IsCompleted: true };
 
     internal IReadOnlyDictionary<TopicPartition, OwnedPartition> Owned => _owned;
 
@@ -82,7 +101,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal ILogger Log => _log;
 
     /// <summary>
-    /// Waits until no record of the given partitions is in progress. Null for read loops, where requesting the next record implies that.
+    /// Waits until no record of the given partitions is in progress. Null for read loops, where requesting the next
+    /// record implies that.
     /// </summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? DrainHandlers { get; set; }
 
@@ -95,29 +115,42 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         Disposal.ThrowIf(_disposal.HasBegun, typeof(Consumer<,>));
         if (_offsets.IsTransactional && !inBatches)
-            throw new InvalidOperationException("This consumer's offsets are committed by transactions, which take them from batches. Call ReadBatchesAsync.");
+            throw new InvalidOperationException(
+                "This consumer's offsets are committed by transactions, which take them from batches. Call ReadBatchesAsync."
+            );
         if (Interlocked.CompareExchange(ref _readers, 1, 0) != 0)
-            throw new InvalidOperationException("This consumer is already being read. To read in parallel, create another consumer in the same group.");
+            throw new InvalidOperationException(
+                "This consumer is already being read. To read in parallel, create another consumer in the same group."
+            );
         foreach (var partition in _owned.Values)
         {
             // Keep the current Passage, because an in-flight transaction commit may refer to it.
-            if (_offsets.IsTransactional) partition.FetchState.Claims.RewindUnclaimed(isFetchLost: true);
-            else partition.ResetTo(partition.FetchState.ProcessedOffset);
+            if (_offsets.IsTransactional)
+                partition.FetchState.Claims.RewindUnclaimed(isFetchLost: true);
+            else
+                partition.ResetTo(partition.FetchState.ProcessedOffset);
         }
 
-        _timers ??= Task.WhenAll(_settings.AckMode == AckMode.Manual ? Task.CompletedTask : AutoCommitAsync(), Lag.RunAsync(_shutdown.Token));
+        _timers ??= Task.WhenAll(
+            _settings.AckMode == AckMode.Manual ? Task.CompletedTask : AutoCommitAsync(),
+            Lag.RunAsync(_shutdown.Token)
+        );
         return new ReadScope(this);
     }
 
     /// <summary>Handles pending group changes and returns the next batch of records.</summary>
     /// <param name="ct">Stops reading.</param>
     /// <param name="due">
-    /// Once cancelled, the call returns the default value instead of waiting for a fetch. Call <see cref="Wake"/> after cancelling it.
+    /// Once cancelled, the call returns the default value instead of waiting for a fetch. Call <see cref="Wake"/> after
+    /// cancelling it.
     /// </param>
-    /// <exception cref="RaftLogException">The group rejected this consumer, or reading kept failing for the whole call timeout.</exception>
+    /// <exception cref="RaftLogException">
+    /// The group rejected this consumer, or reading kept failing for the whole call timeout.
+    /// </exception>
     internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct, CancellationToken due = default)
     {
-        using var cancellation = ct.UnsafeRegister(static changed => ((AsyncSignal)changed!).Set(), _changed); // the state argument
+        // the state argument
+        using var cancellation = ct.UnsafeRegister(static changed => ((AsyncSignal)changed!).Set(), _changed);
         await EnterPollAsync(ct).ConfigureAwait(false);
         try
         {
@@ -130,11 +163,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 {
                     _membership.Resume();
                     CheckTopicIds();
-                    if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reconciled = null;
+                    if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce))
+                        _reconciled = null;
                     await ApplyTargetIfChangedAsync(ct).ConfigureAwait(false);
-                    if (_offsets.IsTransactional) await RewindUncommittedAsync(ct).ConfigureAwait(false);
-                    if (TryTakeRemainder(out var batch) || _fetcher.TryTake(out batch)) return batch;
-                    if (due.IsCancellationRequested) return default;
+                    if (_offsets.IsTransactional)
+                        await RewindUncommittedAsync(ct).ConfigureAwait(false);
+                    if (TryTakeRemainder(out var batch) || _fetcher.TryTake(out batch))
+                        return batch;
+                    if (due.IsCancellationRequested)
+                        return default;
                     PrepareToFetch();
                     await _fetcher.AdvanceAsync(_owned.Values, changed, ct, _shutdown.Token).ConfigureAwait(false);
                 }
@@ -154,8 +191,12 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
-    /// <summary>Also false for a lost partition that is still in <see cref="Owned"/> because the application is stuck on a record.</summary>
-    internal bool HasPosition(OwnedPartition partition) => partition is { IsVisible: true, HasStart: true, IsUnassigned: false } && !_membership.Target.IsLost;
+    /// <summary>
+    /// Also false for a lost partition that is still in <see cref="Owned"/> because the application is stuck on a
+    /// record.
+    /// </summary>
+    internal bool HasPosition(OwnedPartition partition) =>
+        partition is { IsVisible: true, HasStart: true, IsUnassigned: false } && !_membership.Target.IsLost;
 
     /// <summary>Wakes the read loop so that it re-evaluates which partitions to fetch.</summary>
     internal void Wake() => _changed.Set();
@@ -163,10 +204,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>Takes the next batch if it is already fetched and follows the given batch in its partition.</summary>
     internal bool TryTakeMore(ref ReadyBatch batch) => _remainder is null && _fetcher.TryTakeMore(ref batch);
 
-    /// <summary>Requeues the rest of the current batch, starting at an offset, as the next batch. Avoids another fetch.</summary>
-    internal void PutBack(in ReadyBatch batch, long from) => _remainder = batch with { Batch = batch.Batch with { From = from } };
+    /// <summary>
+    /// Requeues the rest of the current batch, starting at an offset, as the next batch. Avoids another fetch.
+    /// </summary>
+    internal void PutBack(in ReadyBatch batch, long from) =>
+        _remainder = batch with { Batch = batch.Batch with { From = from } };
 
-    /// <summary>Applies assignment changes while the application is partway through a batch. The batch stays valid.</summary>
+    /// <summary>
+    /// Applies assignment changes while the application is partway through a batch. The batch stays valid.
+    /// </summary>
     internal async ValueTask ReconcileAsync(CancellationToken ct)
     {
         await EnterPollAsync(ct).ConfigureAwait(false);
@@ -183,8 +229,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 {
                     await BackOffAfterAsync(e, ct).ConfigureAwait(false);
                 }
-            }
-            while (_reconciled is null);
+            } while (_reconciled is null);
         }
         finally
         {
@@ -198,7 +243,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         while (!task.IsCompleted)
         {
             var changed = _changed.Next;
-            if (NeedsReconciliation) await ReconcileAsync(ct).ConfigureAwait(false);
+            if (NeedsReconciliation)
+                await ReconcileAsync(ct).ConfigureAwait(false);
             await Task.WhenAny(task, changed).WaitAsync(ct).ConfigureAwait(false);
         }
     }
@@ -207,27 +253,42 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _offsets.CommitAsync(partitions, _client.Options.CallTimeout, ct, isRequested: true);
 
     /// <summary>
-    /// Commits the start offsets of partitions without a committed offset, so that their next owner does not look up the log end again. On return, no
-    /// consumer commit is in flight that could overwrite a transaction's offsets.
+    /// Commits the start offsets of partitions without a committed offset, so that their next owner does not look up
+    /// the log end again. On return, no consumer commit is in flight that could overwrite a transaction's offsets.
     /// </summary>
-    internal Task CommitStartsAsync(CancellationToken ct) => _disposal.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
+    internal Task CommitStartsAsync(CancellationToken ct) =>
+        _disposal.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
 
-    /// <summary>Seeks in those given partitions that belong to a topic, optionally restricted to one partition number.</summary>
-    internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, int? only, Position position, CancellationToken ct)
+    /// <summary>
+    /// Seeks in those given partitions that belong to a topic, optionally restricted to one partition number.
+    /// </summary>
+    internal async Task SeekAsync(
+        IReadOnlyCollection<OwnedPartition> partitions,
+        string topic,
+        int? only,
+        Position position,
+        CancellationToken ct
+    )
     {
         var moved = partitions.Where(p => p.Id.Topic == topic).ToDictionary(static p => p.Id.Partition);
         var early = partitions.Count == 0 ? _settings.Partitions ?? [] : [];
         List<int> numbers = [.. moved.Keys, .. early.Where(p => p.Topic == topic).Select(static p => p.Partition)];
-        if (only is not null) numbers.RemoveAll(number => number != only);
-        if (numbers.Count == 0) return;
-        var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, numbers, _settings.Limits.Isolation).ConfigureAwait(false);
+        if (only is not null)
+            numbers.RemoveAll(number => number != only);
+        if (numbers.Count == 0)
+            return;
+        var offsets = await OffsetLookup
+            .FindAsync(_client, topic, position, ct, numbers, _settings.Limits.Isolation)
+            .ConfigureAwait(false);
         lock (_earlySeeks)
         {
             foreach (var number in numbers.Where(offsets.ContainsKey))
             {
                 var name = new TopicPartition(topic, number);
-                if (moved.TryGetValue(number, out var owned) || _owned.TryGetValue(name, out owned)) owned.Seek(offsets[number], position.Offsets?.ContainsKey(number) == true);
-                else _earlySeeks[name] = offsets[number];
+                if (moved.TryGetValue(number, out var owned) || _owned.TryGetValue(name, out owned))
+                    owned.Seek(offsets[number], position.Offsets?.ContainsKey(number) == true);
+                else
+                    _earlySeeks[name] = offsets[number];
             }
         }
 
@@ -238,10 +299,12 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         foreach (var partition in partitions)
         {
-            if (_owned.TryGetValue(partition, out var owned)) owned.IsPaused = isPaused;
+            if (_owned.TryGetValue(partition, out var owned))
+                owned.IsPaused = isPaused;
         }
 
-        if (!isPaused) OnResumed?.Invoke();
+        if (!isPaused)
+            OnResumed?.Invoke();
         _changed.Set();
     }
 
@@ -251,7 +314,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>Revokes all partitions, commits the acknowledged offsets, and leaves the group.</summary>
     public ValueTask DisposeAsync() => new(_disposal.RunOnceAsync(RevokeAllAndCloseAsync));
 
-    /// <summary>Commits the acknowledged offsets and leaves the group without waiting for records in progress.</summary>
+    /// <summary>
+    /// Commits the acknowledged offsets and leaves the group without waiting for records in progress.
+    /// </summary>
     internal Task LeaveAsync() => _disposal.RunOnceAsync(LeaveAtOnceAsync);
 
     /// <summary>Stops without notifying the group, like a process crash.</summary>
@@ -264,7 +329,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         await _pollLock.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (!_membership.Target.IsLost) await RevokeAsync([.. _owned.Values], CancellationToken.None).ConfigureAwait(false);
+            if (!_membership.Target.IsLost)
+                await RevokeAsync([.. _owned.Values], CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {
@@ -278,7 +344,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         await _closing.CancelAsync().ConfigureAwait(false);
         _changed.Set();
-        if (_settings.AckMode != AckMode.Manual) await CommitLastAsync([.. _owned.Values]).ConfigureAwait(false);
+        if (_settings.AckMode != AckMode.Manual)
+            await CommitLastAsync([.. _owned.Values]).ConfigureAwait(false);
         await _membership.DisposeAsync().ConfigureAwait(false);
         await CloseAsync().ConfigureAwait(false);
     }
@@ -286,14 +353,16 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private async Task AbandonAtOnceAsync()
     {
         _changed.Set();
-        if (_membership is GroupMembership membership) await membership.AbandonAsync().ConfigureAwait(false);
+        if (_membership is GroupMembership membership)
+            await membership.AbandonAsync().ConfigureAwait(false);
         await CloseAsync().ConfigureAwait(false);
     }
 
     private async Task CloseAsync()
     {
         await _shutdown.CancelAsync().ConfigureAwait(false);
-        if (_timers is { } timers) await timers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_timers is { } timers)
+            await timers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _fetcher.CloseAsync().ConfigureAwait(false);
         _connections.Dispose();
         _offsets.Dispose();
@@ -313,21 +382,28 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         foreach (var partition in _owned.Values)
         {
             var fetchState = partition.FetchState;
-            if (partition.IsRevoking) continue;
-            if (_settings.FailOnMissingOffset && !partition.HasStart) throw new InvalidOffsetException(partition.Id.Name, offset: null);
+            if (partition.IsRevoking)
+                continue;
+            if (_settings.FailOnMissingOffset && !partition.HasStart)
+                throw new InvalidOffsetException(partition.Id.Name, offset: null);
 
             // Advance past trailing skipped offsets, such as transaction markers.
-            if (fetchState.HasUnfinished || fetchState.IsCollected) continue;
-            if (_offsets.IsTransactional) fetchState.MarkDelivered(fetchState.Cursor.Next);
-            else fetchState.MarkProcessed(fetchState.Cursor.Next);
+            if (fetchState.HasUnfinished || fetchState.IsCollected)
+                continue;
+            if (_offsets.IsTransactional)
+                fetchState.MarkDelivered(fetchState.Cursor.Next);
+            else
+                fetchState.MarkProcessed(fetchState.Cursor.Next);
         }
     }
 
     private bool TryTakeRemainder(out ReadyBatch batch)
     {
         (batch, _remainder) = (_remainder.GetValueOrDefault(), null);
-        if (batch.FetchState is null || !batch.IsCurrent) return false;
-        if (!batch.FetchState.Partition.IsPaused) return true;
+        if (batch.FetchState is null || !batch.IsCurrent)
+            return false;
+        if (!batch.FetchState.Partition.IsPaused)
+            return true;
         batch.FetchState.Rewind(batch.Batch.From);
         return false;
     }
@@ -357,27 +433,37 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 fetchState.Claims.Resolve(committed.GetValueOrDefault(partition.Id.Name, -1));
             }
 
-            if (fetchState.Claims.RewindUnclaimed()) ConsumerLog.ComesAgain(_log, _settings.Group.GroupId, partition.Id.Name, fetchState.Cursor.Next);
+            if (fetchState.Claims.RewindUnclaimed())
+                ConsumerLog.ComesAgain(_log, _settings.Group.GroupId, partition.Id.Name, fetchState.Cursor.Next);
         }
     }
 
-    /// <summary>Triggers a revoke and re-assign of a recreated topic's partitions, so that they start at the new topic's offsets.</summary>
+    /// <summary>
+    /// Triggers a revoke and re-assign of a recreated topic's partitions, so that they start at the new topic's
+    /// offsets.
+    /// </summary>
     private void CheckTopicIds()
     {
         var view = _client.Metadata.View;
-        if (ReferenceEquals(view, _checkedView)) return;
+        if (ReferenceEquals(view, _checkedView))
+            return;
         _checkedView = view;
-        if (_owned.Values.Any(IsRecreated)) _reconciled = null;
+        if (_owned.Values.Any(IsRecreated))
+            _reconciled = null;
     }
 
-    /// <summary>Only for partitions that are assigned by name. A coordinator that assigns by id changes the target itself.</summary>
+    /// <summary>
+    /// Only for partitions that are assigned by name. A coordinator that assigns by id changes the target itself.
+    /// </summary>
     private bool IsRecreated(OwnedPartition partition) =>
         partition.Id.TopicId == Guid.Empty && _client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
 
-    private ValueTask ApplyTargetIfChangedAsync(CancellationToken ct) => NeedsReconciliation ? ApplyTargetAsync(_membership.BeginReconciliation(), ct) : ValueTask.CompletedTask;
+    private ValueTask ApplyTargetIfChangedAsync(CancellationToken ct) =>
+        NeedsReconciliation ? ApplyTargetAsync(_membership.BeginReconciliation(), ct) : ValueTask.CompletedTask;
 
     /// <summary>
-    /// Applies a target assignment. Each step leaves consistent state, so the next call can resume after a failure or cancellation.
+    /// Applies a target assignment. Each step leaves consistent state, so the next call can resume after a failure or
+    /// cancellation.
     /// </summary>
     private async ValueTask ApplyTargetAsync(TargetAssignment target, CancellationToken reader)
     {
@@ -390,7 +476,10 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
         else
         {
-            OwnedPartition[] revoked = [.. _owned.Values.Where(p => p.IsRevoking || !target.Partitions.Contains(p.Id) || IsRecreated(p))];
+            OwnedPartition[] revoked =
+            [
+                .. _owned.Values.Where(p => p.IsRevoking || !target.Partitions.Contains(p.Id) || IsRecreated(p)),
+            ];
             if (revoked.Length > 0 && TryDrain(revoked))
             {
                 try
@@ -410,7 +499,10 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _reconciled = target;
     }
 
-    /// <summary>Stops delivering some partitions. False while handlers still run for them: the other partitions are read meanwhile.</summary>
+    /// <summary>
+    /// Stops delivering some partitions. False while handlers still run for them: the other partitions are read
+    /// meanwhile.
+    /// </summary>
     private bool TryDrain(OwnedPartition[] partitions)
     {
         foreach (var partition in partitions)
@@ -419,27 +511,39 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             partition.FetchState.End();
         }
 
-        if (DrainHandlers?.Invoke(partitions) is not { IsCompleted: false } draining) return true;
+        if (DrainHandlers?.Invoke(partitions) is not { IsCompleted: false } draining)
+            return true;
         _draining = draining;
-        _ = draining.ContinueWith(_ => _changed.Set(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = draining.ContinueWith(
+            _ => _changed.Set(),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
         return false;
     }
 
-    private void ReportOwned(TargetAssignment target) => _membership.ReportOwned(target, [.. _owned.Values.Select(static p => p.Id)]);
+    private void ReportOwned(TargetAssignment target) =>
+        _membership.ReportOwned(target, [.. _owned.Values.Select(static p => p.Id)]);
 
     private async Task RevokeAsync(OwnedPartition[] partitions, CancellationToken ct)
     {
-        if (partitions.Length == 0) return;
-        foreach (var partition in partitions) partition.FetchState.End();
-        if (DrainHandlers is { } drain) await drain(partitions).ConfigureAwait(false);
+        if (partitions.Length == 0)
+            return;
+        foreach (var partition in partitions)
+            partition.FetchState.End();
+        if (DrainHandlers is { } drain)
+            await drain(partitions).ConfigureAwait(false);
         try
         {
             await CallBackAsync(_settings.OnRevoked, partitions, ct).ConfigureAwait(false);
         }
         finally
         {
-            // Commit even if the callback throws or is cancelled: the next owner is waiting and would reprocess these records.
-            if (_settings.AckMode != AckMode.Manual) await CommitLastAsync(partitions).ConfigureAwait(false);
+            // Commit even if the callback throws or is cancelled: the next owner is waiting and would reprocess these
+            // records.
+            if (_settings.AckMode != AckMode.Manual)
+                await CommitLastAsync(partitions).ConfigureAwait(false);
             Remove(partitions);
             ConsumerLog.Revoked(_log, _settings.Group.GroupId, NamesOf(partitions));
         }
@@ -448,11 +552,14 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private async Task HandleLostAsync(CancellationToken ct)
     {
         OwnedPartition[] partitions = [.. _owned.Values];
-        if (partitions.Length == 0) return;
-        foreach (var partition in partitions) partition.FetchState.End();
+        if (partitions.Length == 0)
+            return;
+        foreach (var partition in partitions)
+            partition.FetchState.End();
 
         // An application that is stuck on a record gets no new partitions until it finishes.
-        if (DrainHandlers is { } drain) await drain(partitions).WaitAsync(ct).ConfigureAwait(false);
+        if (DrainHandlers is { } drain)
+            await drain(partitions).WaitAsync(ct).ConfigureAwait(false);
         Remove(partitions);
         ConsumerLog.Lost(_log, _settings.Group.GroupId, NamesOf(partitions));
         await CallBackAsync(_settings.OnLost, partitions, ct).ConfigureAwait(false);
@@ -464,12 +571,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         if (added.Length > 0)
         {
             var startAt = _settings.FailOnMissingOffset ? null : _settings.StartAt;
-            var started = await _offsets.StartAsync(added, startAt, _settings.Limits.Isolation, ct).ConfigureAwait(false);
+            var started = await _offsets
+                .StartAsync(added, startAt, _settings.Limits.Isolation, ct)
+                .ConfigureAwait(false);
             lock (_earlySeeks)
             {
                 foreach (var partition in started)
                 {
-                    if (_earlySeeks.Remove(partition.Id.Name, out var offset)) partition.ResetTo(offset);
+                    if (_earlySeeks.Remove(partition.Id.Name, out var offset))
+                        partition.ResetTo(offset);
                 }
 
                 _owned = _owned.Values.Concat(started).ToDictionary(static p => p.Id.Name);
@@ -477,29 +587,39 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
 
         OwnedPartition[] unannounced = [.. _owned.Values.Where(IsReadyToAnnounce)];
-        foreach (var partition in unannounced) partition.IsVisible = true;
+        foreach (var partition in unannounced)
+            partition.IsVisible = true;
         _awaitsStarts = _owned.Values.Any(static p => !p.IsVisible);
-        if (unannounced.Length == 0) return;
+        if (unannounced.Length == 0)
+            return;
         await CallBackAsync(_settings.OnAssigned, unannounced, ct).ConfigureAwait(false);
-        if (_offsets.IsTransactional) await CommitStartsAsync(ct).ConfigureAwait(false);
-        foreach (var partition in unannounced) partition.IsAnnounced = true;
+        if (_offsets.IsTransactional)
+            await CommitStartsAsync(ct).ConfigureAwait(false);
+        foreach (var partition in unannounced)
+            partition.IsAnnounced = true;
         ConsumerLog.Assigned(_log, _settings.Group.GroupId, NamesOf(unannounced));
     }
 
     private bool IsReadyToAnnounce(OwnedPartition partition) =>
         partition is { IsAnnounced: false, IsRevoking: false } && (partition.HasStart || _settings.FailOnMissingOffset);
 
-    private async ValueTask CallBackAsync(Func<PartitionsChange, CancellationToken, ValueTask>? callback, OwnedPartition[] partitions, CancellationToken ct)
+    private async ValueTask CallBackAsync(
+        Func<PartitionsChange, CancellationToken, ValueTask>? callback,
+        OwnedPartition[] partitions,
+        CancellationToken ct
+    )
     {
         var visible = Array.FindAll(partitions, static p => p.IsVisible);
-        if (callback is null || visible.Length == 0) return;
+        if (callback is null || visible.Length == 0)
+            return;
         using var call = BeginCall();
         await callback(new PartitionsChange(this, visible), ct).ConfigureAwait(false);
     }
 
     private void Remove(OwnedPartition[] partitions)
     {
-        foreach (var partition in partitions) partition.IsUnassigned = true;
+        foreach (var partition in partitions)
+            partition.IsUnassigned = true;
         _owned = _owned.Values.Except(partitions).ToDictionary(static p => p.Id.Name);
     }
 
@@ -507,10 +627,14 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         using var timer = new PeriodicTimer(_settings.CommitInterval, _client.Options.TimeProvider);
         while (await timer.WaitForNextTickAsync(_shutdown.Token).ConfigureAwait(false))
-            await CommitOrLogAsync([.. _owned.Values], _client.Options.CallTimeout, _shutdown.Token).ConfigureAwait(false);
+            await CommitOrLogAsync([.. _owned.Values], _client.Options.CallTimeout, _shutdown.Token)
+                .ConfigureAwait(false);
     }
 
-    /// <summary>Makes the final commit before a revocation. The timeout keeps an unresponsive coordinator from blocking the next owner.</summary>
+    /// <summary>
+    /// Makes the final commit before a revocation. The timeout keeps an unresponsive coordinator from blocking the next
+    /// owner.
+    /// </summary>
     private async Task CommitLastAsync(OwnedPartition[] partitions)
     {
         var timeMax = _client.Options.WithinCall(LastCommitTimeMax);
@@ -526,9 +650,14 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     }
 
     /// <summary>
-    /// Commits and only logs a failure. The commit is retried later or the records are redelivered, so the application need not act.
+    /// Commits and only logs a failure. The commit is retried later or the records are redelivered, so the application
+    /// need not act.
     /// </summary>
-    private async Task CommitOrLogAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct)
+    private async Task CommitOrLogAsync(
+        IReadOnlyCollection<OwnedPartition> partitions,
+        TimeSpan limit,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -540,7 +669,11 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
-    private static string NamesOf(IEnumerable<OwnedPartition> partitions) => string.Join(", ", partitions.Select(static p => p.Id.Name).OrderBy(static p => p.Topic).ThenBy(static p => p.Partition));
+    private static string NamesOf(IEnumerable<OwnedPartition> partitions) =>
+        string.Join(
+            ", ",
+            partitions.Select(static p => p.Id.Name).OrderBy(static p => p.Topic).ThenBy(static p => p.Partition)
+        );
 
     private void EndReading()
     {

@@ -3,15 +3,16 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// A group member that uses the consumer protocol (KIP-848). The coordinator computes the assignment, and gives a partition to a new owner only after
-/// the old owner reports releasing it.
+/// A group member that uses the consumer protocol (KIP-848). The coordinator computes the assignment, and gives a
+/// partition to a new owner only after the old owner reports releasing it.
 /// </summary>
 /// <remarks>
 /// <code>
 /// joining -- response with an epoch --> member -- fenced, unknown, or left temporarily --> lost -- partitions released --> joining
 /// </code>
 /// </remarks>
-internal sealed class ConsumerProtocolMember(GroupSettings settings, string memberId, Func<ClusterView> view) : IGroupMember
+internal sealed class ConsumerProtocolMember(GroupSettings settings, string memberId, Func<ClusterView> view)
+    : IGroupMember
 {
     private const int JoinEpoch = 0;
     private const int LeaveEpoch = -1;
@@ -27,17 +28,25 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private IReadOnlyList<string> _missing = settings.Topics;
     private int _epoch = JoinEpoch;
 
-    /// <summary>The owned partitions last reported successfully. The next field holds those of the in-flight heartbeat.</summary>
+    /// <summary>
+    /// The owned partitions last reported successfully. The next field holds those of the in-flight heartbeat.
+    /// </summary>
     private HashSet<GroupPartition> _acknowledgedOwned = [];
     private HashSet<GroupPartition> _sentOwned = [];
 
-    /// <summary>True if either side may have missed a message. The next heartbeat then sends all fields, which yields a full response.</summary>
+    /// <summary>
+    /// True if either side may have missed a message. The next heartbeat then sends all fields, which yields a full
+    /// response.
+    /// </summary>
     private bool _sendsAllFields = true;
     private bool _mayBeMember;
     private bool _isLeaving;
     private bool _isLeavingPermanently;
 
-    /// <summary>True if the last request was the leave request. A response that arrives while leaving may belong to an earlier heartbeat.</summary>
+    /// <summary>
+    /// True if the last request was the leave request. A response that arrives while leaving may belong to an earlier
+    /// heartbeat.
+    /// </summary>
     private bool _isLeaveInFlight;
 
     public TargetAssignment Target { get; private set; } = TargetAssignment.Empty();
@@ -54,21 +63,27 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
     public IWireMessage? NextRequest(bool isDue)
     {
-        if (HasLeft) return null;
+        if (HasLeft)
+            return null;
         if (_isLeaving)
         {
             _isLeaveInFlight = _mayBeMember;
-            if (_mayBeMember) return Request(settings.InstanceId is not null && _isLeavingPermanently ? StaticLeaveEpoch : LeaveEpoch);
+            if (_mayBeMember)
+                return Request(
+                    settings.InstanceId is not null && _isLeavingPermanently ? StaticLeaveEpoch : LeaveEpoch
+                );
             CompleteLeave();
             return null;
         }
 
         // After losing its partitions, the member rejoins only once the consumer has stopped reading them.
-        if (Target.IsLost) return null;
+        if (Target.IsLost)
+            return null;
         _sentOwned = _ownership.With(Target);
         var hasChanged = !_sentOwned.SetEquals(_acknowledgedOwned);
         var isUrgent = _epoch == JoinEpoch || hasChanged || (_sendsAllFields && _missing.Count == 0);
-        if (!isDue && !isUrgent) return null;
+        if (!isDue && !isUrgent)
+            return null;
 
         var request = Request(_epoch);
         _mayBeMember = true;
@@ -78,7 +93,8 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
             request.SubscribedTopicNames = [.. _topics];
         }
 
-        if (_sendsAllFields || hasChanged) request.TopicPartitions = Rows(_sentOwned);
+        if (_sendsAllFields || hasChanged)
+            request.TopicPartitions = Rows(_sentOwned);
         return request;
     }
 
@@ -92,8 +108,10 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
             return null;
         }
 
-        if (response.ErrorCode is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMemberId
-            || (response.ErrorCode == ErrorCode.GroupIdNotFound && _epoch != JoinEpoch))
+        if (
+            response.ErrorCode is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMemberId
+            || (response.ErrorCode == ErrorCode.GroupIdNotFound && _epoch != JoinEpoch)
+        )
         {
             ResetMembership();
             return null;
@@ -102,7 +120,8 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
         if (response.ErrorCode != ErrorCode.None)
         {
             // Another consumer has taken over this instance id and its partitions.
-            if (response.ErrorCode == ErrorCode.FencedInstanceId) ResetMembership();
+            if (response.ErrorCode == ErrorCode.FencedInstanceId)
+                ResetMembership();
             _sendsAllFields = true;
             return new Problem(response.ErrorCode, null, response.ErrorMessage);
         }
@@ -110,8 +129,10 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
         _epoch = response.MemberEpoch;
         _acknowledgedOwned = _sentOwned;
         _sendsAllFields = false;
-        if (response.HeartbeatIntervalMs > 0) _interval = TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs);
-        if (response.Assignment is { } assignment) ApplyAssignment(assignment);
+        if (response.HeartbeatIntervalMs > 0)
+            _interval = TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs);
+        if (response.Assignment is { } assignment)
+            ApplyAssignment(assignment);
         return null;
     }
 
@@ -134,7 +155,8 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
         if (Target.IsLost)
         {
             // Ignore reports for an earlier target, whose partitions are lost.
-            if (!ReferenceEquals(reconciled, Target)) return;
+            if (!ReferenceEquals(reconciled, Target))
+                return;
             Target = TargetAssignment.Empty();
         }
 
@@ -148,7 +170,13 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     }
 
     private ConsumerGroupHeartbeatRequest Request(int epoch) =>
-        new() { GroupId = settings.GroupId, MemberId = memberId, InstanceId = settings.InstanceId, MemberEpoch = epoch };
+        new()
+        {
+            GroupId = settings.GroupId,
+            MemberId = memberId,
+            InstanceId = settings.InstanceId,
+            MemberEpoch = epoch,
+        };
 
     private void CompleteLeave()
     {
@@ -167,23 +195,34 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private void ApplyAssignment(ConsumerGroupHeartbeatResponse.AssignmentRow assignment)
     {
         var topics = new Dictionary<Guid, string>();
-        foreach (var topic in view().Topics.Values) topics[topic.Id] = topic.Name;
+        foreach (var topic in view().Topics.Values)
+            topics[topic.Id] = topic.Name;
         var partitions = new HashSet<GroupPartition>();
         _missing = [];
         foreach (var row in assignment.TopicPartitions)
         {
-            if (topics.TryGetValue(row.TopicId, out var name)) partitions.UnionWith(row.Partitions.Select(p => new GroupPartition(row.TopicId, name, p)));
-            else _missing = _topics;
+            if (topics.TryGetValue(row.TopicId, out var name))
+                partitions.UnionWith(row.Partitions.Select(p => new GroupPartition(row.TopicId, name, p)));
+            else
+                _missing = _topics;
         }
 
         // Keep requesting the full assignment until the metadata resolves every topic id.
         _sendsAllFields = _missing.Count > 0;
-        if (!partitions.SetEquals(Target.Partitions)) Target = new TargetAssignment(partitions);
+        if (!partitions.SetEquals(Target.Partitions))
+            Target = new TargetAssignment(partitions);
     }
 
-    private static List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow> Rows(IEnumerable<GroupPartition> partitions) =>
-    [
-        .. partitions.GroupBy(static p => p.TopicId, static p => p.Partition)
-            .Select(static t => new ConsumerGroupHeartbeatRequest.TopicPartitionsRow { TopicId = t.Key, Partitions = [.. t.Order()] }),
-    ];
+    private static List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow> Rows(
+        IEnumerable<GroupPartition> partitions
+    ) =>
+        [
+            .. partitions
+                .GroupBy(static p => p.TopicId, static p => p.Partition)
+                .Select(static t => new ConsumerGroupHeartbeatRequest.TopicPartitionsRow
+                {
+                    TopicId = t.Key,
+                    Partitions = [.. t.Order()],
+                }),
+        ];
 }

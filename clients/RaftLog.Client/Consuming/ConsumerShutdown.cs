@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Runs a consumer's shutdown once. The first caller chooses the shutdown routine, and all callers wait for it, except callbacks and handlers, which
-/// the shutdown itself waits for. Thread-safe.
+/// Runs a consumer's shutdown once. The first caller chooses the shutdown routine, and all callers wait for it, except
+/// callbacks and handlers, which the shutdown itself waits for. Thread-safe.
 /// </summary>
 /// <param name="ended">Called when the shutdown has completed.</param>
 internal sealed class ConsumerShutdown(Action ended)
@@ -13,12 +13,16 @@ internal sealed class ConsumerShutdown(Action ended)
 
     internal bool HasBegun => Volatile.Read(ref _callers) > 0;
 
-    /// <summary>Marks the current async flow as a callback or handler until the result is disposed. The shutdown waits for such code.</summary>
+    /// <summary>
+    /// Marks the current async flow as a callback or handler until the result is disposed. The shutdown waits for such
+    /// code.
+    /// </summary>
     internal IDisposable BeginCall() => _call.Value = new Call();
 
     internal Task RunOnceAsync(Func<Task> end)
     {
-        if (Interlocked.Increment(ref _callers) == 1) _ = CompleteAsync(end);
+        if (Interlocked.Increment(ref _callers) == 1)
+            _ = CompleteAsync(end);
 
         // A task started by a callback may outlive the callback and still inherit its AsyncLocal value.
         return _call.Value is { IsEnded: false } ? Task.CompletedTask : _completed.Task;
@@ -38,8 +42,10 @@ internal sealed class ConsumerShutdown(Action ended)
         }
 
         ended();
-        if (failure is null) _completed.SetResult();
-        else _completed.SetException(failure);
+        if (failure is null)
+            _completed.SetResult();
+        else
+            _completed.SetException(failure);
     }
 
     private sealed class Call : IDisposable

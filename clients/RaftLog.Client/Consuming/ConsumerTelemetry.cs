@@ -11,23 +11,41 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
     /// <summary>Counts records delivered to the application.</summary>
     internal void Consumed(TopicPartition partition, int records)
     {
-        if (Instruments.Consumed.Enabled) Instruments.Consumed.Add(records, Tags("poll", "receive", partition.Topic, partition.Partition));
+        if (Instruments.Consumed.Enabled)
+            Instruments.Consumed.Add(records, Tags("poll", "receive", partition.Topic, partition.Partition));
     }
 
-    /// <summary>Runs a handler. If tracing is enabled, the handler runs in a span that continues and links to the producer's trace.</summary>
+    /// <summary>
+    /// Runs a handler. If tracing is enabled, the handler runs in a span that continues and links to the producer's
+    /// trace.
+    /// </summary>
     internal ValueTask ProcessAsync<TKey, TValue>(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, in ConsumedRecord<TKey, TValue> record, CancellationToken ct) =>
+        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
+        in ConsumedRecord<TKey, TValue> record,
+        CancellationToken ct
+    ) =>
         IsMeasured
-            ? MeasureAsync(handler, record, Tags("process", "process", record.Topic, record.Partition), static (self, one, tags) => self.Begin(one, tags), ct)
+            ? MeasureAsync(
+                handler,
+                record,
+                Tags("process", "process", record.Topic, record.Partition),
+                static (self, one, tags) => self.Begin(one, tags),
+                ct
+            )
             : handler(record, ct);
 
-    /// <summary>Runs a batch handler. Its span is linked to the trace of each record, and names the topic if the batch has only one.</summary>
+    /// <summary>
+    /// Runs a batch handler. Its span is linked to the trace of each record, and names the topic if the batch has only
+    /// one.
+    /// </summary>
     internal ValueTask ProcessBatchAsync<TKey, TValue>(
         Func<IReadOnlyList<ConsumedRecord<TKey, TValue>>, CancellationToken, ValueTask> handler,
         IReadOnlyList<ConsumedRecord<TKey, TValue>> batch,
-        CancellationToken ct)
+        CancellationToken ct
+    )
     {
-        if (!IsMeasured) return handler(batch, ct);
+        if (!IsMeasured)
+            return handler(batch, ct);
         var topic = batch.All(r => r.Topic == batch[0].Topic) ? batch[0].Topic : null;
         var tags = Instruments.Tags("process", "process", topic);
         tags.Add("messaging.consumer.group.name", group);
@@ -35,7 +53,12 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
     }
 
     private async ValueTask MeasureAsync<T>(
-        Func<T, CancellationToken, ValueTask> handler, T work, TagList tags, Func<ConsumerTelemetry, T, TagList, Activity?> begin, CancellationToken ct)
+        Func<T, CancellationToken, ValueTask> handler,
+        T work,
+        TagList tags,
+        Func<ConsumerTelemetry, T, TagList, Activity?> begin,
+        CancellationToken ct
+    )
     {
         using var span = begin(this, work, tags);
         var start = options.TimeProvider.GetTimestamp();
@@ -57,23 +80,46 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
 
     private Activity? Begin<TKey, TValue>(in ConsumedRecord<TKey, TValue> record, TagList tags)
     {
-        if (!Instruments.Spans.HasListeners()) return null;
+        if (!Instruments.Spans.HasListeners())
+            return null;
         tags.Add("messaging.client.id", options.ClientId);
         tags.Add("messaging.kafka.offset", record.Offset);
-        if (record.IsTombstone) tags.Add("messaging.kafka.message.tombstone", true);
+        if (record.IsTombstone)
+            tags.Add("messaging.kafka.message.tombstone", true);
         var origin = TraceContext.Of(record.Headers);
         return Instruments.Spans.StartActivity(
-            $"process {record.Topic}", ActivityKind.Consumer, origin, tags, origin == default ? null : [new ActivityLink(origin)]);
+            $"process {record.Topic}",
+            ActivityKind.Consumer,
+            origin,
+            tags,
+            origin == default ? null : [new ActivityLink(origin)]
+        );
     }
 
-    private Activity? Begin<TKey, TValue>(IReadOnlyList<ConsumedRecord<TKey, TValue>> batch, string? topic, TagList tags)
+    private Activity? Begin<TKey, TValue>(
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> batch,
+        string? topic,
+        TagList tags
+    )
     {
-        if (!Instruments.Spans.HasListeners()) return null;
+        if (!Instruments.Spans.HasListeners())
+            return null;
         tags.Add("messaging.client.id", options.ClientId);
         tags.Add("messaging.batch.message_count", batch.Count);
         ActivityLink[] links =
-            [.. batch.Select(static r => TraceContext.Of(r.Headers)).Where(static c => c != default).Select(static c => new ActivityLink(c))];
-        return Instruments.Spans.StartActivity(topic is null ? "process" : $"process {topic}", ActivityKind.Consumer, default(ActivityContext), tags, links);
+        [
+            .. batch
+                .Select(static r => TraceContext.Of(r.Headers))
+                .Where(static c => c != default)
+                .Select(static c => new ActivityLink(c)),
+        ];
+        return Instruments.Spans.StartActivity(
+            topic is null ? "process" : $"process {topic}",
+            ActivityKind.Consumer,
+            default(ActivityContext),
+            tags,
+            links
+        );
     }
 
     private TagList Tags(string operation, string type, string topic, int partition)

@@ -3,7 +3,8 @@ namespace RaftLog.Client.Consuming;
 /// <summary>Membership for a manual assignment. The consumer uses the group only to store offsets.</summary>
 internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : IMembership
 {
-    public TargetAssignment Target { get; } = new(partitions.Select(static p => new GroupPartition(Guid.Empty, p.Topic, p.Partition)).ToHashSet());
+    public TargetAssignment Target { get; } =
+        new(partitions.Select(static p => new GroupPartition(Guid.Empty, p.Topic, p.Partition)).ToHashSet());
 
     public CommitIdentity? Identity => CommitIdentity.NoMember;
 

@@ -5,16 +5,24 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>The heartbeat loop. Sends the requests of an <see cref="IGroupMember"/> to the coordinator for the consumer's lifetime.</summary>
+/// <summary>
+/// The heartbeat loop. Sends the requests of an <see cref="IGroupMember"/> to the coordinator for the consumer's
+/// lifetime.
+/// </summary>
 internal sealed class GroupMembership : IMembership
 {
-    /// <summary>Heartbeat responses are immediate, and an unresponsive coordinator must be detected before the session expires.</summary>
+    /// <summary>
+    /// Heartbeat responses are immediate, and an unresponsive coordinator must be detected before the session expires.
+    /// </summary>
     private static readonly TimeSpan HeartbeatTimeMax = TimeSpan.FromSeconds(10);
 
     /// <summary>Can be short: if the leave request fails, the session timeout removes the member.</summary>
     private static readonly TimeSpan LeaveTimeMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The session lasts at least this many heartbeat intervals, in case the coordinator's interval is longer than the options assume.</summary>
+    /// <summary>
+    /// The session lasts at least this many heartbeat intervals, in case the coordinator's interval is longer than the
+    /// options assume.
+    /// </summary>
     private const int SessionIntervalsMin = 3;
 
     private readonly Lock _gate = new();
@@ -52,8 +60,16 @@ internal sealed class GroupMembership : IMembership
     /// <param name="settings">The group settings.</param>
     /// <param name="coordinator">Finds the coordinator.</param>
     /// <param name="changed">Signaled on each new target assignment and on failure.</param>
-    /// <param name="pollTimer">Detects that the application has stopped requesting records, so that the member leaves the group.</param>
-    internal GroupMembership(RaftLogClient client, GroupSettings settings, Coordinator coordinator, AsyncSignal changed, PollTimer pollTimer)
+    /// <param name="pollTimer">
+    /// Detects that the application has stopped requesting records, so that the member leaves the group.
+    /// </param>
+    internal GroupMembership(
+        RaftLogClient client,
+        GroupSettings settings,
+        Coordinator coordinator,
+        AsyncSignal changed,
+        PollTimer pollTimer
+    )
     {
         (_client, _settings, _coordinator, _changed, _pollTimer) = (client, settings, coordinator, changed, pollTimer);
         _log = ConsumerLog.Of(client);
@@ -61,14 +77,22 @@ internal sealed class GroupMembership : IMembership
         _calls = new BrokerCalls(client.Options, _connections);
 
         // A hosted handler reports missing topics itself.
-        _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.ProbeTimeout, client.Options.TimeProvider);
+        _topics = new TopicCheck(
+            settings.IsHosted ? [] : settings.Topics,
+            client.Calls.ProbeTimeout,
+            client.Options.TimeProvider
+        );
         _pattern = settings.Pattern is { } pattern ? new TopicPatternMonitor(client, settings, pattern) : null;
         _member = settings.IsClassic
             ? new ClassicProtocolMember(settings, () => client.Metadata.View)
             : new ConsumerProtocolMember(settings, Guid.NewGuid().ToString(), () => client.Metadata.View);
         _target = _member.Target;
         _sessionTimer = client.Options.TimeProvider.CreateTimer(
-            static state => ((GroupMembership)state!).ExpireSession(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static state => ((GroupMembership)state!).ExpireSession(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     public TargetAssignment Target => _target;
@@ -84,19 +108,22 @@ internal sealed class GroupMembership : IMembership
             (failure, _failure) = (_failure, null);
         }
 
-        if (failure is null) return;
+        if (failure is null)
+            return;
         _wake.Set();
         throw failure;
     }
 
     public TargetAssignment BeginReconciliation()
     {
-        lock (_gate) return _member.BeginReconciliation();
+        lock (_gate)
+            return _member.BeginReconciliation();
     }
 
     public void ReportOwned(TargetAssignment reconciled, IReadOnlyCollection<GroupPartition> ownedPartitions)
     {
-        lock (_gate) _member.ReportOwned(reconciled, ownedPartitions);
+        lock (_gate)
+            _member.ReportOwned(reconciled, ownedPartitions);
         Publish();
         _wake.Set();
     }
@@ -106,23 +133,29 @@ internal sealed class GroupMembership : IMembership
     {
         lock (_gate)
         {
-            if (_isClosing) return;
+            if (_isClosing)
+                return;
             _isClosing = true;
             _member.Leave(isPermanent: true);
         }
 
         await _leaving.CancelAsync().ConfigureAwait(false);
         _wake.Set();
-        if (_running is { } running) await running.WaitAsync(_client.Options.WithinCall(LeaveTimeMax), _client.Options.TimeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_running is { } running)
+            await running
+                .WaitAsync(_client.Options.WithinCall(LeaveTimeMax), _client.Options.TimeProvider)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await AbandonAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal async ValueTask AbandonAsync()
     {
-        lock (_gate) _isClosing = true;
+        lock (_gate)
+            _isClosing = true;
         await _shutdown.CancelAsync().ConfigureAwait(false);
-        if (_running is { } running) await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_running is { } running)
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _sessionTimer.DisposeAsync().ConfigureAwait(false);
         _connections.Dispose();
         _leaving.Dispose();
@@ -131,7 +164,8 @@ internal sealed class GroupMembership : IMembership
 
     private async Task SuperviseAsync()
     {
-        // The caller holds the lock. Task.Yield would continue in the caller's synchronization context, which the application may block.
+        // The caller holds the lock. Task.Yield would continue in the caller's synchronization context, which the
+        // application may block.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
@@ -139,9 +173,14 @@ internal sealed class GroupMembership : IMembership
         }
         catch (Exception e) when (!_shutdown.IsCancellationRequested)
         {
-            // Error boundary: this loop is not awaited, so pass the failure to the consumer, whose next call restarts the loop.
+            // Error boundary: this loop is not awaited, so pass the failure to the consumer, whose next call restarts
+            // the loop.
             var problem = new Problem(ErrorCode.UnknownServerError, null, e.Message, e);
-            lock (_gate) (_running, _failure) = (null, new RaftLogException($"Membership in group {_settings.GroupId}", problem, TimeSpan.Zero));
+            lock (_gate)
+                (_running, _failure) = (
+                    null,
+                    new RaftLogException($"Membership in group {_settings.GroupId}", problem, TimeSpan.Zero)
+                );
             _changed.Set();
         }
     }
@@ -166,16 +205,20 @@ internal sealed class GroupMembership : IMembership
                 remaining = _member.Interval - time.GetElapsedTime(respondedAt);
                 request = _member.NextRequest(isDue: remaining <= TimeSpan.Zero);
                 _isRequestStale = false;
-                if (_member.HasLeft) return;
+                if (_member.HasLeft)
+                    return;
 
-                // After losing membership, the member sends nothing until the consumer releases its partitions, however long that takes.
-                if (remaining <= TimeSpan.Zero) remaining = _member.Interval;
+                // After losing membership, the member sends nothing until the consumer releases its partitions, however
+                // long that takes.
+                if (remaining <= TimeSpan.Zero)
+                    remaining = _member.Interval;
             }
 
             Publish();
             if (request is null)
             {
-                if (joining is not null) retryDeadline = null;
+                if (joining is not null)
+                    retryDeadline = null;
                 await AsyncSignal.WaitAsync(woken, remaining, time).ConfigureAwait(false);
                 continue;
             }
@@ -189,33 +232,47 @@ internal sealed class GroupMembership : IMembership
                 continue;
             }
 
-            if (_isClosing) return;
+            if (_isClosing)
+                return;
             retryDeadline ??= NewRetryDeadline();
-            if (await BackOffAsync(retryDeadline, problem, woken).ConfigureAwait(false)) continue;
+            if (await BackOffAsync(retryDeadline, problem, woken).ConfigureAwait(false))
+                continue;
             retryDeadline = null;
         }
     }
 
-    private RetryDeadline NewRetryDeadline() => new($"Joining group {_settings.GroupId}", _client.Options.CallTimeout, _client.Options);
+    private RetryDeadline NewRetryDeadline() =>
+        new($"Joining group {_settings.GroupId}", _client.Options.CallTimeout, _client.Options);
 
     /// <summary>Refreshes the metadata of the subscribed topics and logs those that do not exist.</summary>
     private async Task RefreshTopicsAsync(RetryDeadline? retryDeadline)
     {
-        foreach (var topic in _settings.Topics) _client.Metadata.TryGetTopic(topic, out _);
+        foreach (var topic in _settings.Topics)
+            _client.Metadata.TryGetTopic(topic, out _);
         try
         {
             // A classic leader assigns the topics that a join names, so a join must not name a deleted one.
             var isJoining = _member is ClassicProtocolMember { IsAboutToJoin: true };
-            if (_pattern is not null && !_isClosing && await _pattern.RefreshAsync(isJoining, retryDeadline, _shutdown.Token).ConfigureAwait(false) is { } topics)
+            if (
+                _pattern is not null
+                && !_isClosing
+                && await _pattern.RefreshAsync(isJoining, retryDeadline, _shutdown.Token).ConfigureAwait(false)
+                    is { } topics
+            )
             {
                 _settings = _settings with { Topics = topics };
-                lock (_gate) _member.Subscribe(topics);
+                lock (_gate)
+                    _member.Subscribe(topics);
             }
 
             string[] wanted = [.. _member.MissingTopics.Union(_topics.Unseen)];
-            if (wanted.Length == 0) return;
-            var response = await _client.Metadata.RequestAsync(wanted, mayCreate: false, _shutdown.Token, retryDeadline).ConfigureAwait(false);
-            foreach (var topic in _topics.FindMissing(response)) ConsumerLog.NoTopic(_log, _settings.GroupId, topic);
+            if (wanted.Length == 0)
+                return;
+            var response = await _client
+                .Metadata.RequestAsync(wanted, mayCreate: false, _shutdown.Token, retryDeadline)
+                .ConfigureAwait(false);
+            foreach (var topic in _topics.FindMissing(response))
+                ConsumerLog.NoTopic(_log, _settings.GroupId, topic);
         }
         catch (CallFailedException)
         {
@@ -223,11 +280,15 @@ internal sealed class GroupMembership : IMembership
         }
     }
 
-    /// <summary>Leaves the group if the application is stuck or has abandoned the consumer, so that other members get its partitions.</summary>
+    /// <summary>
+    /// Leaves the group if the application is stuck or has abandoned the consumer, so that other members get its
+    /// partitions.
+    /// </summary>
     private void LeaveOnPollTimeout()
     {
         var idleTime = _pollTimer.MeasureIdleTime();
-        if (_settings.IsHosted || idleTime <= _settings.RebalanceTimeout || _member.Identity is null || _isClosing) return;
+        if (_settings.IsHosted || idleTime <= _settings.RebalanceTimeout || _member.Identity is null || _isClosing)
+            return;
         ConsumerLog.LeavesBecauseSilent(_log, _settings.GroupId, idleTime);
         _member.Leave(isPermanent: false);
     }
@@ -237,39 +298,56 @@ internal sealed class GroupMembership : IMembership
     /// <param name="joining">The deadline for joining; null if already a member.</param>
     private async Task<Problem?> TryExchangeAsync(IWireMessage request, RetryDeadline? joining)
     {
-        var timeout = _client.Options.RequestTimeout < HeartbeatTimeMax ? _client.Options.RequestTimeout : HeartbeatTimeMax;
+        var timeout =
+            _client.Options.RequestTimeout < HeartbeatTimeMax ? _client.Options.RequestTimeout : HeartbeatTimeMax;
         try
         {
             // Connect with the short timeout first, because JoinGroup and SyncGroup have a much longer one.
-            var connection = joining is null ? null : await _coordinator.ConnectAsync(_calls, timeout, joining, _shutdown.Token).ConfigureAwait(false);
+            var connection = joining is null
+                ? null
+                : await _coordinator.ConnectAsync(_calls, timeout, joining, _shutdown.Token).ConfigureAwait(false);
             switch (request)
             {
                 case ConsumerGroupHeartbeatRequest heartbeat:
-                    if (connection is not null && !OffersConsumerProtocol(connection.Versions)) return FallBackToClassic();
+                    if (connection is not null && !OffersConsumerProtocol(connection.Versions))
+                        return FallBackToClassic();
                     var rejection = await ExchangeAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
-                        _calls, heartbeat, joining?.Limit(timeout) ?? timeout).ConfigureAwait(false);
+                            _calls,
+                            heartbeat,
+                            joining?.Limit(timeout) ?? timeout
+                        )
+                        .ConfigureAwait(false);
 
                     // These errors mean a classic group that cannot be converted.
-                    return _identity is null && rejection?.Code is ErrorCode.UnsupportedVersion or ErrorCode.GroupIdNotFound ? FallBackToClassic() : rejection;
+                    return
+                        _identity is null
+                        && rejection?.Code is ErrorCode.UnsupportedVersion or ErrorCode.GroupIdNotFound
+                        ? FallBackToClassic()
+                        : rejection;
 
                 // The coordinator holds these two responses until all members have joined.
                 case JoinGroupRequest join:
-                    return await ExchangeRebalanceAsync<JoinGroupRequest, JoinGroupResponse>(join).ConfigureAwait(false);
+                    return await ExchangeRebalanceAsync<JoinGroupRequest, JoinGroupResponse>(join)
+                        .ConfigureAwait(false);
                 case SyncGroupRequest sync:
-                    return await ExchangeRebalanceAsync<SyncGroupRequest, SyncGroupResponse>(sync).ConfigureAwait(false);
+                    return await ExchangeRebalanceAsync<SyncGroupRequest, SyncGroupResponse>(sync)
+                        .ConfigureAwait(false);
                 case HeartbeatRequest beat:
-                    return await ExchangeAsync<HeartbeatRequest, HeartbeatResponse>(_calls, beat, timeout).ConfigureAwait(false);
+                    return await ExchangeAsync<HeartbeatRequest, HeartbeatResponse>(_calls, beat, timeout)
+                        .ConfigureAwait(false);
 
                 // Use the client's shared connection, because a pending JoinGroup may block the member's connection.
                 case LeaveGroupRequest leave:
-                    return await ExchangeAsync<LeaveGroupRequest, LeaveGroupResponse>(_client.Calls, leave, timeout).ConfigureAwait(false);
+                    return await ExchangeAsync<LeaveGroupRequest, LeaveGroupResponse>(_client.Calls, leave, timeout)
+                        .ConfigureAwait(false);
                 default:
                     throw new InvalidOperationException($"{request.GetType().Name} is not a group membership request.");
             }
         }
         catch (CallFailedException e)
         {
-            lock (_gate) _member.OnRequestFailed();
+            lock (_gate)
+                _member.OnRequestFailed();
             return e.Problem;
         }
     }
@@ -281,7 +359,8 @@ internal sealed class GroupMembership : IMembership
         try
         {
             var timeout = _client.Options.RequestTimeout + _settings.RebalanceTimeout;
-            return await ExchangeAsync<TRequest, TResponse>(_calls, request, timeout, _leaving.Token).ConfigureAwait(false);
+            return await ExchangeAsync<TRequest, TResponse>(_calls, request, timeout, _leaving.Token)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!_shutdown.IsCancellationRequested)
         {
@@ -292,59 +371,85 @@ internal sealed class GroupMembership : IMembership
 
     /// <summary>Requires heartbeat version 1, in which clients generate their member ids.</summary>
     private static bool OffersConsumerProtocol(BrokerApiVersions versions) =>
-        versions.HasFeature("group.version") && versions.TryChoose(ApiKey.ConsumerGroupHeartbeat, out var version, out _) && version >= 1;
+        versions.HasFeature("group.version")
+        && versions.TryChoose(ApiKey.ConsumerGroupHeartbeat, out var version, out _)
+        && version >= 1;
 
     private Problem? FallBackToClassic()
     {
         lock (_gate)
         {
             _member = new ClassicProtocolMember(_settings, () => _client.Metadata.View);
-            if (_isClosing) _member.Leave(isPermanent: true);
+            if (_isClosing)
+                _member.Leave(isPermanent: true);
         }
 
         return null;
     }
 
-    private async Task<Problem?> ExchangeAsync<TRequest, TResponse>(BrokerCalls calls, TRequest request, TimeSpan timeout, CancellationToken ct = default)
+    private async Task<Problem?> ExchangeAsync<TRequest, TResponse>(
+        BrokerCalls calls,
+        TRequest request,
+        TimeSpan timeout,
+        CancellationToken ct = default
+    )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, _shutdown.Token);
         var sentAt = _client.Options.TimeProvider.GetTimestamp();
-        using var response = await _coordinator.RequestAsync<TRequest, TResponse>(calls, request, timeout, linked.Token).ConfigureAwait(false);
+        using var response = await _coordinator
+            .RequestAsync<TRequest, TResponse>(calls, request, timeout, linked.Token)
+            .ConfigureAwait(false);
         Problem? problem;
         lock (_gate)
         {
-            if (_isRequestStale) return null;
+            if (_isRequestStale)
+                return null;
             problem = _member.Receive(response.Body);
 
             // The coordinator restarts the session when a heartbeat arrives, and when it responds to a join or sync.
-            if (problem is null) RenewSession(request is JoinGroupRequest or SyncGroupRequest ? _client.Options.TimeProvider.GetTimestamp() : sentAt);
+            if (problem is null)
+                RenewSession(
+                    request is JoinGroupRequest or SyncGroupRequest
+                        ? _client.Options.TimeProvider.GetTimestamp()
+                        : sentAt
+                );
         }
 
-        if (problem is not null) _coordinator.InvalidateOnError(problem.Code);
+        if (problem is not null)
+            _coordinator.InvalidateOnError(problem.Code);
         return problem;
     }
 
     /// <summary>
-    /// Restarts the session timeout. The caller must hold the lock. Uses a timer, because the loop may be waiting for a response at expiry.
+    /// Restarts the session timeout. The caller must hold the lock. Uses a timer, because the loop may be waiting for a
+    /// response at expiry.
     /// </summary>
     private void RenewSession(long since)
     {
         var time = _client.Options.TimeProvider;
-        var seconds = Math.Max(_settings.SessionTimeout.TotalSeconds, _member.Interval.TotalSeconds * SessionIntervalsMin);
+        var seconds = Math.Max(
+            _settings.SessionTimeout.TotalSeconds,
+            _member.Interval.TotalSeconds * SessionIntervalsMin
+        );
         _sessionEndsAt = since + (long)(seconds * time.TimestampFrequency);
         ArmSessionTimer(time.GetElapsedTime(time.GetTimestamp(), _sessionEndsAt.Value));
     }
 
-    private void ArmSessionTimer(TimeSpan remaining) => _sessionTimer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(remaining.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+    private void ArmSessionTimer(TimeSpan remaining) =>
+        _sessionTimer.Change(
+            TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(remaining.TotalMilliseconds))),
+            Timeout.InfiniteTimeSpan
+        );
 
     private void ExpireSession()
     {
         var time = _client.Options.TimeProvider;
         lock (_gate)
         {
-            if (_isClosing || _member.Identity is null || _sessionEndsAt is not { } end) return;
+            if (_isClosing || _member.Identity is null || _sessionEndsAt is not { } end)
+                return;
             var remaining = time.GetElapsedTime(time.GetTimestamp(), end);
             if (remaining > TimeSpan.Zero)
             {
@@ -353,7 +458,8 @@ internal sealed class GroupMembership : IMembership
             }
 
             // A classic member without partitions may wait longer than a session for the others to join.
-            if (_member is ClassicProtocolMember { IsJoiningWithoutPartitions: true }) return;
+            if (_member is ClassicProtocolMember { IsJoiningWithoutPartitions: true })
+                return;
             (_sessionEndsAt, _isRequestStale, _isRejoining) = (null, true, true);
             _member.Expire();
         }
@@ -362,13 +468,17 @@ internal sealed class GroupMembership : IMembership
         Publish();
     }
 
-    /// <summary>Backs off before a retry. Returns false once retries are exhausted and the failure is logged or passed to the consumer.</summary>
+    /// <summary>
+    /// Backs off before a retry. Returns false once retries are exhausted and the failure is logged or passed to the
+    /// consumer.
+    /// </summary>
     private async ValueTask<bool> BackOffAsync(RetryDeadline retryDeadline, Problem problem, Task woken)
     {
         try
         {
             // A crashed static member's instance id is released when its session expires.
-            if (!problem.IsRetriable && problem.Code != ErrorCode.UnreleasedInstanceId) throw retryDeadline.Failure(problem);
+            if (!problem.IsRetriable && problem.Code != ErrorCode.UnreleasedInstanceId)
+                throw retryDeadline.Failure(problem);
             await retryDeadline.BackOffAsync(problem, _shutdown.Token).ConfigureAwait(false);
             return true;
         }
@@ -388,7 +498,8 @@ internal sealed class GroupMembership : IMembership
                 return false;
             }
 
-            lock (_gate) _failure = e;
+            lock (_gate)
+                _failure = e;
             _changed.Set();
             await woken.WaitAsync(_shutdown.Token).ConfigureAwait(false);
             return false;
@@ -400,8 +511,10 @@ internal sealed class GroupMembership : IMembership
         lock (_gate)
         {
             _identity = _member.Identity;
-            if (_identity is not null) _isRejoining = false;
-            if (ReferenceEquals(_member.Target, _target)) return;
+            if (_identity is not null)
+                _isRejoining = false;
+            if (ReferenceEquals(_member.Target, _target))
+                return;
             _target = _member.Target;
         }
 

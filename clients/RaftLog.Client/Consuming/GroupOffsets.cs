@@ -5,15 +5,24 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Commits and fetches a group's offsets. Commits are serialized, so an older commit never overwrites a newer one. Thread-safe.</summary>
-internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings, Coordinator coordinator, IMembership membership) : IDisposable
+/// <summary>
+/// Commits and fetches a group's offsets. Commits are serialized, so an older commit never overwrites a newer one.
+/// Thread-safe.
+/// </summary>
+internal sealed class GroupOffsets(
+    RaftLogClient client,
+    GroupSettings settings,
+    Coordinator coordinator,
+    IMembership membership
+) : IDisposable
 {
     private const short FirstStableVersion = 7;
     private const string SharedGroupRemedy =
         "The group has active members, and only they may commit. Use a separate GroupId for a consumer with manually assigned Partitions.";
 
     /// <summary>
-    /// The interval at which a manually assigned consumer recommits unchanged offsets. Brokers expire an empty group's offsets by commit time.
+    /// The interval at which a manually assigned consumer recommits unchanged offsets. Brokers expire an empty group's
+    /// offsets by commit time.
     /// </summary>
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
 
@@ -28,32 +37,51 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal Coordinator Coordinator => coordinator;
 
     /// <summary>
-    /// True if transactions commit the offsets. This class then commits only start offsets, because a later commit could undo a transaction's.
+    /// True if transactions commit the offsets. This class then commits only start offsets, because a later commit
+    /// could undo a transaction's.
     /// </summary>
     internal bool IsTransactional { get; init; }
 
     /// <summary>
-    /// Resolves each partition's start: the committed offset, or else the given position. A partition with a slow leader starts at
-    /// <see cref="OwnedPartition.UnknownOffset"/>, so that it does not delay the others. If the position is null, so does every partition without a
-    /// committed offset.
+    /// Resolves each partition's start: the committed offset, or else the given position. A partition with a slow
+    /// leader starts at <see cref="OwnedPartition.UnknownOffset"/>, so that it does not delay the others. If the
+    /// position is null, so does every partition without a committed offset.
     /// </summary>
-    /// <exception cref="RaftLogException">The coordinator did not respond within the call timeout, or a leader rejected the lookup.</exception>
+    /// <exception cref="RaftLogException">
+    /// The coordinator did not respond within the call timeout, or a leader rejected the lookup.
+    /// </exception>
     internal async Task<List<OwnedPartition>> StartAsync(
-        IReadOnlyCollection<GroupPartition> partitions, Position? startAt, Isolation isolation, CancellationToken ct)
+        IReadOnlyCollection<GroupPartition> partitions,
+        Position? startAt,
+        Isolation isolation,
+        CancellationToken ct
+    )
     {
         var ids = await TopicIdLookup.FindAsync(client, coordinator, partitions, ct).ConfigureAwait(false);
         var committed = await FetchAsync(partitions, ct).ConfigureAwait(false);
         var started = new List<OwnedPartition>(partitions.Count);
         foreach (var partition in partitions)
         {
-            var known = Math.Max(committed.GetValueOrDefault(partition.Name, OwnedPartition.UnknownOffset), OwnedPartition.UnknownOffset);
-            started.Add(new OwnedPartition(partition, partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId, known, known));
+            var known = Math.Max(
+                committed.GetValueOrDefault(partition.Name, OwnedPartition.UnknownOffset),
+                OwnedPartition.UnknownOffset
+            );
+            started.Add(
+                new OwnedPartition(
+                    partition,
+                    partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId,
+                    known,
+                    known
+                )
+            );
         }
 
-        if (startAt is null) return started;
+        if (startAt is null)
+            return started;
         using var limit = new CancellationTokenSource(client.Calls.ProbeTimeout, client.Options.TimeProvider);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
-        var lookups = started.Where(static p => p.Committed < 0)
+        var lookups = started
+            .Where(static p => p.Committed < 0)
             .GroupBy(p => (p.Id.Topic, HasLeader: client.Metadata.View.TryGetLeader(p.Id.Name, out _)))
             .Select(group => FindStartsAsync(group.Key.Topic, [.. group]));
         await Task.WhenAll(lookups).ConfigureAwait(false);
@@ -63,10 +91,23 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         {
             try
             {
-                var starts = await OffsetLookup.FindAsync(client, topic, startAt, linked.Token, [.. fresh.Select(static p => p.Id.Partition)], isolation).ConfigureAwait(false);
-                foreach (var partition in fresh) partition.ResetTo(starts[partition.Id.Partition]);
+                var starts = await OffsetLookup
+                    .FindAsync(
+                        client,
+                        topic,
+                        startAt,
+                        linked.Token,
+                        [.. fresh.Select(static p => p.Id.Partition)],
+                        isolation
+                    )
+                    .ConfigureAwait(false);
+                foreach (var partition in fresh)
+                    partition.ResetTo(starts[partition.Id.Partition]);
             }
-            catch (Exception e) when (!ct.IsCancellationRequested && e is OperationCanceledException or RaftLogException { IsRetriable: true })
+            catch (Exception e)
+                when (!ct.IsCancellationRequested
+                    && e is OperationCanceledException or RaftLogException { IsRetriable: true }
+                )
             {
                 // The fetcher retries the lookup.
             }
@@ -74,7 +115,8 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     }
 
     /// <summary>
-    /// Commits newly acknowledged offsets. Partitions that are no longer owned are skipped, and a commit that arrives too late is logged.
+    /// Commits newly acknowledged offsets. Partitions that are no longer owned are skipped, and a commit that arrives
+    /// too late is logged.
     /// </summary>
     /// <param name="partitions">The partitions.</param>
     /// <param name="limit">The time limit, including retries.</param>
@@ -82,24 +124,41 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     /// <param name="isRequested">
     /// True for an explicit commit. A manually assigned consumer then recommits its offsets even if none has changed.
     /// </param>
-    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the time limit.</exception>
-    internal async Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct, bool isRequested = false)
+    /// <exception cref="RaftLogException">
+    /// The coordinator rejected the commit, or was unreachable until the time limit.
+    /// </exception>
+    internal async Task CommitAsync(
+        IReadOnlyCollection<OwnedPartition> partitions,
+        TimeSpan limit,
+        CancellationToken ct,
+        bool isRequested = false
+    )
     {
         var retryDeadline = new RetryDeadline($"Committing offsets of group {settings.GroupId}", limit, client.Options);
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
             var time = client.Options.TimeProvider;
-            var unchanged = membership.Identity == CommitIdentity.NoMember && !IsTransactional
-                ? partitions.Where(p => MayCommit(p) && p.Committed >= 0 && p.Committable == p.Committed).ToList()
-                : [];
-            var hasSent = await SendAsync(partitions, static p => p.Committable, isRenewal: false, retryDeadline, ct).ConfigureAwait(false);
-            if (unchanged.Count == 0 || ((hasSent || !isRequested) && time.GetElapsedTime(_renewedAt) < RenewalInterval)) return;
+            var unchanged =
+                membership.Identity == CommitIdentity.NoMember && !IsTransactional
+                    ? partitions.Where(p => MayCommit(p) && p.Committed >= 0 && p.Committable == p.Committed).ToList()
+                    : [];
+            var hasSent = await SendAsync(partitions, static p => p.Committable, isRenewal: false, retryDeadline, ct)
+                .ConfigureAwait(false);
+            if (
+                unchanged.Count == 0
+                || ((hasSent || !isRequested) && time.GetElapsedTime(_renewedAt) < RenewalInterval)
+            )
+                return;
 
             // An offset that differs was committed by another client, such as an operator's reset.
-            var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, retryDeadline).ConfigureAwait(false);
-            unchanged.RemoveAll(p => stored.TryGetValue(p.Id.Name, out var offset) && offset >= 0 && offset != p.Committed);
-            await SendAsync(unchanged, static p => p.Committable, isRenewal: true, retryDeadline, ct).ConfigureAwait(false);
+            var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, retryDeadline)
+                .ConfigureAwait(false);
+            unchanged.RemoveAll(p =>
+                stored.TryGetValue(p.Id.Name, out var offset) && offset >= 0 && offset != p.Committed
+            );
+            await SendAsync(unchanged, static p => p.Committable, isRenewal: true, retryDeadline, ct)
+                .ConfigureAwait(false);
             _renewedAt = time.GetTimestamp();
         }
         finally
@@ -109,14 +168,21 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     }
 
     /// <summary>Commits given offsets, except those below the partition's last commit.</summary>
-    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
+    /// <exception cref="RaftLogException">
+    /// The coordinator rejected the commit, or was unreachable until the call timed out.
+    /// </exception>
     internal async Task CommitExactlyAsync(Dictionary<OwnedPartition, long> offsets, CancellationToken ct)
     {
-        var retryDeadline = new RetryDeadline($"Committing offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
+        var retryDeadline = new RetryDeadline(
+            $"Committing offsets of group {settings.GroupId}",
+            client.Options.CallTimeout,
+            client.Options
+        );
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, retryDeadline, ct).ConfigureAwait(false);
+            await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, retryDeadline, ct)
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -124,16 +190,33 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
-    /// <summary>Builds the consumer's part of a TxnOffsetCommit request. Returns null if any partition is no longer owned.</summary>
+    /// <summary>
+    /// Builds the consumer's part of a TxnOffsetCommit request. Returns null if any partition is no longer owned.
+    /// </summary>
     internal TxnOffsetCommitRequest? RequestFor(IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets)
     {
-        // Read the epoch before checking ownership. The epoch advances only after a revocation, and the coordinator accepts it for any partition.
-        if (membership.Identity is not { } identity || membership.Target.IsLost || offsets.Any(o => !MayCommit(o.Partition))) return null;
+        // Read the epoch before checking ownership. The epoch advances only after a revocation, and the coordinator
+        // accepts it for any partition.
+        if (
+            membership.Identity is not { } identity
+            || membership.Target.IsLost
+            || offsets.Any(o => !MayCommit(o.Partition))
+        )
+            return null;
         var request = new TxnOffsetCommitRequest
-        { GroupId = GroupId, MemberId = identity.MemberId, GenerationId = identity.Epoch, GroupInstanceId = identity.Epoch < 0 ? null : settings.InstanceId };
+        {
+            GroupId = GroupId,
+            MemberId = identity.MemberId,
+            GenerationId = identity.Epoch,
+            GroupInstanceId = identity.Epoch < 0 ? null : settings.InstanceId,
+        };
         foreach (var topic in offsets.GroupBy(static o => o.Partition.Id.Topic))
         {
-            var rows = topic.Select(static o => new TxnOffsetCommitRequest.Partition { PartitionIndex = o.Partition.Id.Partition, CommittedOffset = o.Offset });
+            var rows = topic.Select(static o => new TxnOffsetCommitRequest.Partition
+            {
+                PartitionIndex = o.Partition.Id.Partition,
+                CommittedOffset = o.Offset,
+            });
             request.Topics.Add(new TxnOffsetCommitRequest.Topic { Name = topic.Key, Partitions = [.. rows] });
         }
 
@@ -142,43 +225,78 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     public void Dispose() => _commitLock.Dispose();
 
-    /// <summary>Returns true if the member epoch is changing, so that the commit should be retried with the new epoch.</summary>
+    /// <summary>
+    /// Returns true if the member epoch is changing, so that the commit should be retried with the new epoch.
+    /// </summary>
     internal static bool IsRebalanceError(ErrorCode code) =>
         code is ErrorCode.StaleMemberEpoch or ErrorCode.IllegalGeneration or ErrorCode.RebalanceInProgress;
 
-    /// <summary>A commit by name would store the offset of a deleted topic for its successor, whose first records would then be skipped.</summary>
-    private bool MayCommit(OwnedPartition partition) => !partition.IsUnassigned && !client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
+    /// <summary>
+    /// A commit by name would store the offset of a deleted topic for its successor, whose first records would then be
+    /// skipped.
+    /// </summary>
+    private bool MayCommit(OwnedPartition partition) =>
+        !partition.IsUnassigned && !client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
 
     private bool IsOwnershipLost(ErrorCode code, CommitIdentity? identity) =>
         code is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId
-        || (identity != CommitIdentity.NoMember && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId)
+        || (
+            identity != CommitIdentity.NoMember
+            && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId
+        )
         || (code == ErrorCode.IllegalGeneration && identity == membership.Identity);
 
-    /// <summary>Commits the offsets that have changed; for a renewal, the others too. False if there were none.</summary>
+    /// <summary>
+    /// Commits the offsets that have changed; for a renewal, the others too. False if there were none.
+    /// </summary>
     private async Task<bool> SendAsync(
-        IReadOnlyCollection<OwnedPartition> partitions, Func<OwnedPartition, long> offsetOf, bool isRenewal, RetryDeadline retryDeadline, CancellationToken ct)
+        IReadOnlyCollection<OwnedPartition> partitions,
+        Func<OwnedPartition, long> offsetOf,
+        bool isRenewal,
+        RetryDeadline retryDeadline,
+        CancellationToken ct
+    )
     {
         while (true)
         {
-            var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(p => (Partition: p, Offset: offsetOf(p)))
-                .Where(p => isRenewal || p.Offset != p.Partition.Committed).ToList();
-            if (due.Count == 0) return false;
+            var due = partitions
+                .Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0))
+                .Select(p => (Partition: p, Offset: offsetOf(p)))
+                .Where(p => isRenewal || p.Offset != p.Partition.Committed)
+                .ToList();
+            if (due.Count == 0)
+                return false;
             var identity = membership.Identity;
-            var problem = identity is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, identity, retryDeadline, ct).ConfigureAwait(false);
-            if (problem is null) return true;
+            var problem = identity is null
+                ? new Problem(ErrorCode.UnknownMemberId)
+                : await TryCommitAsync(due, identity, retryDeadline, ct).ConfigureAwait(false);
+            if (problem is null)
+                return true;
             if (IsOwnershipLost(problem.Code, identity))
             {
-                ConsumerLog.CommitTooLate(_log, settings.GroupId, string.Join(", ", due.Select(static p => p.Partition.Id.Name)), problem.Code);
+                ConsumerLog.CommitTooLate(
+                    _log,
+                    settings.GroupId,
+                    string.Join(", ", due.Select(static p => p.Partition.Id.Name)),
+                    problem.Code
+                );
                 return true;
             }
 
-            if (problem.Code == ErrorCode.UnknownMemberId) problem = problem with { Remedy = SharedGroupRemedy };
-            if (!problem.IsRetriable && !IsRebalanceError(problem.Code)) throw retryDeadline.Failure(problem);
+            if (problem.Code == ErrorCode.UnknownMemberId)
+                problem = problem with { Remedy = SharedGroupRemedy };
+            if (!problem.IsRetriable && !IsRebalanceError(problem.Code))
+                throw retryDeadline.Failure(problem);
             await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
-    private async Task<Problem?> TryCommitAsync(List<(OwnedPartition Partition, long Offset)> due, CommitIdentity identity, RetryDeadline retryDeadline, CancellationToken ct)
+    private async Task<Problem?> TryCommitAsync(
+        List<(OwnedPartition Partition, long Offset)> due,
+        CommitIdentity identity,
+        RetryDeadline retryDeadline,
+        CancellationToken ct
+    )
     {
         var request = new OffsetCommitRequest
         {
@@ -188,29 +306,50 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             GroupInstanceId = identity.Epoch < 0 ? null : settings.InstanceId,
             Topics =
             [
-                .. due.GroupBy(static p => (p.Partition.Id.Topic, p.Partition.TopicId)).Select(static t => new OffsetCommitRequest.Topic
-                {
-                    Name = t.Key.Topic,
-                    TopicId = t.Key.TopicId,
-                    Partitions = [.. t.Select(static p => new OffsetCommitRequest.Partition { PartitionIndex = p.Partition.Id.Partition, CommittedOffset = p.Offset })],
-                }),
+                .. due.GroupBy(static p => (p.Partition.Id.Topic, p.Partition.TopicId))
+                    .Select(static t => new OffsetCommitRequest.Topic
+                    {
+                        Name = t.Key.Topic,
+                        TopicId = t.Key.TopicId,
+                        Partitions =
+                        [
+                            .. t.Select(static p => new OffsetCommitRequest.Partition
+                            {
+                                PartitionIndex = p.Partition.Id.Partition,
+                                CommittedOffset = p.Offset,
+                            }),
+                        ],
+                    }),
             ],
         };
         try
         {
-            using var response = await coordinator.RequestAsync<OffsetCommitRequest, OffsetCommitResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
+            using var response = await coordinator
+                .RequestAsync<OffsetCommitRequest, OffsetCommitResponse>(
+                    client.Calls,
+                    request,
+                    client.Options.RequestTimeout,
+                    ct,
+                    retryDeadline
+                )
+                .ConfigureAwait(false);
             Problem? problem = null;
             foreach (var topic in response.Body.Topics)
             {
                 foreach (var row in topic.Partitions)
                 {
-                    var (partition, offset) = due.Find(p => p.Partition.Id.Partition == row.PartitionIndex && p.Partition.IsOf(topic.Name, topic.TopicId));
-                    if (row.ErrorCode == ErrorCode.None && partition is not null) partition.Committed = offset;
-                    else problem = new Problem(row.ErrorCode);
+                    var (partition, offset) = due.Find(p =>
+                        p.Partition.Id.Partition == row.PartitionIndex && p.Partition.IsOf(topic.Name, topic.TopicId)
+                    );
+                    if (row.ErrorCode == ErrorCode.None && partition is not null)
+                        partition.Committed = offset;
+                    else
+                        problem = new Problem(row.ErrorCode);
                 }
             }
 
-            if (problem is not null) coordinator.InvalidateOnError(problem.Code);
+            if (problem is not null)
+                coordinator.InvalidateOnError(problem.Code);
             return problem;
         }
         catch (CallFailedException e)
@@ -220,10 +359,16 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     }
 
     /// <summary>
-    /// Fetches the committed offsets. Waits for pending transactional offsets, whose records would otherwise be processed twice (KIP-447).
+    /// Fetches the committed offsets. Waits for pending transactional offsets, whose records would otherwise be
+    /// processed twice (KIP-447).
     /// </summary>
-    /// <exception cref="RaftLogException">The coordinator did not return the offsets within the call timeout.</exception>
-    internal async Task<Dictionary<TopicPartition, long>> FetchAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
+    /// <exception cref="RaftLogException">
+    /// The coordinator did not return the offsets within the call timeout.
+    /// </exception>
+    internal async Task<Dictionary<TopicPartition, long>> FetchAsync(
+        IReadOnlyCollection<GroupPartition> partitions,
+        CancellationToken ct
+    )
     {
         while (true)
         {
@@ -240,31 +385,59 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct, RetryDeadline? retryDeadline = null)
+    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(
+        IReadOnlyCollection<GroupPartition> partitions,
+        CancellationToken ct,
+        RetryDeadline? retryDeadline = null
+    )
     {
         var request = new OffsetFetchRequest
         {
             GroupId = settings.GroupId,
             Topics =
             [
-                .. partitions.GroupBy(static p => p.Topic, static p => p.Partition)
+                .. partitions
+                    .GroupBy(static p => p.Topic, static p => p.Partition)
                     .Select(static t => new OffsetFetchRequest.Topic { Name = t.Key, PartitionIndexes = [.. t] }),
             ],
         };
-        retryDeadline ??= new RetryDeadline($"Looking up offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
+        retryDeadline ??= new RetryDeadline(
+            $"Looking up offsets of group {settings.GroupId}",
+            client.Options.CallTimeout,
+            client.Options
+        );
         while (true)
         {
             Problem problem;
             try
             {
-                var connection = await coordinator.ConnectAsync(client.Calls, client.Options.RequestTimeout, retryDeadline, ct).ConfigureAwait(false);
-                request.RequireStable = connection.Versions.TryChoose(ApiKey.OffsetFetch, out var version, out _) && version >= FirstStableVersion;
-                using var response = await coordinator.RequestAsync<OffsetFetchRequest, OffsetFetchResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
-                var rows = response.Body.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Partition: new TopicPartition(t.Name, p.PartitionIndex), Row: p)).ToList();
-                var code = response.Body.ErrorCode != ErrorCode.None
-                    ? response.Body.ErrorCode
-                    : rows.Find(static p => p.Row.ErrorCode != ErrorCode.None).Row?.ErrorCode ?? ErrorCode.None;
-                if (code == ErrorCode.None) return rows.ToDictionary(static p => p.Partition, static p => p.Row.CommittedOffset);
+                var connection = await coordinator
+                    .ConnectAsync(client.Calls, client.Options.RequestTimeout, retryDeadline, ct)
+                    .ConfigureAwait(false);
+                request.RequireStable =
+                    connection.Versions.TryChoose(ApiKey.OffsetFetch, out var version, out _)
+                    && version >= FirstStableVersion;
+                using var response = await coordinator
+                    .RequestAsync<OffsetFetchRequest, OffsetFetchResponse>(
+                        client.Calls,
+                        request,
+                        client.Options.RequestTimeout,
+                        ct,
+                        retryDeadline
+                    )
+                    .ConfigureAwait(false);
+                var rows = response
+                    .Body.Topics.SelectMany(
+                        static t => t.Partitions,
+                        static (t, p) => (Partition: new TopicPartition(t.Name, p.PartitionIndex), Row: p)
+                    )
+                    .ToList();
+                var code =
+                    response.Body.ErrorCode != ErrorCode.None
+                        ? response.Body.ErrorCode
+                        : rows.Find(static p => p.Row.ErrorCode != ErrorCode.None).Row?.ErrorCode ?? ErrorCode.None;
+                if (code == ErrorCode.None)
+                    return rows.ToDictionary(static p => p.Partition, static p => p.Row.CommittedOffset);
                 coordinator.InvalidateOnError(code);
                 problem = new Problem(code);
             }
@@ -273,7 +446,8 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
                 problem = e.Problem;
             }
 
-            if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
+            if (!problem.IsRetriable)
+                throw retryDeadline.Failure(problem);
             await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }

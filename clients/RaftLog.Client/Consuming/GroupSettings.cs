@@ -5,7 +5,12 @@ namespace RaftLog.Client.Consuming;
 /// <param name="Topics">The subscribed topics.</param>
 /// <param name="InstanceId">The static instance id; null for a dynamic member.</param>
 /// <param name="RebalanceTimeout">The time allowed for revoking partitions.</param>
-internal sealed record GroupSettings(string GroupId, IReadOnlyList<string> Topics, string? InstanceId, TimeSpan RebalanceTimeout)
+internal sealed record GroupSettings(
+    string GroupId,
+    IReadOnlyList<string> Topics,
+    string? InstanceId,
+    TimeSpan RebalanceTimeout
+)
 {
     /// <summary>Selects topics in addition to <see cref="Topics"/>; null for none.</summary>
     internal TopicPattern? Pattern { get; init; }
@@ -16,7 +21,10 @@ internal sealed record GroupSettings(string GroupId, IReadOnlyList<string> Topic
     /// <summary>The assignors offered in the classic protocol, in order of preference.</summary>
     internal IReadOnlyList<string> Assignors { get; init; } = [Classic.RangeAssignor.Name, Classic.StickyAssignor.Name];
 
-    /// <summary>True for a hosted handler, which is monitored by its host. The member stays in the group however long a record takes.</summary>
+    /// <summary>
+    /// True for a hosted handler, which is monitored by its host. The member stays in the group however long a record
+    /// takes.
+    /// </summary>
     internal bool IsHosted { get; init; }
 
     /// <summary>True to use the classic protocol even if the cluster supports KIP-848.</summary>

@@ -3,12 +3,12 @@ using System.Threading.Channels;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Processes records concurrently in lanes. A lane is a short queue whose records are processed in order. Only one caller may add records. Queued
-/// records of a revoked partition are dropped.
+/// Processes records concurrently in lanes. A lane is a short queue whose records are processed in order. Only one
+/// caller may add records. Queued records of a revoked partition are dropped.
 /// </summary>
 /// <remarks>
-/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one lane, so a short queue would block the caller while other lanes are idle. These
-/// "long" lanes are bounded by <see cref="QueuedBytes"/> instead.
+/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one lane, so a short queue would block the caller
+/// while other lanes are idle. These "long" lanes are bounded by <see cref="QueuedBytes"/> instead.
 /// </remarks>
 internal sealed class HandlerWorkers<TKey, TValue>
 {
@@ -35,12 +35,23 @@ internal sealed class HandlerWorkers<TKey, TValue>
     /// <param name="stop">Cancelled when a record fails.</param>
     /// <param name="ct">Passed to the handler.</param>
     internal HandlerWorkers(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, PollTimer pollTimer, CancellationTokenSource stop, CancellationToken ct)
+        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
+        ProcessingOptions options,
+        PollTimer pollTimer,
+        CancellationTokenSource stop,
+        CancellationToken ct
+    )
     {
         (_handler, _pollTimer, _stop, _ct) = (handler, pollTimer, stop, ct);
         _hasUnboundedQueues = options.Ordering == Ordering.PerPartition;
-        _pool = [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => new Worker(_hasUnboundedQueues ? int.MaxValue : QueueRecordsMax))];
-        if (_hasUnboundedQueues) pollTimer.BlockedTime = BlockedTime;
+        _pool =
+        [
+            .. Enumerable
+                .Range(0, options.MaxConcurrency)
+                .Select(_ => new Worker(_hasUnboundedQueues ? int.MaxValue : QueueRecordsMax)),
+        ];
+        if (_hasUnboundedQueues)
+            pollTimer.BlockedTime = BlockedTime;
         _tasks = [.. _pool.Select(worker => Task.Run(() => WorkAsync(worker), CancellationToken.None))];
     }
 
@@ -50,17 +61,29 @@ internal sealed class HandlerWorkers<TKey, TValue>
     /// <summary>Called when a partition that had too many records waiting can be fetched again.</summary>
     internal required Action OnCapacity { get; init; }
 
-    /// <summary>True if the application acknowledges records itself, so that returning from the handler does not.</summary>
+    /// <summary>
+    /// True if the application acknowledges records itself, so that returning from the handler does not.
+    /// </summary>
     internal bool IsExplicit { get; init; }
 
     /// <summary>Puts a record in its lane; false when there is no room.</summary>
     /// <param name="record">The record.</param>
     /// <param name="fetchState">The partition's fetch state.</param>
-    /// <param name="order">The ordering key. Records with equal keys are processed in order; null for an unordered record.</param>
-    /// <param name="batchBytes">For the last record of a batch in a long lane, the memory of the batch; otherwise 0.</param>
-    internal bool TryAdd(in ConsumedRecord<TKey, TValue> record, PartitionFetchState fetchState, int? order, long batchBytes)
+    /// <param name="order">
+    /// The ordering key. Records with equal keys are processed in order; null for an unordered record.
+    /// </param>
+    /// <param name="batchBytes">
+    /// For the last record of a batch in a long lane, the memory of the batch; otherwise 0.
+    /// </param>
+    internal bool TryAdd(
+        in ConsumedRecord<TKey, TValue> record,
+        PartitionFetchState fetchState,
+        int? order,
+        long batchBytes
+    )
     {
-        if (_queued.IsFull) return false;
+        if (_queued.IsFull)
+            return false;
         if (batchBytes > 0)
         {
             // A long lane always accepts the record.
@@ -69,24 +92,30 @@ internal sealed class HandlerWorkers<TKey, TValue>
         }
 
         var work = new Work(record, fetchState, batchBytes);
-        if (order is { } worker) return _pool[(uint)worker % _pool.Length].Queue.Writer.TryWrite(work);
+        if (order is { } worker)
+            return _pool[(uint)worker % _pool.Length].Queue.Writer.TryWrite(work);
         for (var i = 0; i < _pool.Length; i++)
         {
             _next = (_next + 1) % _pool.Length;
-            if (_pool[_next].Queue.Writer.TryWrite(work)) return true;
+            if (_pool[_next].Queue.Writer.TryWrite(work))
+                return true;
         }
 
         return false;
     }
 
-    /// <summary>Completes when the next record finishes. Get the task, retry the add, and only then await the task.</summary>
+    /// <summary>
+    /// Completes when the next record finishes. Get the task, retry the add, and only then await the task.
+    /// </summary>
     internal Task NextFinished()
     {
-        // Get the task before setting the flag. Otherwise a worker could clear the flag and signal in between, and the wake-up would be lost.
+        // Get the task before setting the flag. Otherwise a worker could clear the flag and signal in between, and the
+        // wake-up would be lost.
         var next = _finished.Next;
         _isAwaited = true;
 
-        // A worker finishes and then reads the flag. Here the order is reversed, so at least one side sees the other's write.
+        // A worker finishes and then reads the flag. Here the order is reversed, so at least one side sees the other's
+        // write.
         Interlocked.MemoryBarrier();
         return next;
     }
@@ -98,7 +127,12 @@ internal sealed class HandlerWorkers<TKey, TValue>
         while (true)
         {
             var finished = NextFinished();
-            if (!Array.Exists(_pool, worker => worker.Current is { IsEnded: true } fetchState && partitions.Contains(fetchState.Partition))) return;
+            if (
+                !Array.Exists(_pool, worker =>
+                    worker.Current is { IsEnded: true } fetchState && partitions.Contains(fetchState.Partition)
+                )
+            )
+                return;
             await finished.ConfigureAwait(false);
         }
     }
@@ -107,7 +141,8 @@ internal sealed class HandlerWorkers<TKey, TValue>
     internal void Wake()
     {
         // A non-empty lane checks after its next record anyway.
-        foreach (var worker in _pool.Where(static worker => worker.Queue.Reader.Count == 0)) worker.Queue.Writer.TryWrite(default);
+        foreach (var worker in _pool.Where(static worker => worker.Queue.Reader.Count == 0))
+            worker.Queue.Writer.TryWrite(default);
     }
 
     /// <summary>Stops accepting records and waits for the queued records.</summary>
@@ -117,8 +152,10 @@ internal sealed class HandlerWorkers<TKey, TValue>
     internal Task DrainAsync(PartitionFetchState? mustFinish = null)
     {
         _mustFinish = mustFinish;
-        if (mustFinish is not null) Wake();
-        foreach (var worker in _pool) worker.Queue.Writer.TryComplete();
+        if (mustFinish is not null)
+            Wake();
+        foreach (var worker in _pool)
+            worker.Queue.Writer.TryComplete();
         return Task.WhenAll(_tasks);
     }
 
@@ -133,11 +170,16 @@ internal sealed class HandlerWorkers<TKey, TValue>
     }
 
     /// <summary>
-    /// Returns the age of the oldest running handler that has a backlog. Only long lanes need this: a full short lane blocks the read loop, which
-    /// <c>PollTimer</c> detects.
+    /// Returns the age of the oldest running handler that has a backlog. Only long lanes need this: a full short lane
+    /// blocks the read loop, which <c>PollTimer</c> detects.
     /// </summary>
-    private TimeSpan BlockedTime() => _pool.Max(worker =>
-        worker.Current is { } fetchState && (worker.Queue.Reader.Count > QueueRecordsMax || fetchState.Queued.IsFull) ? _pollTimer.Time.GetElapsedTime(worker.BeganAt) : TimeSpan.Zero);
+    private TimeSpan BlockedTime() =>
+        _pool.Max(worker =>
+            worker.Current is { } fetchState
+            && (worker.Queue.Reader.Count > QueueRecordsMax || fetchState.Queued.IsFull)
+                ? _pollTimer.Time.GetElapsedTime(worker.BeganAt)
+                : TimeSpan.Zero
+        );
 
     private async Task WorkAsync(Worker worker)
     {
@@ -147,9 +189,11 @@ internal sealed class HandlerWorkers<TKey, TValue>
         {
             while (TryTake(worker, out var work))
             {
-                if (_hasUnboundedQueues) worker.BeganAt = _pollTimer.Time.GetTimestamp();
+                if (_hasUnboundedQueues)
+                    worker.BeganAt = _pollTimer.Time.GetTimestamp();
                 worker.Begin(work.FetchState);
-                if (!work.FetchState.IsEnded && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
+                if (!work.FetchState.IsEnded && !_stop.IsCancellationRequested)
+                    await HandleAsync(work).ConfigureAwait(false);
                 worker.End();
                 _pollTimer.RecordProgress();
                 SignalFinished();
@@ -157,14 +201,20 @@ internal sealed class HandlerWorkers<TKey, TValue>
         }
     }
 
-    /// <summary>The lane's next record to process. Those of paused partitions are set aside, so that the other partitions continue.</summary>
+    /// <summary>
+    /// The lane's next record to process. Those of paused partitions are set aside, so that the other partitions
+    /// continue.
+    /// </summary>
     private bool TryTake(Worker worker, out Work work)
     {
         while (!worker.TryTakeResumed(_mustFinish, out work))
         {
-            if (!worker.Queue.Reader.TryRead(out work)) return false;
-            if (work.BatchBytes > 0) Release(work);
-            if (work.FetchState is not null && !worker.TryDeferPaused(work)) break;
+            if (!worker.Queue.Reader.TryRead(out work))
+                return false;
+            if (work.BatchBytes > 0)
+                Release(work);
+            if (work.FetchState is not null && !worker.TryDeferPaused(work))
+                break;
             SignalFinished(); // there is room in the lane
         }
 
@@ -173,15 +223,18 @@ internal sealed class HandlerWorkers<TKey, TValue>
 
     private void SignalFinished()
     {
-        if (!_isAwaited) return;
+        if (!_isAwaited)
+            return;
         _isAwaited = false;
         _finished.Set();
     }
 
     private void Release(in Work work)
     {
-        if (_queued.Remove(work.BatchBytes)) _finished.Set();
-        if (work.FetchState.Queued.Remove(work.BatchBytes)) OnCapacity();
+        if (_queued.Remove(work.BatchBytes))
+            _finished.Set();
+        if (work.FetchState.Queued.Remove(work.BatchBytes))
+            OnCapacity();
     }
 
     private async ValueTask HandleAsync(Work work)
@@ -189,7 +242,8 @@ internal sealed class HandlerWorkers<TKey, TValue>
         try
         {
             await _handler(work.Record, _ct).ConfigureAwait(false);
-            if (!IsExplicit) work.FetchState.Finish(work.Record.Offset);
+            if (!IsExplicit)
+                work.FetchState.Finish(work.Record.Offset);
             OnFinished?.Invoke();
         }
         catch (OperationCanceledException) when (work.FetchState.IsEnded)
@@ -205,26 +259,36 @@ internal sealed class HandlerWorkers<TKey, TValue>
     }
 
     /// <summary>A record in a lane. The default value only wakes the lane.</summary>
-    private readonly record struct Work(ConsumedRecord<TKey, TValue> Record, PartitionFetchState FetchState, long BatchBytes);
+    private readonly record struct Work(
+        ConsumedRecord<TKey, TValue> Record,
+        PartitionFetchState FetchState,
+        long BatchBytes
+    );
 
     private sealed class Worker(int capacity)
     {
         private readonly Dictionary<PartitionFetchState, Queue<Work>> _paused = [];
         private PartitionFetchState? _current;
 
-        internal Channel<Work> Queue { get; } = Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true });
+        internal Channel<Work> Queue { get; } =
+            Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true });
 
         internal PartitionFetchState? Current => Volatile.Read(ref _current);
 
-        /// <summary>In a long lane, the timestamp at which the current record began. Set before <see cref="Begin"/>.</summary>
+        /// <summary>
+        /// In a long lane, the timestamp at which the current record began. Set before <see cref="Begin"/>.
+        /// </summary>
         internal long BeganAt { get; set; }
 
-        /// <summary>Keeps a record if its partition is paused, or if earlier records of that partition are still set aside.</summary>
+        /// <summary>
+        /// Keeps a record if its partition is paused, or if earlier records of that partition are still set aside.
+        /// </summary>
         internal bool TryDeferPaused(in Work work)
         {
             if (_paused.Count == 0 || !_paused.TryGetValue(work.FetchState, out var queue))
             {
-                if (!work.FetchState.Partition.IsPaused) return false;
+                if (!work.FetchState.Partition.IsPaused)
+                    return false;
                 _paused[work.FetchState] = queue = new Queue<Work>();
             }
 
@@ -235,12 +299,15 @@ internal sealed class HandlerWorkers<TKey, TValue>
         internal bool TryTakeResumed(PartitionFetchState? mustFinish, out Work work)
         {
             work = default;
-            if (_paused.Count == 0) return false;
+            if (_paused.Count == 0)
+                return false;
             foreach (var (fetchState, queue) in _paused)
             {
-                if (fetchState.Partition.IsPaused && !fetchState.IsEnded && fetchState != mustFinish) continue;
+                if (fetchState.Partition.IsPaused && !fetchState.IsEnded && fetchState != mustFinish)
+                    continue;
                 work = queue.Dequeue();
-                if (queue.Count == 0) _paused.Remove(fetchState);
+                if (queue.Count == 0)
+                    _paused.Remove(fetchState);
                 return true;
             }
 

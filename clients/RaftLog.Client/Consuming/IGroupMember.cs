@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// The member state machine for one of Kafka's two group protocols. Builds requests but does no I/O; <see cref="GroupMembership"/> sends them. Not
-/// thread-safe.
+/// The member state machine for one of Kafka's two group protocols. Builds requests but does no I/O;
+/// <see cref="GroupMembership"/> sends them. Not thread-safe.
 /// </summary>
 internal interface IGroupMember
 {
@@ -35,7 +35,10 @@ internal interface IGroupMember
     /// <summary>Records that the last request got no response, and may or may not have arrived.</summary>
     void OnRequestFailed();
 
-    /// <summary>The session has timed out, so the partitions may have other owners. The caller discards the response to a request that is in flight.</summary>
+    /// <summary>
+    /// The session has timed out, so the partitions may have other owners. The caller discards the response to a
+    /// request that is in flight.
+    /// </summary>
     void Expire();
 
     /// <summary>Returns the newest target and records that the consumer is applying it.</summary>

@@ -15,14 +15,24 @@ public interface IRaftLogConsumer<TKey, TValue> : IAsyncDisposable
     IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync(CancellationToken ct = default);
 
     /// <inheritdoc cref="Consumer{TKey,TValue}.CollectBatchesAsync"/>
-    IAsyncEnumerable<IReadOnlyList<ConsumedRecord<TKey, TValue>>> CollectBatchesAsync(BatchOptions? options = null, CancellationToken ct = default);
+    IAsyncEnumerable<IReadOnlyList<ConsumedRecord<TKey, TValue>>> CollectBatchesAsync(
+        BatchOptions? options = null,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Consumer{TKey,TValue}.RunAsync"/>
-    Task RunAsync(Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions? options = null, CancellationToken ct = default);
+    Task RunAsync(
+        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
+        ProcessingOptions? options = null,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Consumer{TKey,TValue}.RunBatchesAsync"/>
     Task RunBatchesAsync(
-        Func<IReadOnlyList<ConsumedRecord<TKey, TValue>>, CancellationToken, ValueTask> handler, BatchOptions? options = null, CancellationToken ct = default);
+        Func<IReadOnlyList<ConsumedRecord<TKey, TValue>>, CancellationToken, ValueTask> handler,
+        BatchOptions? options = null,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Consumer{TKey,TValue}.Acknowledge"/>
     void Acknowledge(in ConsumedRecord<TKey, TValue> record);
@@ -34,10 +44,16 @@ public interface IRaftLogConsumer<TKey, TValue> : IAsyncDisposable
     Task CommitThroughAsync(ConsumedRecord<TKey, TValue> record, CancellationToken ct = default);
 
     /// <inheritdoc cref="Consumer{TKey,TValue}.CommitRecordsAsync"/>
-    Task<IReadOnlyList<TopicPartition>> CommitRecordsAsync(IEnumerable<ConsumedRecord<TKey, TValue>> records, CancellationToken ct = default);
+    Task<IReadOnlyList<TopicPartition>> CommitRecordsAsync(
+        IEnumerable<ConsumedRecord<TKey, TValue>> records,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Consumer{TKey,TValue}.CommitOffsetsAsync"/>
-    Task<IReadOnlyList<TopicPartition>> CommitOffsetsAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct = default);
+    Task<IReadOnlyList<TopicPartition>> CommitOffsetsAsync(
+        IReadOnlyDictionary<TopicPartition, long> offsets,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Consumer{TKey,TValue}.GetPosition"/>
     long? GetPosition(TopicPartition partition);

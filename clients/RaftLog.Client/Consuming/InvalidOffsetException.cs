@@ -1,13 +1,14 @@
 namespace RaftLog.Client;
 
 /// <summary>
-/// The consumer has no valid offset in a partition, and <see cref="ConsumerOptions{TKey,TValue}.FailOnMissingOffset"/> or
-/// <see cref="ConsumerOptions{TKey,TValue}.FailOnOffsetOutOfRange"/> forbids a reset. To continue, call
+/// The consumer has no valid offset in a partition, and <see cref="ConsumerOptions{TKey,TValue}.FailOnMissingOffset"/>
+/// or <see cref="ConsumerOptions{TKey,TValue}.FailOnOffsetOutOfRange"/> forbids a reset. To continue, call
 /// <see cref="Consumer{TKey,TValue}.SeekPartitionAsync"/> and read again.
 /// </summary>
 /// <param name="partition">The partition. If several are affected, each fails in turn.</param>
 /// <param name="offset">The offset that is out of range; null if the group has no offset.</param>
-public sealed class InvalidOffsetException(TopicPartition partition, long? offset) : Exception(Describe(partition, offset))
+public sealed class InvalidOffsetException(TopicPartition partition, long? offset)
+    : Exception(Describe(partition, offset))
 {
     /// <summary>The partition.</summary>
     public TopicPartition Partition => partition;
@@ -16,6 +17,9 @@ public sealed class InvalidOffsetException(TopicPartition partition, long? offse
     public long? Offset => offset;
 
     private static string Describe(TopicPartition name, long? at) =>
-        (at is null ? $"The group has no offset for {name}." : $"Offset {at} of {name} is out of range: records were deleted or the log was truncated.")
-        + " Call SeekPartitionAsync and read again, or stop the group and reset its offsets.";
+        (
+            at is null
+                ? $"The group has no offset for {name}."
+                : $"Offset {at} of {name} is out of range: records were deleted or the log was truncated."
+        ) + " Call SeekPartitionAsync and read again, or stop the group and reset its offsets.";
 }

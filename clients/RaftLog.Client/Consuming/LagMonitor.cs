@@ -5,25 +5,38 @@ using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Reports the position and lag of one consumer's partitions, to calls and to the gauges. Thread-safe.</summary>
+/// <summary>
+/// Reports the position and lag of one consumer's partitions, to calls and to the gauges. Thread-safe.
+/// </summary>
 internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
 {
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentDictionary<LagMonitor, bool> Running = new();
 
     // The OpenTelemetry conventions have no names for these two.
-    private static ObservableGauge<long> LagGauge { get; } = Instruments.Meter.CreateObservableGauge(
-        "raftlog.client.consumer.lag",
-        static () => Observe(static p => p.EndOffset < 0 ? null : p.Lag),
-        "{message}",
-        "Offsets between a consumer's position and the end of a partition.");
+    private static ObservableGauge<long> LagGauge { get; } =
+        Instruments.Meter.CreateObservableGauge(
+            "raftlog.client.consumer.lag",
+            static () => Observe(static p => p.EndOffset < 0 ? null : p.Lag),
+            "{message}",
+            "Offsets between a consumer's position and the end of a partition."
+        );
 
-    private static ObservableGauge<long> PositionGauge { get; } = Instruments.Meter.CreateObservableGauge(
-        "raftlog.client.consumer.position", static () => Observe(static p => p.Position), "{offset}", "A consumer's position in a partition.");
+    private static ObservableGauge<long> PositionGauge { get; } =
+        Instruments.Meter.CreateObservableGauge(
+            "raftlog.client.consumer.position",
+            static () => Observe(static p => p.Position),
+            "{offset}",
+            "A consumer's position in a partition."
+        );
 
-    /// <summary>Returns one measurement per owned partition of each consumer in the process. A series ends when its partition is revoked.</summary>
+    /// <summary>
+    /// Returns one measurement per owned partition of each consumer in the process. A series ends when its partition is
+    /// revoked.
+    /// </summary>
     /// <param name="measure">Returns null for a value that is not known yet.</param>
-    private static IEnumerable<Measurement<long>> Observe(Func<PartitionLag, long?> measure) => Running.Keys.SelectMany(m => m.Measure(measure));
+    private static IEnumerable<Measurement<long>> Observe(Func<PartitionLag, long?> measure) =>
+        Running.Keys.SelectMany(m => m.Measure(measure));
 
     /// <summary>Asks the leaders for the end offsets.</summary>
     /// <exception cref="RaftLogException">A partition had no leader within the call timeout.</exception>
@@ -39,8 +52,9 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     }
 
     /// <summary>
-    /// Feeds the gauges until the consumer ends. Fetch responses carry the end offsets, but a paused partition or a stuck application fetches
-    /// nothing, and that is when the lag matters. So the end offsets are also looked up, as long as the lag gauge has a listener.
+    /// Feeds the gauges until the consumer ends. Fetch responses carry the end offsets, but a paused partition or a
+    /// stuck application fetches nothing, and that is when the lag matters. So the end offsets are also looked up, as
+    /// long as the lag gauge has a listener.
     /// </summary>
     internal async Task RunAsync(CancellationToken ct)
     {
@@ -52,10 +66,13 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
             using var timer = new PeriodicTimer(RefreshInterval, client.Options.TimeProvider);
             while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false))
             {
-                if (!LagGauge.Enabled) continue;
+                if (!LagGauge.Enabled)
+                    continue;
 
                 // After a failure the gauge keeps the last known end offset.
-                var led = flow.Owned.Values.Where(p => flow.HasPosition(p) && client.Metadata.View.TryGetLeader(p.Id.Name, out _));
+                var led = flow.Owned.Values.Where(p =>
+                    flow.HasPosition(p) && client.Metadata.View.TryGetLeader(p.Id.Name, out _)
+                );
                 await RefreshAsync(led, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -65,27 +82,36 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
         }
     }
 
-    private static PartitionLag LagOf(OwnedPartition partition) => new(partition.FetchState.Position, partition.EndOffset);
+    private static PartitionLag LagOf(OwnedPartition partition) =>
+        new(partition.FetchState.Position, partition.EndOffset);
 
     private IEnumerable<Measurement<long>> Measure(Func<PartitionLag, long?> measure)
     {
         foreach (var partition in flow.Owned.Values.Where(flow.HasPosition))
         {
-            if (measure(LagOf(partition)) is not { } value) continue;
+            if (measure(LagOf(partition)) is not { } value)
+                continue;
             yield return new Measurement<long>(
                 value,
                 new KeyValuePair<string, object?>("messaging.system", "kafka"),
                 new KeyValuePair<string, object?>("messaging.consumer.group.name", flow.Offsets.GroupId),
                 new KeyValuePair<string, object?>("messaging.destination.name", partition.Id.Topic),
-                new KeyValuePair<string, object?>("messaging.destination.partition.id", $"{partition.Id.Partition}"));
+                new KeyValuePair<string, object?>("messaging.destination.partition.id", $"{partition.Id.Partition}")
+            );
         }
     }
 
-    /// <summary>One lookup for each topic and leader, so that an unreachable leader does not hide the results of the others.</summary>
+    /// <summary>
+    /// One lookup for each topic and leader, so that an unreachable leader does not hide the results of the others.
+    /// </summary>
     private Task RefreshAsync(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
     {
         var byLeader = client.Metadata.View.ByLeader(partitions, static p => p.Id.Name);
-        return Task.WhenAll(byLeader.SelectMany(static led => led.GroupBy(static p => p.Id.Topic)).Select(topic => RefreshTopicAsync(topic, ct)));
+        return Task.WhenAll(
+            byLeader
+                .SelectMany(static led => led.GroupBy(static p => p.Id.Topic))
+                .Select(topic => RefreshTopicAsync(topic, ct))
+        );
     }
 
     /// <summary>Stops waiting for partitions that are revoked meanwhile, as those of a deleted topic are.</summary>
@@ -93,13 +119,18 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     {
         while (topic.Where(static p => !p.IsEnding).ToList() is { Count: > 0 } owned)
         {
-            using var linked = CancellationTokenSource.CreateLinkedTokenSource([ct, .. owned.Select(static p => p.FetchState.EndToken)]);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource([
+                ct,
+                .. owned.Select(static p => p.FetchState.EndToken),
+            ]);
             try
             {
                 List<int> numbers = [.. owned.Select(static p => p.Id.Partition)];
-                var ends = await OffsetLookup.FindAsync(client, topic.Key, Position.End, linked.Token, numbers, flow.Settings.Limits.Isolation)
+                var ends = await OffsetLookup
+                    .FindAsync(client, topic.Key, Position.End, linked.Token, numbers, flow.Settings.Limits.Isolation)
                     .ConfigureAwait(false);
-                foreach (var partition in owned) partition.EndOffset = ends[partition.Id.Partition];
+                foreach (var partition in owned)
+                    partition.EndOffset = ends[partition.Id.Partition];
                 return;
             }
             catch (OperationCanceledException) when (linked.IsCancellationRequested && !ct.IsCancellationRequested)

@@ -1,18 +1,21 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Tracks a partition's committable offset while records finish out of order. Thread-safe; allocates only to grow.</summary>
+/// <summary>
+/// Tracks a partition's committable offset while records finish out of order. Thread-safe; allocates only to grow.
+/// </summary>
 internal sealed class OffsetTracker
 {
     /// <summary>
-    /// The maximum number of records dispatched since a partition's first unfinished record. All of them are redelivered after a restart. The limit
-    /// exceeds the total lane capacity, so only a stuck record reaches it.
+    /// The maximum number of records dispatched since a partition's first unfinished record. All of them are
+    /// redelivered after a restart. The limit exceeds the total lane capacity, so only a stuck record reaches it.
     /// </summary>
     internal const int UnfinishedMax = 100_000;
 
     private readonly Lock _gate = new();
 
     /// <summary>
-    /// A sorted ring buffer of offsets, starting at the lowest unfinished one. Finished offsets are stored as their (negative) bitwise complement.
+    /// A sorted ring buffer of offsets, starting at the lowest unfinished one. Finished offsets are stored as their
+    /// (negative) bitwise complement.
     /// </summary>
     private long[] _offsets = new long[16];
     private int _first;
@@ -23,7 +26,8 @@ internal sealed class OffsetTracker
     {
         get
         {
-            lock (_gate) return _count == 0;
+            lock (_gate)
+                return _count == 0;
         }
     }
 
@@ -32,17 +36,21 @@ internal sealed class OffsetTracker
     {
         get
         {
-            lock (_gate) return _onCapacity is not null;
+            lock (_gate)
+                return _onCapacity is not null;
         }
     }
 
     /// <summary>Tracks a delivered record. Offsets must be increasing.</summary>
     internal void Begin(long offset)
     {
-        lock (_gate) Add(offset);
+        lock (_gate)
+            Add(offset);
     }
 
-    /// <summary>Like <see cref="Begin"/>, but fails if <see cref="UnfinishedMax"/> records are already tracked.</summary>
+    /// <summary>
+    /// Like <see cref="Begin"/>, but fails if <see cref="UnfinishedMax"/> records are already tracked.
+    /// </summary>
     /// <param name="offset">The record's offset.</param>
     /// <param name="onCapacity">If this call fails, invoked once when there is room again.</param>
     /// <param name="alone">True to fail if any record is unfinished.</param>
@@ -50,8 +58,10 @@ internal sealed class OffsetTracker
     {
         lock (_gate)
         {
-            if (_count < (alone ? 1 : UnfinishedMax)) Add(offset);
-            else _onCapacity = onCapacity;
+            if (_count < (alone ? 1 : UnfinishedMax))
+                Add(offset);
+            else
+                _onCapacity = onCapacity;
             return _onCapacity is null;
         }
     }
@@ -67,9 +77,11 @@ internal sealed class OffsetTracker
         lock (_gate)
         {
             var at = Find(offset);
-            if (at < 0) return false;
+            if (at < 0)
+                return false;
             _offsets[Slot(at)] = ~offset;
-            if (at > 0) return false;
+            if (at > 0)
+                return false;
             while (_count > 0 && _offsets[_first] < 0)
             {
                 next = ~_offsets[_first] + 1;
@@ -92,9 +104,12 @@ internal sealed class OffsetTracker
         {
             var middle = (low + high) / 2;
             var found = _offsets[Slot(middle)];
-            if (found == offset) return middle;
-            if ((found < 0 ? ~found : found) < offset) low = middle + 1;
-            else high = middle - 1;
+            if (found == offset)
+                return middle;
+            if ((found < 0 ? ~found : found) < offset)
+                low = middle + 1;
+            else
+                high = middle - 1;
         }
 
         return -1;
@@ -102,7 +117,8 @@ internal sealed class OffsetTracker
 
     private void Add(long offset)
     {
-        if (_count == _offsets.Length) Grow();
+        if (_count == _offsets.Length)
+            Grow();
         _offsets[Slot(_count++)] = offset;
     }
 
@@ -111,7 +127,8 @@ internal sealed class OffsetTracker
     private void Grow()
     {
         var larger = new long[_offsets.Length * 2];
-        for (var i = 0; i < _count; i++) larger[i] = _offsets[Slot(i)];
+        for (var i = 0; i < _count; i++)
+            larger[i] = _offsets[Slot(i)];
         (_offsets, _first) = (larger, 0);
     }
 }

@@ -3,7 +3,9 @@ namespace RaftLog.Client;
 /// <summary>The ordering guarantee when a consumer processes records concurrently.</summary>
 public enum Ordering
 {
-    /// <summary>Records with the same key are processed in partition order. Records without a key are unordered.</summary>
+    /// <summary>
+    /// Records with the same key are processed in partition order. Records without a key are unordered.
+    /// </summary>
     PerKey,
 
     /// <summary>Records of the same partition are processed in order.</summary>

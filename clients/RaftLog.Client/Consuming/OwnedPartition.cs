@@ -5,13 +5,19 @@ namespace RaftLog.Client.Consuming;
 /// <summary>A partition assigned to a consumer.</summary>
 internal sealed class OwnedPartition
 {
-    /// <summary>The position of a partition without a committed offset, until its leader has returned the start. It is never committed.</summary>
+    /// <summary>
+    /// The position of a partition without a committed offset, until its leader has returned the start. It is never
+    /// committed.
+    /// </summary>
     internal const long UnknownOffset = -1;
 
     private readonly FetchRotation _rotation = new();
     private volatile PartitionFetchState _fetchState;
 
-    /// <summary>Earlier <c>PartitionFetchState</c> objects that ended at an undeserializable record with records still unacknowledged, oldest first.</summary>
+    /// <summary>
+    /// Earlier <c>PartitionFetchState</c> objects that ended at an undeserializable record with records still
+    /// unacknowledged, oldest first.
+    /// </summary>
     private volatile PartitionFetchState[] _unacknowledged = [];
     private volatile bool _isPaused;
     private volatile bool _isUnassigned;
@@ -25,12 +31,18 @@ internal sealed class OwnedPartition
 
     internal GroupPartition Id { get; }
 
-    /// <summary>The topic that the offsets belong to, also where the group assigns by name. Zero if the brokers have no topic ids.</summary>
+    /// <summary>
+    /// The topic that the offsets belong to, also where the group assigns by name. Zero if the brokers have no topic
+    /// ids.
+    /// </summary>
     internal Guid TopicId { get; }
 
     internal PartitionFetchState FetchState => _fetchState;
 
-    /// <summary>True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="FetchState"/> too, but replaces it first.</summary>
+    /// <summary>
+    /// True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="FetchState"/>
+    /// too, but replaces it first.
+    /// </summary>
     internal bool IsEnding => _fetchState is { IsEnded: true } ended && ended == _fetchState;
 
     /// <summary>True if the application has paused the partition.</summary>
@@ -51,12 +63,14 @@ internal sealed class OwnedPartition
     internal bool IsRevoking { get; set; }
 
     /// <summary>
-    /// True once its start offset is known. Before that, the application could produce records that the lookup of the start would skip.
+    /// True once its start offset is known. Before that, the application could produce records that the lookup of the
+    /// start would skip.
     /// </summary>
     internal bool HasStart => _fetchState.ProcessedOffset != UnknownOffset;
 
     /// <summary>
-    /// True once <c>OnPartitionsAssigned</c> is invoked, even if it throws. Until then the partition is hidden from the application.
+    /// True once <c>OnPartitionsAssigned</c> is invoked, even if it throws. Until then the partition is hidden from the
+    /// application.
     /// </summary>
     internal bool IsVisible { get; set; }
 
@@ -66,7 +80,9 @@ internal sealed class OwnedPartition
     /// <summary>The last committed offset, or -1 if there is none.</summary>
     internal long Committed { get; set; }
 
-    /// <summary>The last known high watermark, or with read_committed the last stable offset; negative while unknown.</summary>
+    /// <summary>
+    /// The last known high watermark, or with read_committed the last stable offset; negative while unknown.
+    /// </summary>
     internal long EndOffset
     {
         get => Volatile.Read(ref _endOffset);
@@ -80,7 +96,9 @@ internal sealed class OwnedPartition
         {
             // Read the two fields in the reverse of the order in which Seek writes them.
             var processed = _fetchState.ProcessedOffset;
-            return Array.Find(_unacknowledged, static p => p.HasUnfinished) is { } earlier ? Math.Min(earlier.ProcessedOffset, processed) : processed;
+            return Array.Find(_unacknowledged, static p => p.HasUnfinished) is { } earlier
+                ? Math.Min(earlier.ProcessedOffset, processed)
+                : processed;
         }
     }
 
@@ -88,25 +106,33 @@ internal sealed class OwnedPartition
     internal void Acknowledge(long offset)
     {
         _fetchState.Finish(offset);
-        foreach (var earlier in _unacknowledged) earlier.Finish(offset);
+        foreach (var earlier in _unacknowledged)
+            earlier.Finish(offset);
     }
 
     /// <summary>
-    /// Moves to an offset that the application chose. Skipping an undeserializable record does not acknowledge the records before it.
+    /// Moves to an offset that the application chose. Skipping an undeserializable record does not acknowledge the
+    /// records before it.
     /// </summary>
     /// <param name="offset">The new position.</param>
     /// <param name="isExact">True if the application named the offset, and not a position such as the end.</param>
     internal void Seek(long offset, bool isExact)
     {
         var last = _fetchState;
-        _unacknowledged = isExact && last.UnreadableOffset + 1 == offset ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)] : [];
+        _unacknowledged =
+            isExact && last.UnreadableOffset + 1 == offset
+                ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)]
+                : [];
         ResetTo(offset);
     }
 
-    /// <summary>True if a response means this partition's topic. Depending on its version, a response has the name or the id.</summary>
+    /// <summary>
+    /// True if a response means this partition's topic. Depending on its version, a response has the name or the id.
+    /// </summary>
     internal bool IsOf(string topic, Guid topicId) => topicId == Guid.Empty ? Id.Topic == topic : TopicId == topicId;
 
-    internal PartitionCursor NewCursor(long offset) => new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
+    internal PartitionCursor NewCursor(long offset) =>
+        new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
 
     /// <summary>Continues reading at the given offset.</summary>
     internal void ResetTo(long offset)

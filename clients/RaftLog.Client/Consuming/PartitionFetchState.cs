@@ -3,8 +3,8 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// The fetch and acknowledgment state of a partition between two seeks. Each seek creates a new instance, so late acknowledgments on the old instance
-/// do not affect the new position.
+/// The fetch and acknowledgment state of a partition between two seeks. Each seek creates a new instance, so late
+/// acknowledgments on the old instance do not affect the new position.
 /// </summary>
 internal sealed class PartitionFetchState(OwnedPartition partition, long start)
 {
@@ -18,21 +18,30 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
 
     internal OwnedPartition Partition => partition;
 
-    /// <summary>The fetch position. <see cref="Rewind"/> replaces the object, so that the result of an in-flight fetch is discarded.</summary>
+    /// <summary>
+    /// The fetch position. <see cref="Rewind"/> replaces the object, so that the result of an in-flight fetch is
+    /// discarded.
+    /// </summary>
     internal PartitionCursor Cursor { get; private set; } = partition.NewCursor(start);
 
     /// <summary>
-    /// Tracks the batches that are in transactions. Only the read loop may use this property; other code gets the object from a batch.
+    /// Tracks the batches that are in transactions. Only the read loop may use this property; other code gets the
+    /// object from a batch.
     /// </summary>
     internal BatchClaims Claims => field ??= new BatchClaims(this, ProcessedOffset);
 
-    /// <summary>With explicit acks, the offset of the undeserializable record at which reading stopped; otherwise null.</summary>
+    /// <summary>
+    /// With explicit acks, the offset of the undeserializable record at which reading stopped; otherwise null.
+    /// </summary>
     internal long? UnreadableOffset { get; set; }
 
     /// <summary>True once the consumer has logged that too many of its records are unacknowledged.</summary>
     internal bool IsStallReported { get; set; }
 
-    /// <summary>True while some of its records wait for a batch to fill. The cursor is then ahead of what the application has processed.</summary>
+    /// <summary>
+    /// True while some of its records wait for a batch to fill. The cursor is then ahead of what the application has
+    /// processed.
+    /// </summary>
     internal bool IsCollected { get; set; }
 
     /// <summary>True while fetching waits for a metadata refresh.</summary>
@@ -44,8 +53,11 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     /// <summary>The lowest unacknowledged offset, which is the offset to commit.</summary>
     internal long ProcessedOffset => Volatile.Read(ref _processedOffset);
 
-    /// <summary>The offset after the delivered records, or the first unfinished offset if records finish out of order.</summary>
-    internal long Position => HasUnfinished ? ProcessedOffset : Math.Max(ProcessedOffset, Volatile.Read(ref _delivered));
+    /// <summary>
+    /// The offset after the delivered records, or the first unfinished offset if records finish out of order.
+    /// </summary>
+    internal long Position =>
+        HasUnfinished ? ProcessedOffset : Math.Max(ProcessedOffset, Volatile.Read(ref _delivered));
 
     /// <summary>True while delivered records still await <see cref="Finish"/>.</summary>
     internal bool HasUnfinished => !_tracker.IsEmpty;
@@ -53,7 +65,9 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     /// <summary>True while <see cref="TryBegin"/> would fail again, so fetching is pointless.</summary>
     internal bool IsFull => _tracker.IsFull;
 
-    /// <summary>The size of the records waiting for a handler. The partition is not fetched while this is full.</summary>
+    /// <summary>
+    /// The size of the records waiting for a handler. The partition is not fetched while this is full.
+    /// </summary>
     internal QueuedBytes Queued { get; } = new(QueuedBytesMax);
 
     /// <summary>Cancelled when no more records may be delivered, so that retries stop.</summary>
@@ -62,7 +76,8 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
         get
         {
             var ending = LazyInitializer.EnsureInitialized(ref _ending, static () => new CancellationTokenSource());
-            if (_isEnded) _ = ending.CancelAsync();
+            if (_isEnded)
+                _ = ending.CancelAsync();
             return ending.Token;
         }
     }
@@ -71,7 +86,8 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     {
         _isEnded = true;
 
-        // The Ending getter creates the token and then reads the flag. Here the order is reversed, so at least one side cancels.
+        // The Ending getter creates the token and then reads the flag. Here the order is reversed, so at least one side
+        // cancels.
         Interlocked.MemoryBarrier();
         _ = _ending?.CancelAsync(); // application callbacks must not run on this thread
     }
@@ -82,41 +98,53 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     /// <summary>Marks all records before an offset as delivered.</summary>
     internal void MarkDelivered(long next) => Volatile.Write(ref _delivered, next);
 
-    /// <summary>Acknowledges a record and all earlier records. Ignored unless this instance delivered the record.</summary>
+    /// <summary>
+    /// Acknowledges a record and all earlier records. Ignored unless this instance delivered the record.
+    /// </summary>
     internal void MarkProcessedThrough(long offset)
     {
-        if (offset >= ProcessedOffset && offset < Volatile.Read(ref _delivered)) AdvanceProcessed(offset + 1);
+        if (offset >= ProcessedOffset && offset < Volatile.Read(ref _delivered))
+            AdvanceProcessed(offset + 1);
     }
 
     /// <summary>Tracks a delivered record until <see cref="Finish"/> acknowledges it.</summary>
     internal void Begin(long offset) => _tracker.Begin(offset);
 
-    /// <summary>Like <see cref="Begin"/>, but fails if too many records were delivered since the first unfinished record.</summary>
+    /// <summary>
+    /// Like <see cref="Begin"/>, but fails if too many records were delivered since the first unfinished record.
+    /// </summary>
     /// <param name="offset">The record's offset.</param>
     /// <param name="onCapacity">Called when there is room again.</param>
     /// <param name="alone">True to fail if any record is unfinished.</param>
-    internal bool TryBegin(long offset, Action onCapacity, bool alone = false) => _tracker.TryBegin(offset, onCapacity, alone);
+    internal bool TryBegin(long offset, Action onCapacity, bool alone = false) =>
+        _tracker.TryBegin(offset, onCapacity, alone);
 
     /// <summary>Acknowledges a delivered record, possibly out of order.</summary>
     internal void Finish(long offset)
     {
-        if (_tracker.Finish(offset, out var next)) AdvanceProcessed(next);
+        if (_tracker.Finish(offset, out var next))
+            AdvanceProcessed(next);
     }
 
     /// <summary>Refetches starting at an offset.</summary>
     internal void Rewind(long offset)
     {
         Cursor = partition.NewCursor(offset);
-        if (offset < _delivered) MarkDelivered(offset);
+        if (offset < _delivered)
+            MarkDelivered(offset);
     }
 
-    /// <summary>Like <see cref="MarkProcessed"/>, but never lowers the offset, because concurrent callers may arrive out of order.</summary>
+    /// <summary>
+    /// Like <see cref="MarkProcessed"/>, but never lowers the offset, because concurrent callers may arrive out of
+    /// order.
+    /// </summary>
     private void AdvanceProcessed(long next)
     {
-        for (var processed = ProcessedOffset; processed < next;)
+        for (var processed = ProcessedOffset; processed < next; )
         {
             var seen = Interlocked.CompareExchange(ref _processedOffset, next, processed);
-            if (seen == processed) return;
+            if (seen == processed)
+                return;
             processed = seen;
         }
     }

@@ -13,7 +13,10 @@ public sealed class PartitionsChange
     /// <param name="commit">Called by <see cref="CommitAsync"/>; null to do nothing.</param>
     /// <param name="seek">Called by <see cref="SeekAsync"/>; null to do nothing.</param>
     public PartitionsChange(
-        IEnumerable<TopicPartition> partitions, Func<CancellationToken, Task>? commit = null, Func<string, Position, CancellationToken, Task>? seek = null)
+        IEnumerable<TopicPartition> partitions,
+        Func<CancellationToken, Task>? commit = null,
+        Func<string, Position, CancellationToken, Task>? seek = null
+    )
     {
         ArgumentNullException.ThrowIfNull(partitions);
         (Partitions, _commit, _seek) = ([.. partitions], commit, seek);
@@ -23,15 +26,15 @@ public sealed class PartitionsChange
         : this(
             partitions.Select(static p => p.Id.Name),
             ct => flow.CommitAsync(partitions, ct),
-            (topic, position, ct) => flow.SeekAsync(partitions, topic, only: null, position, ct))
-    {
-    }
+            (topic, position, ct) => flow.SeekAsync(partitions, topic, only: null, position, ct)
+        ) { }
 
     /// <summary>The partitions.</summary>
     public IReadOnlyList<TopicPartition> Partitions { get; }
 
     /// <summary>
-    /// Commits the acknowledged offsets of these partitions. This also happens automatically later, except with <see cref="AckMode.Manual"/>.
+    /// Commits the acknowledged offsets of these partitions. This also happens automatically later, except with
+    /// <see cref="AckMode.Manual"/>.
     /// </summary>
     /// <exception cref="RaftLogException">The coordinator rejected the commit or is unreachable.</exception>
     public Task CommitAsync(CancellationToken ct = default) => _commit?.Invoke(ct) ?? Task.CompletedTask;
@@ -41,5 +44,6 @@ public sealed class PartitionsChange
     /// <param name="position">The new position. Partitions that it does not name are unchanged.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="RaftLogException">A partition has no leader.</exception>
-    public Task SeekAsync(string topic, Position position, CancellationToken ct = default) => _seek?.Invoke(topic, position, ct) ?? Task.CompletedTask;
+    public Task SeekAsync(string topic, Position position, CancellationToken ct = default) =>
+        _seek?.Invoke(topic, position, ct) ?? Task.CompletedTask;
 }

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Measures the time since the application last requested a record (<c>max.poll.interval.ms</c>), because a stalled consumer blocks its partitions.
-/// Sets only a flag per record, so the resolution is the interval between checks.
+/// Measures the time since the application last requested a record (<c>max.poll.interval.ms</c>), because a stalled
+/// consumer blocks its partitions. Sets only a flag per record, so the resolution is the interval between checks.
 /// </summary>
 internal sealed class PollTimer(TimeProvider time)
 {
@@ -10,7 +10,10 @@ internal sealed class PollTimer(TimeProvider time)
     private volatile bool _isWaiting;
     private volatile bool _hasProgress;
 
-    /// <summary>Returns how long a handler has blocked its lane, which progress in other lanes would hide. Null unless handlers run.</summary>
+    /// <summary>
+    /// Returns how long a handler has blocked its lane, which progress in other lanes would hide. Null unless handlers
+    /// run.
+    /// </summary>
     internal Func<TimeSpan>? BlockedTime { get; set; }
 
     internal TimeProvider Time => time;
@@ -25,13 +28,15 @@ internal sealed class PollTimer(TimeProvider time)
     /// <summary>Records that the application requested a record or that a handler finished. Thread-safe.</summary>
     internal void RecordProgress()
     {
-        if (!_hasProgress) _hasProgress = true;
+        if (!_hasProgress)
+            _hasProgress = true;
     }
 
     /// <summary>Returns the time since a check last observed progress. Not thread-safe.</summary>
     internal TimeSpan MeasureIdleTime()
     {
-        if (_hasProgress || _isWaiting) (_hasProgress, _since) = (false, time.GetTimestamp());
+        if (_hasProgress || _isWaiting)
+            (_hasProgress, _since) = (false, time.GetTimestamp());
         var (idleTime, blocked) = (time.GetElapsedTime(_since), BlockedTime?.Invoke() ?? TimeSpan.Zero);
         return idleTime > blocked ? idleTime : blocked;
     }

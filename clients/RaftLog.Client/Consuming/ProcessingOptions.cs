@@ -12,7 +12,8 @@ public sealed record ProcessingOptions
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
     {
-        if (!Enum.IsDefined(Ordering)) throw new ArgumentOutOfRangeException(nameof(Ordering), Ordering, "Unknown Ordering.");
+        if (!Enum.IsDefined(Ordering))
+            throw new ArgumentOutOfRangeException(nameof(Ordering), Ordering, "Unknown Ordering.");
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxConcurrency, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxConcurrency, 10_000);
     }

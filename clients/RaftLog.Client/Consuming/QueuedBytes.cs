@@ -1,6 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>The memory of records that wait in lanes, for one partition or for all. Counted per batch. Thread-safe.</summary>
+/// <summary>
+/// The memory of records that wait in lanes, for one partition or for all. Counted per batch. Thread-safe.
+/// </summary>
 internal sealed class QueuedBytes(long limit)
 {
     private long _bytes;

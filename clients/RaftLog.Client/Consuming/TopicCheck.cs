@@ -1,6 +1,9 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Detects subscribed topics that do not exist, so that a consumer does not silently wait for a misspelled topic. Not thread-safe.</summary>
+/// <summary>
+/// Detects subscribed topics that do not exist, so that a consumer does not silently wait for a misspelled topic. Not
+/// thread-safe.
+/// </summary>
 /// <param name="topics">The subscribed topics.</param>
 /// <param name="lagMax">The time allowed for a new topic to propagate to all brokers.</param>
 /// <param name="time">The clock.</param>
@@ -22,8 +25,10 @@ internal sealed class TopicCheck(IEnumerable<string> topics, TimeSpan lagMax, Ti
         foreach (var topic in response.Topics)
         {
             var isMissing = topic.ErrorCode is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException;
-            if (isMissing && !isLate) continue;
-            if (_unseen.Remove(topic.Name!) && isMissing) missing.Add(topic.Name!); // asked by name
+            if (isMissing && !isLate)
+                continue;
+            if (_unseen.Remove(topic.Name!) && isMissing)
+                missing.Add(topic.Name!); // asked by name
         }
 
         return missing;

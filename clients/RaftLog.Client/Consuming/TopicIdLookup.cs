@@ -4,34 +4,71 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Finds the topic ids that a group's offsets belong to. Offsets are fetched by name, so a coordinator that has not yet seen a topic's recreation returns
-/// those of the deleted topic, and the consumer would skip the first records of the new one.
+/// Finds the topic ids that a group's offsets belong to. Offsets are fetched by name, so a coordinator that has not yet
+/// seen a topic's recreation returns those of the deleted topic, and the consumer would skip the first records of the
+/// new one.
 /// </summary>
 internal static class TopicIdLookup
 {
-    /// <summary>Loads the metadata of the partitions' topics, and waits until the coordinator has the same ids. Call it before fetching offsets.</summary>
-    /// <exception cref="RaftLogException">A topic does not exist, or the ids still differ at the end of the call timeout.</exception>
+    /// <summary>
+    /// Loads the metadata of the partitions' topics, and waits until the coordinator has the same ids. Call it before
+    /// fetching offsets.
+    /// </summary>
+    /// <exception cref="RaftLogException">
+    /// A topic does not exist, or the ids still differ at the end of the call timeout.
+    /// </exception>
     internal static async Task<Dictionary<string, Guid>> FindAsync(
-        RaftLogClient client, Coordinator coordinator, IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
+        RaftLogClient client,
+        Coordinator coordinator,
+        IReadOnlyCollection<GroupPartition> partitions,
+        CancellationToken ct
+    )
     {
-        var deadline = new RetryDeadline("Looking up topic ids at the group coordinator", client.Options.CallTimeout, client.Options);
+        var deadline = new RetryDeadline(
+            "Looking up topic ids at the group coordinator",
+            client.Options.CallTimeout,
+            client.Options
+        );
         while (true)
         {
             var ids = new Dictionary<string, Guid>();
             foreach (var topic in partitions.Select(static p => p.Topic).Distinct())
-                ids[topic] = (await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Id;
+                ids[topic] = (
+                    await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
+                ).Id;
 
             // A coordinator that assigns by id knows that id.
-            string[] unconfirmed = [.. partitions.Where(p => p.TopicId == Guid.Empty && ids[p.Topic] != Guid.Empty).Select(static p => p.Topic).Distinct()];
-            if (unconfirmed.Length == 0) return ids;
+            string[] unconfirmed =
+            [
+                .. partitions
+                    .Where(p => p.TopicId == Guid.Empty && ids[p.Topic] != Guid.Empty)
+                    .Select(static p => p.Topic)
+                    .Distinct(),
+            ];
+            if (unconfirmed.Length == 0)
+                return ids;
             Problem problem;
             try
             {
                 var request = ClusterMetadata.RequestFor(unconfirmed, mayCreate: false);
-                using var response = await coordinator.RequestAsync<MetadataRequest, MetadataResponse>(client.Calls, request, client.Options.RequestTimeout, ct, deadline).ConfigureAwait(false);
-                var other = response.Body.Topics.Find(topic => IsAnother(topic, ids.GetValueOrDefault(topic.Name ?? "")));
-                if (other is null) return ids;
-                problem = new Problem(ErrorCode.UnknownTopicId, Detail: $"The coordinator and another broker disagree on the id of topic {other.Name}.");
+                using var response = await coordinator
+                    .RequestAsync<MetadataRequest, MetadataResponse>(
+                        client.Calls,
+                        request,
+                        client.Options.RequestTimeout,
+                        ct,
+                        deadline
+                    )
+                    .ConfigureAwait(false);
+                var other = response.Body.Topics.Find(topic =>
+                    IsAnother(topic, ids.GetValueOrDefault(topic.Name ?? ""))
+                );
+                if (other is null)
+                    return ids;
+                problem = new Problem(
+                    ErrorCode.UnknownTopicId,
+                    Detail: $"The coordinator and another broker disagree on the id of topic {other.Name}."
+                );
                 _ = client.Metadata.RefreshAsync();
             }
             catch (CallFailedException e)
@@ -39,10 +76,12 @@ internal static class TopicIdLookup
                 problem = e.Problem;
             }
 
-            if (!problem.IsRetriable) throw deadline.Failure(problem);
+            if (!problem.IsRetriable)
+                throw deadline.Failure(problem);
             await deadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
-    private static bool IsAnother(MetadataResponse.Topic topic, Guid id) => topic.TopicId == Guid.Empty ? topic.ErrorCode.IsRetriable() : topic.TopicId != id;
+    private static bool IsAnother(MetadataResponse.Topic topic, Guid id) =>
+        topic.TopicId == Guid.Empty ? topic.ErrorCode.IsRetriable() : topic.TopicId != id;
 }

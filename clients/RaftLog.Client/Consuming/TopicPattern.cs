@@ -2,7 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>A subscription by regular expression. The client matches it in both group protocols, so it does not depend on the broker's dialect.</summary>
+/// <summary>
+/// A subscription by regular expression. The client matches it in both group protocols, so it does not depend on the
+/// broker's dialect.
+/// </summary>
 internal sealed class TopicPattern
 {
     /// <summary>Matching takes linear time, whatever the pattern and the name.</summary>
@@ -17,12 +20,18 @@ internal sealed class TopicPattern
         try
         {
             // Parsed alone first, because the group around it would balance "a)|(b".
-            _regex = new Regex($@"\A(?:{new Regex(pattern, Syntax, Regex.InfiniteMatchTimeout)})\z", Syntax, Regex.InfiniteMatchTimeout);
+            _regex = new Regex(
+                $@"\A(?:{new Regex(pattern, Syntax, Regex.InfiniteMatchTimeout)})\z",
+                Syntax,
+                Regex.InfiniteMatchTimeout
+            );
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
             throw new ArgumentException(
-                $"TopicPattern '{pattern}' is invalid: {e.Message} Use a regular expression without lookarounds and backreferences, such as 'orders-.*'.", e);
+                $"TopicPattern '{pattern}' is invalid: {e.Message} Use a regular expression without lookarounds and backreferences, such as 'orders-.*'.",
+                e
+            );
         }
     }
 
@@ -32,8 +41,12 @@ internal sealed class TopicPattern
 
     /// <summary>The sorted names of the matching topics that are not internal.</summary>
     internal string[] Match(MetadataResponse all) =>
-    [
-        .. all.Topics.Where(static t => !t.IsInternal && t.ErrorCode != ErrorCode.UnknownTopicOrPartition)
-            .Select(static t => t.Name).OfType<string>().Where(name => _regex.IsMatch(name)).Order(StringComparer.Ordinal),
-    ];
+        [
+            .. all
+                .Topics.Where(static t => !t.IsInternal && t.ErrorCode != ErrorCode.UnknownTopicOrPartition)
+                .Select(static t => t.Name)
+                .OfType<string>()
+                .Where(name => _regex.IsMatch(name))
+                .Order(StringComparer.Ordinal),
+        ];
 }

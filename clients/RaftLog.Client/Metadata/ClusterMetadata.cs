@@ -3,10 +3,15 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Metadata;
 
-/// <summary>The client's metadata cache. Reads are lock-free. Refreshed periodically and after leader errors. Thread-safe.</summary>
+/// <summary>
+/// The client's metadata cache. Reads are lock-free. Refreshed periodically and after leader errors. Thread-safe.
+/// </summary>
 internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes probes)
 {
-    /// <summary>The grace period before a topic reported as unknown counts as missing. Exceeds the expected metadata lag of a broker.</summary>
+    /// <summary>
+    /// The grace period before a topic reported as unknown counts as missing. Exceeds the expected metadata lag of a
+    /// broker.
+    /// </summary>
     private static readonly TimeSpan MissingMax = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -29,11 +34,26 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     /// <param name="mayCreate">True to allow the broker to auto-create the topic.</param>
     /// <param name="ct">Cancels the wait, but not the lookup.</param>
     /// <param name="limit">An optional time limit below the call timeout.</param>
-    /// <exception cref="RaftLogException">The topic stayed unknown until the timeout, or for a few seconds if auto-creation was allowed.</exception>
-    internal ValueTask<TopicView> GetTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null) =>
+    /// <exception cref="RaftLogException">
+    /// The topic stayed unknown until the timeout, or for a few seconds if auto-creation was allowed.
+    /// </exception>
+    internal ValueTask<TopicView> GetTopicAsync(
+        string name,
+        bool mayCreate,
+        CancellationToken ct,
+        TimeSpan? limit = null
+    ) =>
         TryGetTopic(name, out var known)
             ? ValueTask.FromResult(known)
-            : FindAsync(new Lookup(name, mayCreate, WaitsForCreation: !mayCreate, options.WithinCall(limit ?? options.CallTimeout)), ct);
+            : FindAsync(
+                new Lookup(
+                    name,
+                    mayCreate,
+                    WaitsForCreation: !mayCreate,
+                    options.WithinCall(limit ?? options.CallTimeout)
+                ),
+                ct
+            );
 
     /// <summary>Starts a lookup, or joins an identical lookup in progress.</summary>
     private ValueTask<TopicView> FindAsync(Lookup key, CancellationToken ct)
@@ -44,18 +64,21 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
             if (!_lookups.TryGetValue(key, out var lookup) || lookup.IsCompleted)
             {
                 lookup = LookUpAsync(key);
-                if (!lookup.IsCompleted) _lookups[key] = lookup;
+                if (!lookup.IsCompleted)
+                    _lookups[key] = lookup;
                 _ = lookup.ContinueWith(
                     ended =>
                     {
                         lock (_gate)
                         {
-                            if (_lookups.GetValueOrDefault(key) == ended) _lookups.Remove(key);
+                            if (_lookups.GetValueOrDefault(key) == ended)
+                                _lookups.Remove(key);
                         }
                     },
                     CancellationToken.None,
                     TaskContinuationOptions.None,
-                    TaskScheduler.Default);
+                    TaskScheduler.Default
+                );
             }
 
             return JoinAsync(lookup, ct);
@@ -63,13 +86,26 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     }
 
     /// <summary>
-    /// Like <see cref="GetTopicAsync"/>, but queries a broker even if the topic is cached. Another client may have expanded or recreated it.
+    /// Like <see cref="GetTopicAsync"/>, but queries a broker even if the topic is cached. Another client may have
+    /// expanded or recreated it.
     /// </summary>
     /// <inheritdoc cref="GetTopicAsync"/>
-    /// <exception cref="RaftLogException">The topic stayed unknown for a few seconds, or no broker responded within the call timeout.</exception>
-    internal async ValueTask<TopicView> GetCurrentTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null)
+    /// <exception cref="RaftLogException">
+    /// The topic stayed unknown for a few seconds, or no broker responded within the call timeout.
+    /// </exception>
+    internal async ValueTask<TopicView> GetCurrentTopicAsync(
+        string name,
+        bool mayCreate,
+        CancellationToken ct,
+        TimeSpan? limit = null
+    )
     {
-        var lookup = new Lookup(name, mayCreate, WaitsForCreation: false, options.WithinCall(limit ?? options.CallTimeout));
+        var lookup = new Lookup(
+            name,
+            mayCreate,
+            WaitsForCreation: false,
+            options.WithinCall(limit ?? options.CallTimeout)
+        );
         var retryDeadline = new RetryDeadline($"Looking up topic {name}", lookup.Limit, options);
         while (TryGetTopic(name, out _))
         {
@@ -84,26 +120,47 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
             }
         }
 
-        return TryGetTopic(name, out var topic) && topic.MissingSince is null ? topic : await FindAsync(lookup, ct).ConfigureAwait(false);
+        return TryGetTopic(name, out var topic) && topic.MissingSince is null
+            ? topic
+            : await FindAsync(lookup, ct).ConfigureAwait(false);
     }
 
-    /// <summary>Queries the brokers in turn for a partition that the cached topic lacks, because some brokers' metadata may lag.</summary>
+    /// <summary>
+    /// Queries the brokers in turn for a partition that the cached topic lacks, because some brokers' metadata may lag.
+    /// </summary>
     /// <returns>The topic, which still lacks the partition if no broker knows it.</returns>
-    internal async ValueTask<TopicView> FindPartitionAsync(string name, int partition, TimeSpan limit, CancellationToken ct)
+    internal async ValueTask<TopicView> FindPartitionAsync(
+        string name,
+        int partition,
+        TimeSpan limit,
+        CancellationToken ct
+    )
     {
         var topic = await GetCurrentTopicAsync(name, mayCreate: true, ct, limit).ConfigureAwait(false);
-        if (partition < topic.Partitions.Length) return topic;
-        await probes.RequestUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor([name], mayCreate: false), response =>
-        {
-            Apply(response);
-            topic = _view.Topics.GetValueOrDefault(name) ?? topic;
-            return partition < topic.Partitions.Length;
-        }).WaitAsync(ct).ConfigureAwait(false);
+        if (partition < topic.Partitions.Length)
+            return topic;
+        await probes
+            .RequestUntilAsync<MetadataRequest, MetadataResponse>(
+                _view,
+                () => RequestFor([name], mayCreate: false),
+                response =>
+                {
+                    Apply(response);
+                    topic = _view.Topics.GetValueOrDefault(name) ?? topic;
+                    return partition < topic.Partitions.Length;
+                }
+            )
+            .WaitAsync(ct)
+            .ConfigureAwait(false);
         return topic;
     }
 
-    /// <summary>Creates the error for an unknown topic. The protocol's default message misleadingly suggests a request to the wrong broker.</summary>
-    internal static Problem NoSuchTopic(string name) => new(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {name} does not exist.");
+    /// <summary>
+    /// Creates the error for an unknown topic. The protocol's default message misleadingly suggests a request to the
+    /// wrong broker.
+    /// </summary>
+    internal static Problem NoSuchTopic(string name) =>
+        new(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {name} does not exist.");
 
     /// <summary>Resumes each waiter on the thread pool, because one waiter may block on another.</summary>
     private static async ValueTask<TopicView> JoinAsync(Task<TopicView> lookup, CancellationToken ct) =>
@@ -114,7 +171,8 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     {
         lock (_gate)
         {
-            if (_refresh.IsCompleted) _refresh = RequestAllTopicsAsync();
+            if (_refresh.IsCompleted)
+                _refresh = RequestAllTopicsAsync();
             return _refresh;
         }
     }
@@ -122,18 +180,37 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     /// <summary>Requests metadata from any broker and updates the cache.</summary>
     /// <exception cref="CallFailedException">No broker responds.</exception>
     internal async Task<MetadataResponse> RequestAsync(
-        IEnumerable<string> topics, bool mayCreate, CancellationToken ct, RetryDeadline? retryDeadline = null, TimeSpan lastTimeout = default)
+        IEnumerable<string> topics,
+        bool mayCreate,
+        CancellationToken ct,
+        RetryDeadline? retryDeadline = null,
+        TimeSpan lastTimeout = default
+    )
     {
-        using var response = await probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(
-            _view, RequestFor(topics, mayCreate), ct, retryDeadline, lastTimeout).ConfigureAwait(false);
+        using var response = await probes
+            .RequestAnyAsync<MetadataRequest, MetadataResponse>(
+                _view,
+                RequestFor(topics, mayCreate),
+                ct,
+                retryDeadline,
+                lastTimeout
+            )
+            .ConfigureAwait(false);
         Apply(response.Body);
         return response.Body;
     }
 
     /// <summary>Requests one topic's metadata from any broker.</summary>
-    /// <returns>The topic, or null if the broker's metadata for it is missing or incomplete, and the error code.</returns>
+    /// <returns>
+    /// The topic, or null if the broker's metadata for it is missing or incomplete, and the error code.
+    /// </returns>
     /// <exception cref="CallFailedException">No broker responds.</exception>
-    internal async Task<(TopicView? Topic, ErrorCode Code)> RequestTopicAsync(string name, bool mayCreate, CancellationToken ct, RetryDeadline? retryDeadline = null)
+    internal async Task<(TopicView? Topic, ErrorCode Code)> RequestTopicAsync(
+        string name,
+        bool mayCreate,
+        CancellationToken ct,
+        RetryDeadline? retryDeadline = null
+    )
     {
         var response = await RequestAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
         var code = response.Topics.Find(t => t.Name == name)?.ErrorCode ?? ErrorCode.UnknownTopicOrPartition;
@@ -141,11 +218,16 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     }
 
     internal static MetadataRequest RequestFor(IEnumerable<string> topics, bool mayCreate) =>
-        new() { AllowAutoTopicCreation = mayCreate, Topics = [.. topics.Select(static t => new MetadataRequest.Topic { Name = t })] };
+        new()
+        {
+            AllowAutoTopicCreation = mayCreate,
+            Topics = [.. topics.Select(static t => new MetadataRequest.Topic { Name = t })],
+        };
 
     private void Apply(MetadataResponse response)
     {
-        lock (_gate) _view = _view.With(response, options.TimeProvider.GetTimestamp());
+        lock (_gate)
+            _view = _view.With(response, options.TimeProvider.GetTimestamp());
     }
 
     private async Task<TopicView> LookUpAsync(Lookup lookup)
@@ -159,16 +241,23 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
             Problem problem;
             try
             {
-                var (found, code) = await RequestTopicAsync(name, mayCreate, CancellationToken.None, retryDeadline).ConfigureAwait(false);
-                if (found is not null) return found;
-                problem = code is ErrorCode.None or ErrorCode.UnknownTopicOrPartition ? NoSuchTopic(name) : new Problem(code);
-                if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
+                var (found, code) = await RequestTopicAsync(name, mayCreate, CancellationToken.None, retryDeadline)
+                    .ConfigureAwait(false);
+                if (found is not null)
+                    return found;
+                problem = code is ErrorCode.None or ErrorCode.UnknownTopicOrPartition
+                    ? NoSuchTopic(name)
+                    : new Problem(code);
+                if (!problem.IsRetriable)
+                    throw retryDeadline.Failure(problem);
 
-                // One response proves nothing: the broker's metadata may lag behind a creation. Each attempt picks a broker at random.
+                // One response proves nothing: the broker's metadata may lag behind a creation. Each attempt picks a
+                // broker at random.
                 if (!waitsForCreation && problem.Code == ErrorCode.UnknownTopicOrPartition)
                 {
                     propagationDeadline ??= new RetryDeadline(operation, MissingMax, options);
-                    if (!propagationDeadline.HasTime) throw retryDeadline.Failure(problem);
+                    if (!propagationDeadline.HasTime)
+                        throw retryDeadline.Failure(problem);
                 }
             }
             catch (CallFailedException e)
@@ -189,13 +278,26 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         string[] topics = [.. _view.Topics.Keys];
         try
         {
-            // If no broker responds, a caller that needs a newer view finds the old one still wrong, and asks again after a pause.
-            await probes.RequestUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor(topics, mayCreate: false), response =>
-            {
-                Apply(response);
-                topics = [.. response.Topics.Where(static t => t.ErrorCode == ErrorCode.UnknownTopicOrPartition).Select(static t => t.Name!)]; // asked by name
-                return topics.Length == 0;
-            }).ConfigureAwait(false);
+            // If no broker responds, a caller that needs a newer view finds the old one still wrong, and asks again
+            // after a pause.
+            await probes
+                .RequestUntilAsync<MetadataRequest, MetadataResponse>(
+                    _view,
+                    () => RequestFor(topics, mayCreate: false),
+                    response =>
+                    {
+                        Apply(response);
+                        // asked by name
+                        topics =
+                        [
+                            .. response
+                                .Topics.Where(static t => t.ErrorCode == ErrorCode.UnknownTopicOrPartition)
+                                .Select(static t => t.Name!),
+                        ];
+                        return topics.Length == 0;
+                    }
+                )
+                .ConfigureAwait(false);
         }
         catch (Exception e) when (e is ObjectDisposedException or OperationCanceledException)
         {
@@ -203,13 +305,20 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         }
     }
 
-    /// <summary>Evicts topics that have been missing for MetadataAgeMax. Until then, refreshes can still detect a recreated topic.</summary>
+    /// <summary>
+    /// Evicts topics that have been missing for MetadataAgeMax. Until then, refreshes can still detect a recreated
+    /// topic.
+    /// </summary>
     private void EvictMissing()
     {
         lock (_gate)
         {
-            var missing = _view.Topics.Values.Where(t => IsMissingFor(t, options.MetadataAgeMax)).Select(static t => t.Name).ToList();
-            if (missing.Count > 0) _view = _view with { Topics = _view.Topics.RemoveRange(missing) };
+            var missing = _view
+                .Topics.Values.Where(t => IsMissingFor(t, options.MetadataAgeMax))
+                .Select(static t => t.Name)
+                .ToList();
+            if (missing.Count > 0)
+                _view = _view with { Topics = _view.Topics.RemoveRange(missing) };
         }
     }
 
@@ -218,13 +327,16 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
 
     private void RefreshIfStale()
     {
-        if (options.TimeProvider.GetElapsedTime(Volatile.Read(ref _refreshedAt)) > options.MetadataAgeMax) _ = RefreshAsync();
+        if (options.TimeProvider.GetElapsedTime(Volatile.Read(ref _refreshedAt)) > options.MetadataAgeMax)
+            _ = RefreshAsync();
     }
 
     /// <summary>The search for a topic.</summary>
     /// <param name="Name">The topic.</param>
     /// <param name="MayCreate">True to let a broker create the topic.</param>
-    /// <param name="WaitsForCreation">True to wait for a missing topic until the limit, and not only for <see cref="MissingMax"/>.</param>
+    /// <param name="WaitsForCreation">
+    /// True to wait for a missing topic until the limit, and not only for <see cref="MissingMax"/>.
+    /// </param>
     /// <param name="Limit">How long the search may take.</param>
     private readonly record struct Lookup(string Name, bool MayCreate, bool WaitsForCreation, TimeSpan Limit);
 }

@@ -8,7 +8,10 @@ namespace RaftLog.Client.Metadata;
 /// <param name="Brokers">The brokers by node id.</param>
 /// <param name="Topics">The topics requested so far, by name.</param>
 internal sealed record ClusterView(
-    string? ClusterId, ImmutableDictionary<int, BrokerAddress> Brokers, ImmutableDictionary<string, TopicView> Topics)
+    string? ClusterId,
+    ImmutableDictionary<int, BrokerAddress> Brokers,
+    ImmutableDictionary<string, TopicView> Topics
+)
 {
     internal static ClusterView Empty { get; } =
         new(null, ImmutableDictionary<int, BrokerAddress>.Empty, ImmutableDictionary<string, TopicView>.Empty);
@@ -22,14 +25,20 @@ internal sealed record ClusterView(
         foreach (var topic in response.Topics)
         {
             var known = topics.GetValueOrDefault(topic.Name!); // asked by name
-            if (topic.ErrorCode == ErrorCode.None && TopicView.Of(topic) is { } view) topics[view.Name] = view.NotOlderThan(known);
-            else if (topic.ErrorCode == ErrorCode.UnknownTopicOrPartition && known is { MissingSince: null }) topics[known.Name] = known.Missing(now);
+            if (topic.ErrorCode == ErrorCode.None && TopicView.Of(topic) is { } view)
+                topics[view.Name] = view.NotOlderThan(known);
+            else if (topic.ErrorCode == ErrorCode.UnknownTopicOrPartition && known is { MissingSince: null })
+                topics[known.Name] = known.Missing(now);
         }
 
         // A broker that has just started returns an empty broker list.
-        var brokers = response.Brokers.Count == 0
-            ? Brokers
-            : response.Brokers.ToImmutableDictionary(static b => b.NodeId, static b => new BrokerAddress(b.Host, b.Port));
+        var brokers =
+            response.Brokers.Count == 0
+                ? Brokers
+                : response.Brokers.ToImmutableDictionary(
+                    static b => b.NodeId,
+                    static b => new BrokerAddress(b.Host, b.Port)
+                );
         return new ClusterView(response.ClusterId ?? ClusterId, brokers, topics.ToImmutable());
     }
 
@@ -42,11 +51,16 @@ internal sealed record ClusterView(
             && Brokers.TryGetValue(topic.Partitions[partition.Partition].Leader, out leader);
     }
 
-    /// <summary>True if the name now belongs to another topic than the one with this id. Always false for brokers without topic ids.</summary>
-    internal bool IsRecreated(string topic, Guid id) => id != Guid.Empty && Topics.TryGetValue(topic, out var known) && known.Id != Guid.Empty && known.Id != id;
+    /// <summary>
+    /// True if the name now belongs to another topic than the one with this id. Always false for brokers without topic
+    /// ids.
+    /// </summary>
+    internal bool IsRecreated(string topic, Guid id) =>
+        id != Guid.Empty && Topics.TryGetValue(topic, out var known) && known.Id != Guid.Empty && known.Id != id;
 
     /// <summary>True if the brokers did not know a topic when they were last asked for it.</summary>
-    internal bool IsMissing(string topic) => !Topics.TryGetValue(topic, out var known) || known.MissingSince is not null;
+    internal bool IsMissing(string topic) =>
+        !Topics.TryGetValue(topic, out var known) || known.MissingSince is not null;
 
     /// <summary>Groups items by partition leader. Items without a leader have the key null.</summary>
     internal ILookup<BrokerAddress?, T> ByLeader<T>(IEnumerable<T> items, Func<T, TopicPartition> partitionOf) =>

@@ -2,7 +2,10 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Metadata;
 
-/// <summary>Sends requests to partition leaders. A request fails early if the broker is unresponsive and another broker has become leader.</summary>
+/// <summary>
+/// Sends requests to partition leaders. A request fails early if the broker is unresponsive and another broker has
+/// become leader.
+/// </summary>
 internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata metadata, ConnectionSet connections)
 {
     /// <summary>Sends a request to a leader, without retries.</summary>
@@ -21,29 +24,47 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
         TimeSpan waitMax,
         CancellationToken ct,
         RetryDeadline? retryDeadline = null,
-        short versionMax = short.MaxValue)
+        short versionMax = short.MaxValue
+    )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         var leaderDetector = new LeaderChangeDetector(metadata, leader, partitions, waitMax);
         var connection = await ConnectAsync(leader, leaderDetector, retryDeadline, ct).ConfigureAwait(false);
         var timeout = options.RequestTimeout + waitMax;
-        return await connection.CallAsync<TRequest, TResponse>(request, retryDeadline?.Limit(timeout) ?? timeout, ct, leaderDetector, versionMax).ConfigureAwait(false);
+        return await connection
+            .CallAsync<TRequest, TResponse>(
+                request,
+                retryDeadline?.Limit(timeout) ?? timeout,
+                ct,
+                leaderDetector,
+                versionMax
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Queries the leaders of a topic's partitions, retrying until each partition has a result.</summary>
     /// <param name="operation">See <see cref="RetryDeadline"/>.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="partitions">The partition numbers.</param>
-    /// <param name="send">Queries one leader, adds its results to the dictionary, and returns the error of a failed partition, if any.</param>
+    /// <param name="send">
+    /// Queries one leader, adds its results to the dictionary, and returns the error of a failed partition, if any.
+    /// </param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="RaftLogException">A partition timed out, or failed with a non-retriable error.</exception>
     internal async Task<Dictionary<int, TResult>> RequestEachAsync<TResult>(
         string operation,
         string topic,
         IReadOnlyCollection<int> partitions,
-        Func<BrokerAddress, IReadOnlyCollection<TopicPartition>, Dictionary<int, TResult>, RetryDeadline, Task<Problem?>> send,
-        CancellationToken ct)
+        Func<
+            BrokerAddress,
+            IReadOnlyCollection<TopicPartition>,
+            Dictionary<int, TResult>,
+            RetryDeadline,
+            Task<Problem?>
+        > send,
+        CancellationToken ct
+    )
     {
         var results = new Dictionary<int, TResult>();
         var retryDeadline = new RetryDeadline(operation, options.CallTimeout, options);
@@ -53,41 +74,60 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
             var missing = partitions.Where(p => !results.ContainsKey(p)).Select(p => new TopicPartition(topic, p));
             foreach (var group in metadata.View.ByLeader(missing, static p => p))
             {
-                if (group.Key is not { } leader) continue;
+                if (group.Key is not { } leader)
+                    continue;
                 try
                 {
-                    problem = Problem.OfPartitions(problem, await send(leader, [.. group], results, retryDeadline).ConfigureAwait(false));
+                    problem = Problem.OfPartitions(
+                        problem,
+                        await send(leader, [.. group], results, retryDeadline).ConfigureAwait(false)
+                    );
                 }
                 catch (CallFailedException e)
                 {
                     problem = Problem.OfPartitions(problem, e.Problem);
-                    if (!retryDeadline.HasTime) break;
+                    if (!retryDeadline.HasTime)
+                        break;
                 }
             }
 
-            if (results.Count == partitions.Count) return results;
+            if (results.Count == partitions.Count)
+                return results;
             problem ??= new Problem(ErrorCode.LeaderNotAvailable);
-            if (!problem.MayBeTransient) throw retryDeadline.Failure(problem);
+            if (!problem.MayBeTransient)
+                throw retryDeadline.Failure(problem);
             await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
-            await metadata.RefreshAsync().WaitAsync(retryDeadline.Limit(options.RequestTimeout), options.TimeProvider, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await metadata
+                .RefreshAsync()
+                .WaitAsync(retryDeadline.Limit(options.RequestTimeout), options.TimeProvider, ct)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
         }
     }
 
-    private async Task<BrokerConnection> ConnectAsync(BrokerAddress leader, LeaderChangeDetector leaderDetector, RetryDeadline? retryDeadline, CancellationToken ct)
+    private async Task<BrokerConnection> ConnectAsync(
+        BrokerAddress leader,
+        LeaderChangeDetector leaderDetector,
+        RetryDeadline? retryDeadline,
+        CancellationToken ct
+    )
     {
         var opening = connections.GetAsync(leader, ct);
         while (!opening.IsCompleted)
         {
             try
             {
-                return await opening.WaitAsync(LeaderChangeDetector.Interval, options.TimeProvider, ct).ConfigureAwait(false);
+                return await opening
+                    .WaitAsync(LeaderChangeDetector.Interval, options.TimeProvider, ct)
+                    .ConfigureAwait(false);
             }
             catch (TimeoutException e)
             {
                 var hasLeaderChanged = leaderDetector.HasLeaderChanged();
-                if (!hasLeaderChanged && retryDeadline is not { HasTime: false }) continue;
-                var detail = $"{connections.DescribeOpening(leader)}{(hasLeaderChanged ? ", and the leader has changed" : "")}.";
+                if (!hasLeaderChanged && retryDeadline is not { HasTime: false })
+                    continue;
+                var detail =
+                    $"{connections.DescribeOpening(leader)}{(hasLeaderChanged ? ", and the leader has changed" : "")}.";
                 var problem = new Problem(ErrorCode.NetworkException, leader.ToString(), detail, e);
                 throw new CallFailedException(problem, mayHaveArrived: false);
             }

@@ -5,4 +5,9 @@ namespace RaftLog.Client.Metadata;
 /// <param name="LeaderEpoch">The leader epoch; -1 if not reported.</param>
 /// <param name="Replicas">The assigned replicas.</param>
 /// <param name="InSyncReplicas">The ISR.</param>
-internal sealed record PartitionView(int Leader, int LeaderEpoch, IReadOnlyList<int> Replicas, IReadOnlyList<int> InSyncReplicas);
+internal sealed record PartitionView(
+    int Leader,
+    int LeaderEpoch,
+    IReadOnlyList<int> Replicas,
+    IReadOnlyList<int> InSyncReplicas
+);

@@ -4,8 +4,8 @@ using RaftLog.Client.Serialization;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Records that wait for an async serializer, for their topic's metadata or for memory, in the order of the calls. Each topic has its own queue, so a missing
-/// topic holds up no other. Thread-safe.
+/// Records that wait for an async serializer, for their topic's metadata or for memory, in the order of the calls. Each
+/// topic has its own queue, so a missing topic holds up no other. Thread-safe.
 /// </summary>
 internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings settings, RecordAccumulator records)
 {
@@ -13,24 +13,44 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
     private readonly Dictionary<string, Queue<Admission>> _queues = [];
     private volatile bool _hasAny;
 
-    /// <summary>True if a new record of a topic has to queue behind others. Takes no lock while no record waits.</summary>
+    /// <summary>
+    /// True if a new record of a topic has to queue behind others. Takes no lock while no record waits.
+    /// </summary>
     internal bool Has(string topic)
     {
-        if (!_hasAny) return false;
-        lock (_gate) return _queues.ContainsKey(topic);
+        if (!_hasAny)
+            return false;
+        lock (_gate)
+            return _queues.ContainsKey(topic);
     }
 
-    /// <summary>Completes when each record with async serializers that is queued now is in its batch or has failed. Never fails.</summary>
+    /// <summary>
+    /// Completes when each record with async serializers that is queued now is in its batch or has failed. Never fails.
+    /// </summary>
     internal async Task WaitForAsyncRecordsAsync()
     {
-        if (!_hasAny) return;
+        if (!_hasAny)
+            return;
         Task[] admissions;
-        lock (_gate) admissions = [.. _queues.Values.SelectMany(static queue => queue).Where(static a => a.IsAsync).Select(static a => a.Task)];
+        lock (_gate)
+            admissions =
+            [
+                .. _queues
+                    .Values.SelectMany(static queue => queue)
+                    .Where(static a => a.IsAsync)
+                    .Select(static a => a.Task),
+            ];
         await Task.WhenAll(admissions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Queues a record, and completes when it is in its batch.</summary>
-    internal async ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, RecordOptions options, PendingSend? send, CancellationToken ct)
+    internal async ValueTask<Delivery> AddAsync(
+        string topic,
+        SerializedRecord record,
+        RecordOptions options,
+        PendingSend? send,
+        CancellationToken ct
+    )
     {
         var admission = new Admission(record, options, send, ct);
         Queue<Admission>? queue;
@@ -38,23 +58,28 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
         lock (_gate)
         {
             isFirst = !_queues.TryGetValue(topic, out queue);
-            if (queue is null) _queues[topic] = queue = new Queue<Admission>();
+            if (queue is null)
+                _queues[topic] = queue = new Queue<Admission>();
             queue.Enqueue(admission);
             _hasAny = true;
         }
 
-        if (isFirst) _ = DrainAsync(topic, queue, admission);
+        if (isFirst)
+            _ = DrainAsync(topic, queue, admission);
         using var cancellation = ct.UnsafeRegister(static state => ((Admission)state!).Cancel(), admission);
         return await admission.Task.ConfigureAwait(false);
     }
 
-    /// <summary>One loop admits all records of a queue. If each caller woke the next, busy callers would keep the queue from ever emptying.</summary>
+    /// <summary>
+    /// One loop admits all records of a queue. If each caller woke the next, busy callers would keep the queue from
+    /// ever emptying.
+    /// </summary>
     private async Task DrainAsync(string topic, Queue<Admission> queue, Admission first)
     {
         // The records that have waited for one lookup share its failure.
         RaftLogException? lookupFailure = null;
         var sharers = 0;
-        for (var next = first; next is not null;)
+        for (var next = first; next is not null; )
         {
             var (admission, delivery, failure) = (next, default(Delivery), (Exception?)null);
             var isLookingUp = false;
@@ -66,7 +91,8 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
                 }
                 else
                 {
-                    if (admission.Record.Serialization is { } serialization) await serialization.ConfigureAwait(false);
+                    if (admission.Record.Serialization is { } serialization)
+                        await serialization.ConfigureAwait(false);
                     isLookingUp = true;
                     var view = await FindTopicAsync(topic, admission).ConfigureAwait(false);
                     isLookingUp = false;
@@ -76,7 +102,8 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
             catch (RaftLogException e) when (isLookingUp)
             {
                 failure = lookupFailure = e;
-                lock (_gate) sharers = queue.Count - 1;
+                lock (_gate)
+                    sharers = queue.Count - 1;
             }
             catch (Exception e)
             {
@@ -87,7 +114,8 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
             lock (_gate)
             {
                 queue.Dequeue();
-                if (!queue.TryPeek(out next)) _queues.Remove(topic);
+                if (!queue.TryPeek(out next))
+                    _queues.Remove(topic);
                 _hasAny = _queues.Count > 0;
             }
 
@@ -98,9 +126,13 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
     /// <summary>A partition that the cached topic lacks may have been added by another client.</summary>
     private async ValueTask<TopicView> FindTopicAsync(string topic, Admission admission)
     {
-        var view = await client.Metadata.GetTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout).ConfigureAwait(false);
+        var view = await client
+            .Metadata.GetTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout)
+            .ConfigureAwait(false);
         return admission.Options.Partition is { } partition && partition >= view.Partitions.Length
-            ? await client.Metadata.FindPartitionAsync(topic, partition, settings.DeliveryTimeout, admission.Token).ConfigureAwait(false)
+            ? await client
+                .Metadata.FindPartitionAsync(topic, partition, settings.DeliveryTimeout, admission.Token)
+                .ConfigureAwait(false)
             : view;
     }
 
@@ -109,13 +141,24 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
         var bytes = RecordAccumulator.BytesOf(admission.Record, RecordAccumulator.HeadersOf(admission.Record));
         await client.Memory.TakeAsync(bytes, admission.Token).ConfigureAwait(false);
         if (admission.TryClaim())
-            return records.Append(topic, admission.Record, admission.Options, RecordAccumulator.HeadersOf(admission.Record), bytes, admission.Send);
+            return records.Append(
+                topic,
+                admission.Record,
+                admission.Options,
+                RecordAccumulator.HeadersOf(admission.Record),
+                bytes,
+                admission.Send
+            );
         client.Memory.Return(bytes);
         throw new OperationCanceledException(admission.Token);
     }
 
-    private sealed class Admission(SerializedRecord record, RecordOptions options, PendingSend? send, CancellationToken token)
-        : TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Admission(
+        SerializedRecord record,
+        RecordOptions options,
+        PendingSend? send,
+        CancellationToken token
+    ) : TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         private int _isClaimed;
 
@@ -130,14 +173,18 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
 
         internal CancellationToken Token => token;
 
-        /// <summary>Decides between sending and cancellation: a caller that is cancelled can rely on its record not being sent.</summary>
+        /// <summary>
+        /// Decides between sending and cancellation: a caller that is cancelled can rely on its record not being sent.
+        /// </summary>
         internal bool TryClaim() => Interlocked.Exchange(ref _isClaimed, 1) == 0;
 
         internal void Cancel()
         {
-            if (TryClaim()) TrySetCanceled(token);
+            if (TryClaim())
+                TrySetCanceled(token);
         }
 
-        internal void Complete(Delivery delivery, Exception? failure) => _ = failure is null ? TrySetResult(delivery) : TrySetException(failure);
+        internal void Complete(Delivery delivery, Exception? failure) =>
+            _ = failure is null ? TrySetResult(delivery) : TrySetException(failure);
     }
 }

@@ -1,8 +1,9 @@
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// The delivery results of one batch. A split batch has several results, each for a range of records. Waiters reference this object, so that they do
-/// not keep the batch's memory alive. Changes are guarded by the <c>PartitionBatchQueue</c> lock.
+/// The delivery results of one batch. A split batch has several results, each for a range of records. Waiters reference
+/// this object, so that they do not keep the batch's memory alive. Changes are guarded by the
+/// <c>PartitionBatchQueue</c> lock.
 /// </summary>
 internal sealed class BatchCompletion(TopicPartition partition)
 {
@@ -23,8 +24,14 @@ internal sealed class BatchCompletion(TopicPartition partition)
     {
         get
         {
-            if (_completion is null) Interlocked.CompareExchange(ref _completion, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
-            if (_isCompleted) _completion.TrySetResult();
+            if (_completion is null)
+                Interlocked.CompareExchange(
+                    ref _completion,
+                    new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously),
+                    null
+                );
+            if (_isCompleted)
+                _completion.TrySetResult();
             return _completion.Task;
         }
     }
@@ -35,8 +42,10 @@ internal sealed class BatchCompletion(TopicPartition partition)
     /// <summary>Registers a send that awaits a record's result.</summary>
     internal void Add(PendingSend send)
     {
-        if (_lastSend is null) _firstSend = send;
-        else _lastSend.Next = send;
+        if (_lastSend is null)
+            _firstSend = send;
+        else
+            _lastSend.Next = send;
         _lastSend = send;
     }
 
@@ -57,21 +66,27 @@ internal sealed class BatchCompletion(TopicPartition partition)
         return result.Failure is null ? MetadataOf(index, result) : throw result.Failure.Copy();
     }
 
-    /// <summary>Resets the receipt for another batch of the partition. Returns false if the results may still be read.</summary>
+    /// <summary>
+    /// Resets the receipt for another batch of the partition. Returns false if the results may still be read.
+    /// </summary>
     internal bool TryReset()
     {
-        if (_isReferenced || _completion is not null || !_isCompleted) return false;
+        if (_isReferenced || _completion is not null || !_isCompleted)
+            return false;
         (_first, _others, _isCompleted) = (default, null, false);
         return true;
     }
 
     private void Add(Result result)
     {
-        if (_first.Count == 0) _first = result;
-        else (_others ??= []).Add(result);
+        if (_first.Count == 0)
+            _first = result;
+        else
+            (_others ??= []).Add(result);
         _missing -= result.Count;
         Invariant.Check(_missing >= 0);
-        if (_missing > 0) return;
+        if (_missing > 0)
+            return;
         CompleteSends();
         _isCompleted = true;
         Interlocked.MemoryBarrier(); // a concurrent Completion getter either sees the flag or is completed below
@@ -80,13 +95,15 @@ internal sealed class BatchCompletion(TopicPartition partition)
 
     private void CompleteSends()
     {
-        for (var send = _firstSend; send is not null;)
+        for (var send = _firstSend; send is not null; )
         {
             var next = send.Next;
             send.Next = null;
             var result = Find(send.Index);
-            if (result.Failure is null) send.Written(MetadataOf(send.Index, result));
-            else send.Failed(result.Failure.Copy());
+            if (result.Failure is null)
+                send.Written(MetadataOf(send.Index, result));
+            else
+                send.Failed(result.Failure.Copy());
             send = next;
         }
 
@@ -98,7 +115,8 @@ internal sealed class BatchCompletion(TopicPartition partition)
         var result = _first;
         for (var i = 0; index < result.First || index >= result.First + result.Count; i++)
         {
-            if (i >= (_others?.Count ?? 0)) throw new InvariantBrokenException($"Record {index} of a batch to {partition} has no result.");
+            if (i >= (_others?.Count ?? 0))
+                throw new InvariantBrokenException($"Record {index} of a batch to {partition} has no result.");
             result = _others![i]; // count checked above
         }
 
@@ -106,7 +124,11 @@ internal sealed class BatchCompletion(TopicPartition partition)
     }
 
     private RecordMetadata MetadataOf(int index, in Result result) =>
-        new(partition.Topic, partition.Partition, result.BaseOffset < 0 ? -1 : result.BaseOffset + index - result.First);
+        new(
+            partition.Topic,
+            partition.Partition,
+            result.BaseOffset < 0 ? -1 : result.BaseOffset + index - result.First
+        );
 
     private readonly record struct Result(int First, int Count, long BaseOffset, RaftLogException? Failure);
 }

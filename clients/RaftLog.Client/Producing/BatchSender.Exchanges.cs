@@ -7,7 +7,8 @@ internal sealed partial class BatchSender
 {
     private void RequestProducerId()
     {
-        if (_isRequestingProducerId) return;
+        if (_isRequestingProducerId)
+            return;
         _isRequestingProducerId = true;
         _ = RequestProducerIdAsync();
     }
@@ -19,9 +20,15 @@ internal sealed partial class BatchSender
         try
         {
             var request = new InitProducerIdRequest { TransactionTimeoutMs = int.MaxValue };
-            using var response = await _client.Probes.RequestAnyAsync<InitProducerIdRequest, InitProducerIdResponse>(
-                _client.Metadata.View, request, CancellationToken.None).ConfigureAwait(false);
-            if (response.Body.ErrorCode == ErrorCode.None) id = response.Body.ProducerId;
+            using var response = await _client
+                .Probes.RequestAnyAsync<InitProducerIdRequest, InitProducerIdResponse>(
+                    _client.Metadata.View,
+                    request,
+                    CancellationToken.None
+                )
+                .ConfigureAwait(false);
+            if (response.Body.ErrorCode == ErrorCode.None)
+                id = response.Body.ProducerId;
             problem = new Problem(response.Body.ErrorCode);
         }
         catch (Exception e)
@@ -29,28 +36,40 @@ internal sealed partial class BatchSender
             problem = ProblemOf(e);
         }
 
-        if (id < 0) await BackOffAsync().ConfigureAwait(false);
+        if (id < 0)
+            await BackOffAsync().ConfigureAwait(false);
         Post(_ =>
         {
             _isRequestingProducerId = false;
             _producerId = id;
-            if (id >= 0) return;
-            foreach (var queue in _queues) queue.RecordProblem(problem);
+            if (id >= 0)
+                return;
+            foreach (var queue in _queues)
+                queue.RecordProblem(problem);
         });
     }
 
     /// <summary>Treats a topic that was deleted like a new one: a broker creates it, or its records fail.</summary>
     private async Task FindMissingTopicAsync(string topic)
     {
-        var lookup = _client.Metadata.GetTopicAsync(topic, mayCreate: true, CancellationToken.None, _settings.DeliveryTimeout).AsTask();
-        await ((Task)lookup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        var lookup = _client
+            .Metadata.GetTopicAsync(topic, mayCreate: true, CancellationToken.None, _settings.DeliveryTimeout)
+            .AsTask();
+        await ((Task)lookup).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding
+        );
         var failure = lookup.Exception?.InnerException as RaftLogException;
         Post(now =>
         {
             if (failure is { ErrorCode: ErrorCode.UnknownTopicOrPartition })
             {
-                var problem = new Problem(failure.ErrorCode, Detail: $"Topic {topic} was deleted.", Remedy: "Create the topic again.");
-                foreach (var queue in _queues.Where(l => l.Partition.Topic == topic && !l.IsEmpty)) queue.RecordProblem(problem);
+                var problem = new Problem(
+                    failure.ErrorCode,
+                    Detail: $"Topic {topic} was deleted.",
+                    Remedy: "Create the topic again."
+                );
+                foreach (var queue in _queues.Where(l => l.Partition.Topic == topic && !l.IsEmpty))
+                    queue.RecordProblem(problem);
                 Sweep(now); // closes the open batches; the second sweep fails them
                 Sweep(now);
             }
@@ -61,7 +80,8 @@ internal sealed partial class BatchSender
 
     private void Connect(BrokerSendQueue brokerQueue)
     {
-        if (brokerQueue.IsConnecting) return;
+        if (brokerQueue.IsConnecting)
+            return;
         brokerQueue.IsConnecting = true;
         _ = ConnectAsync(brokerQueue);
     }
@@ -90,13 +110,17 @@ internal sealed partial class BatchSender
         {
             brokerQueue.IsConnecting = false;
             brokerQueue.Connection = connection;
-            if (problem is null) return;
-            foreach (var queue in brokerQueue.Partitions) queue.RecordProblem(problem);
+            if (problem is null)
+                return;
+            foreach (var queue in brokerQueue.Partitions)
+                queue.RecordProblem(problem);
             Reroute(brokerQueue, now);
         });
     }
 
-    /// <summary>Queues a finished request, to be handled no later than the next <see cref="Continue"/>. Thread-safe.</summary>
+    /// <summary>
+    /// Queues a finished request, to be handled no later than the next <see cref="Continue"/>. Thread-safe.
+    /// </summary>
     internal void EnqueueCompleted(ProduceExchange exchange) => _completed.Enqueue(exchange);
 
     /// <summary>Handles finished requests and sends the batches that become ready.</summary>
@@ -114,42 +138,74 @@ internal sealed partial class BatchSender
             var (problem, baseOffset) = exchange.ResultOf(i);
 
             // An authentication failure closes the connection, but reveals nothing about the batch's outcome.
-            var outcome = problem.Remedy is null ? ProduceErrorClassifier.Of(problem.Code) : BatchAttemptOutcome.Unknown;
-            if (outcome == BatchAttemptOutcome.Unknown && !exchange.MayHaveArrived) outcome = BatchAttemptOutcome.Retriable;
-            if (outcome == BatchAttemptOutcome.OutOfOrder && exchange.Transaction is not null) outcome = BatchAttemptOutcome.Rejected;
+            var outcome = problem.Remedy is null
+                ? ProduceErrorClassifier.Of(problem.Code)
+                : BatchAttemptOutcome.Unknown;
+            if (outcome == BatchAttemptOutcome.Unknown && !exchange.MayHaveArrived)
+                outcome = BatchAttemptOutcome.Retriable;
+            if (outcome == BatchAttemptOutcome.OutOfOrder && exchange.Transaction is not null)
+                outcome = BatchAttemptOutcome.Rejected;
             if (outcome == BatchAttemptOutcome.Written)
             {
-                if (!batch.IsCompleted) ProducerTelemetry.RecordBatchResult(queue.Partition, batch.Count, _time.GetElapsedTime(batch.OpenedAt, now), ErrorCode.None);
+                if (!batch.IsCompleted)
+                    ProducerTelemetry.RecordBatchResult(
+                        queue.Partition,
+                        batch.Count,
+                        _time.GetElapsedTime(batch.OpenedAt, now),
+                        ErrorCode.None
+                    );
                 queue.OnWritten(batch, baseOffset, now);
             }
-            else if (queue.OnNotWritten(batch, outcome, problem, now)) SplitOrFail(queue, batch, problem, now);
+            else if (queue.OnNotWritten(batch, outcome, problem, now))
+                SplitOrFail(queue, batch, problem, now);
             isOutdated |= problem.Code.RefreshesMetadata();
             Route(queue, now);
         }
 
-        if (isOutdated) _ = _client.Metadata.RefreshAsync();
+        if (isOutdated)
+            _ = _client.Metadata.RefreshAsync();
 
         // Do not reuse a slow request, because its LeaderChanges may still be enumerating its partitions.
-        if (exchange.HasResponse && _time.GetTimestamp() - exchange.SentAt < _graceTicks) brokerQueue.ReturnExchange(exchange);
+        if (exchange.HasResponse && _time.GetTimestamp() - exchange.SentAt < _graceTicks)
+            brokerQueue.ReturnExchange(exchange);
     }
 
     /// <summary>
-    /// Returns true if a batch fits the request size limit. Otherwise rejects it, or requeues it until the leader's limit is known.
+    /// Returns true if a batch fits the request size limit. Otherwise rejects it, or requeues it until the leader's
+    /// limit is known.
     /// </summary>
     private bool CheckSize(BrokerSendQueue brokerQueue, PartitionBatchQueue queue, ProducerBatch batch, long now)
     {
-        if (batch.SealedBytes <= (_settings.RequestBytesMax ?? _settings.UncheckedBytesMax)) return true;
+        if (batch.SealedBytes <= (_settings.RequestBytesMax ?? _settings.UncheckedBytesMax))
+            return true;
         var limit = _settings.RequestBytesMax ?? brokerQueue.RequestLimit.Find(_client, brokerQueue.Connection);
-        if (batch.SealedBytes <= limit) return true;
+        if (batch.SealedBytes <= limit)
+            return true;
         var name = _settings.RequestBytesMax is null ? $"the broker's {RequestLimit.ConfigName}" : "RequestBytesMax";
         var (outcome, problem) = limit is null
-            ? (BatchAttemptOutcome.Retriable, new Problem(ErrorCode.RequestTimedOut, brokerQueue.Address.ToString(), $"The batch is waiting for the lookup of {name}."))
-            : (BatchAttemptOutcome.Rejected, new Problem(ErrorCode.MessageTooLarge, Detail: $"The batch has {batch.SealedBytes} bytes, and {name} is {limit}."));
-        if (queue.OnNotWritten(batch, outcome, problem, now)) SplitOrFail(queue, batch, problem, now);
+            ? (
+                BatchAttemptOutcome.Retriable,
+                new Problem(
+                    ErrorCode.RequestTimedOut,
+                    brokerQueue.Address.ToString(),
+                    $"The batch is waiting for the lookup of {name}."
+                )
+            )
+            : (
+                BatchAttemptOutcome.Rejected,
+                new Problem(
+                    ErrorCode.MessageTooLarge,
+                    Detail: $"The batch has {batch.SealedBytes} bytes, and {name} is {limit}."
+                )
+            );
+        if (queue.OnNotWritten(batch, outcome, problem, now))
+            SplitOrFail(queue, batch, problem, now);
         return false;
     }
 
-    /// <summary>Handles a rejected batch. Splits it on record-level errors, so that only the offending record fails.</summary>
+    /// <summary>
+    /// Handles a rejected batch. Splits it on record-level errors, so that only the offending record fails.
+    /// </summary>
     private void SplitOrFail(PartitionBatchQueue queue, ProducerBatch batch, Problem problem, long now)
     {
         if (batch.Count > 1 && ProduceErrorClassifier.IsRecordError(problem.Code))
@@ -158,7 +214,8 @@ internal sealed partial class BatchSender
             return;
         }
 
-        if (batch.IsSplitWithUnknownOutcome && problem.Code == ErrorCode.OutOfOrderSequenceNumber) problem = PartitionBatchQueue.UnknownOutcome;
+        if (batch.IsSplitWithUnknownOutcome && problem.Code == ErrorCode.OutOfOrderSequenceNumber)
+            problem = PartitionBatchQueue.UnknownOutcome;
         var elapsed = _time.GetElapsedTime(batch.OpenedAt, now);
         var failure = new RaftLogException($"Sending to {queue.Partition}", problem, elapsed);
         if (!batch.IsCompleted)
@@ -170,7 +227,8 @@ internal sealed partial class BatchSender
         queue.Fail(batch, failure, now, Report);
     }
 
-    internal static Problem ProblemOf(Exception e) => e is CallFailedException call ? call.Problem : new Problem(ErrorCode.NetworkException, null, e.Message, e);
+    internal static Problem ProblemOf(Exception e) =>
+        e is CallFailedException call ? call.Problem : new Problem(ErrorCode.NetworkException, null, e.Message, e);
 
     private Task BackOffAsync() => Task.Delay(_client.Options.RetryBackoff, _time, CancellationToken.None);
 }

@@ -5,8 +5,9 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Sends one producer's batches to the partition leaders and applies the responses to the partition queues. All decisions are made in
-/// <see cref="Pump"/>, which never runs concurrently; other threads post messages and wake it. Uses no thread while idle.
+/// Sends one producer's batches to the partition leaders and applies the responses to the partition queues. All
+/// decisions are made in <see cref="Pump"/>, which never runs concurrently; other threads post messages and wake it.
+/// Uses no thread while idle.
 /// </summary>
 internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, IDisposable
 {
@@ -15,7 +16,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private static readonly ContextCallback PumpInline = static state =>
     {
         var sender = (BatchSender)state!;
-        if (!sender.RunOnce(mayRunUserCode: false)) ThreadPool.UnsafeQueueUserWorkItem(sender, preferLocal: false);
+        if (!sender.RunOnce(mayRunUserCode: false))
+            ThreadPool.UnsafeQueueUserWorkItem(sender, preferLocal: false);
     };
 
     private readonly RaftLogClient _client;
@@ -44,21 +46,41 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private RaftLogException? _fatalFailure;
 
     /// <summary>
-    /// The thread pool's execution context. Work started on a caller's thread outlives the call, so it must not capture the caller's context.
+    /// The thread pool's execution context. Work started on a caller's thread outlives the call, so it must not capture
+    /// the caller's context.
     /// </summary>
     private ExecutionContext? _ownContext;
     private volatile bool _hasTimerFired;
     private volatile bool _isDisposed;
 
-    internal BatchSender(RaftLogClient client, ProducerSettings settings, ConnectionSet connections, BuilderPool builders, FlushReport report, PendingSends sends)
+    internal BatchSender(
+        RaftLogClient client,
+        ProducerSettings settings,
+        ConnectionSet connections,
+        BuilderPool builders,
+        FlushReport report,
+        PendingSends sends
+    )
     {
-        (_client, _settings, _connections, _builders, _report, _sends) = (client, settings, connections, builders, report, sends);
+        (_client, _settings, _connections, _builders, _report, _sends) = (
+            client,
+            settings,
+            connections,
+            builders,
+            report,
+            sends
+        );
         _time = client.Options.TimeProvider;
         _sweepTicks = (long)(SweepInterval.TotalSeconds * _time.TimestampFrequency);
         var unseen = Math.Min(LeaderChangeDetector.Interval.TotalSeconds, client.Options.RequestTimeout.TotalSeconds);
         _graceTicks = (long)(unseen * _time.TimestampFrequency);
         _backoffTicks = (long)(client.Options.RetryBackoff.TotalSeconds * _time.TimestampFrequency);
-        _timer = _time.CreateTimer(static state => ((BatchSender)state!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _time.CreateTimer(
+            static state => ((BatchSender)state!).OnTimer(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     /// <summary>Notifies the sender that a partition has a new, full, sealed or urgent batch. Thread-safe.</summary>
@@ -69,13 +91,16 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     }
 
     /// <summary>
-    /// Like <c>Schedule</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is cheaper than a thread handoff.
+    /// Like <c>Schedule</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is
+    /// cheaper than a thread handoff.
     /// </summary>
     internal void ScheduleInline(PartitionBatchQueue queue)
     {
         _scheduled.Enqueue(queue);
-        if (_ownContext is null) Wake();
-        else if (Interlocked.Increment(ref _wakes) == 1) ExecutionContext.Run(_ownContext, PumpInline, this);
+        if (_ownContext is null)
+            Wake();
+        else if (Interlocked.Increment(ref _wakes) == 1)
+            ExecutionContext.Run(_ownContext, PumpInline, this);
     }
 
     /// <summary>Fails all unwritten records now, instead of waiting for their delivery timeout.</summary>
@@ -87,7 +112,9 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         Run(mayRunUserCode: true);
     }
 
-    /// <summary>Stops sending. Responses to in-flight requests are still handled, because they release the records' memory.</summary>
+    /// <summary>
+    /// Stops sending. Responses to in-flight requests are still handled, because they release the records' memory.
+    /// </summary>
     public void Dispose()
     {
         _isDisposed = true;
@@ -96,14 +123,12 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 
     private void Run(bool mayRunUserCode)
     {
-        while (!RunOnce(mayRunUserCode))
-        {
-        }
+        while (!RunOnce(mayRunUserCode)) { }
     }
 
     /// <summary>
-    /// Runs the pump once and then completes the finished sends. Returns true if no wake-up arrived in the meantime; the next wake-up then restarts
-    /// the sender.
+    /// Runs the pump once and then completes the finished sends. Returns true if no wake-up arrived in the meantime;
+    /// the next wake-up then restarts the sender.
     /// </summary>
     private bool RunOnce(bool mayRunUserCode)
     {
@@ -126,8 +151,10 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 
     private void AbortBatches(Problem? reason, long now)
     {
-        while (_scheduled.TryDequeue(out var queue)) _queues.Add(queue);
-        foreach (var queue in _queues) queue.Abort(reason);
+        while (_scheduled.TryDequeue(out var queue))
+            _queues.Add(queue);
+        foreach (var queue in _queues)
+            queue.Abort(reason);
         Sweep(now); // closes the open batches; the second sweep fails them
         Sweep(now);
     }
@@ -135,14 +162,20 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     /// <summary>Records a failure for the transaction commit or the next flush to report.</summary>
     private void Report(ProducerBatch batch, RaftLogException failure)
     {
-        if (_transaction is { } transaction) transaction.Fail(failure);
-        else _report.RecordFailure(batch, failure);
+        if (_transaction is { } transaction)
+            transaction.Fail(failure);
+        else
+            _report.RecordFailure(batch, failure);
     }
 
     private void FailFatally(Exception e)
     {
         Dispose();
-        var failure = new RaftLogException("The producer", new Problem(ErrorCode.UnknownServerError, null, $"Internal client error: {e.Message}", e), TimeSpan.Zero);
+        var failure = new RaftLogException(
+            "The producer",
+            new Problem(ErrorCode.UnknownServerError, null, $"Internal client error: {e.Message}", e),
+            TimeSpan.Zero
+        );
         _fatalFailure = failure;
         FailQueues(failure);
     }
@@ -150,11 +183,15 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private void FailQueues(RaftLogException failure)
     {
         _transaction?.Fail(failure);
-        while (_scheduled.TryDequeue(out var queue)) _queues.Add(queue);
-        foreach (var queue in _queues) queue.FailFatally(failure);
+        while (_scheduled.TryDequeue(out var queue))
+            _queues.Add(queue);
+        foreach (var queue in _queues)
+            queue.FailFatally(failure);
     }
 
-    /// <summary>Posts an async result. Not called on an application thread, so it runs the pump inline if the pump is idle.</summary>
+    /// <summary>
+    /// Posts an async result. Not called on an application thread, so it runs the pump inline if the pump is idle.
+    /// </summary>
     private void Post(Action<long> message)
     {
         _posted.Enqueue(message);
@@ -163,7 +200,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 
     private void RunInline(bool mayRunUserCode = false)
     {
-        if (Interlocked.Increment(ref _wakes) == 1) Run(mayRunUserCode);
+        if (Interlocked.Increment(ref _wakes) == 1)
+            Run(mayRunUserCode);
     }
 
     private void OnTimer()
@@ -174,16 +212,22 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 
     private void Wake()
     {
-        if (Interlocked.Increment(ref _wakes) == 1) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (Interlocked.Increment(ref _wakes) == 1)
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     private void Pump(long now)
     {
-        while (_completed.TryDequeue(out var exchange)) HandleCompleted(exchange, now);
-        while (_posted.TryDequeue(out var message)) message(now);
-        if (_fatalFailure is not null) FailQueues(_fatalFailure); // includes partitions first used after the failure
-        if (_isDisposed) return;
-        while (_scheduled.TryDequeue(out var queue)) Route(queue, now);
+        while (_completed.TryDequeue(out var exchange))
+            HandleCompleted(exchange, now);
+        while (_posted.TryDequeue(out var message))
+            message(now);
+        if (_fatalFailure is not null)
+            FailQueues(_fatalFailure); // includes partitions first used after the failure
+        if (_isDisposed)
+            return;
+        while (_scheduled.TryDequeue(out var queue))
+            Route(queue, now);
         while (_due.TryPeek(out var queue, out var at) && at <= now)
         {
             _due.Dequeue();
@@ -191,17 +235,23 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             Route(queue, now);
         }
 
-        if (_transaction?.Failure is { } failure) FailAll(failure, now);
-        if (now >= _sweepAt) Sweep(now);
-        for (var i = 0; i < _brokerQueues.Count; i++) SendReady(_brokerQueues[i], now); // rerouting a partition may add to _lanes
+        if (_transaction?.Failure is { } failure)
+            FailAll(failure, now);
+        if (now >= _sweepAt)
+            Sweep(now);
+        // rerouting a partition may add to _lanes
+        for (var i = 0; i < _brokerQueues.Count; i++)
+            SendReady(_brokerQueues[i], now);
         ArmTimer(now);
     }
 
     /// <summary>Schedules a partition queue: either on its leader's ready list, or for a later check.</summary>
     private void Route(PartitionBatchQueue queue, long now)
     {
-        if (_queues.Add(queue) || _sweepAt == long.MaxValue) _sweepAt = Math.Min(_sweepAt, now + _sweepTicks);
-        if (queue.IsInBrokerQueue) return;
+        if (_queues.Add(queue) || _sweepAt == long.MaxValue)
+            _sweepAt = Math.Min(_sweepAt, now + _sweepTicks);
+        if (queue.IsInBrokerQueue)
+            return;
         var (state, nextCheckAt) = queue.GetState(_producerId, now);
         if (state == BatchQueueState.Waiting)
         {
@@ -209,7 +259,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             return;
         }
 
-        if (state == BatchQueueState.NeedsProducerId) _producerId = -1;
+        if (state == BatchQueueState.NeedsProducerId)
+            _producerId = -1;
         if (!_client.Metadata.View.TryGetLeader(queue.Partition, out var leader))
         {
             _ = _client.Metadata.RefreshAsync();
@@ -225,7 +276,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     {
         foreach (var known in _brokerQueues)
         {
-            if (known.Address == broker) return known;
+            if (known.Address == broker)
+                return known;
         }
 
         var brokerQueue = new BrokerSendQueue(broker);
@@ -235,7 +287,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 
     private void ScheduleCheck(PartitionBatchQueue queue, long at)
     {
-        if (at >= queue.NextCheckAt) return;
+        if (at >= queue.NextCheckAt)
+            return;
         queue.NextCheckAt = at;
         _due.Enqueue(queue, at);
     }
@@ -246,7 +299,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         while (brokerQueue.Partitions.Count > 0 && brokerQueue.InFlight < BrokerSendQueue.InFlightMax)
         {
             var transaction = _transaction;
-            if (transaction is not null && !TryEnlist(brokerQueue, transaction)) return;
+            if (transaction is not null && !TryEnlist(brokerQueue, transaction))
+                return;
             if (_producerId < 0)
             {
                 RequestProducerId();
@@ -267,18 +321,21 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             }
 
             brokerQueue.InFlight++;
-            if (transaction is not null) exchange.SetTransaction(transaction);
+            if (transaction is not null)
+                exchange.SetTransaction(transaction);
             exchange.Send(brokerQueue.Connection, now);
         }
     }
 
     /// <summary>
-    /// Builds a request with one batch per ready partition, round-robin. A partition with more batches goes to the back of the list.
+    /// Builds a request with one batch per ready partition, round-robin. A partition with more batches goes to the back
+    /// of the list.
     /// </summary>
     private ProduceExchange BuildRequest(BrokerSendQueue brokerQueue, long now)
     {
         var exchange = brokerQueue.RentExchange() ?? new ProduceExchange(brokerQueue, _client, this);
-        for (var queues = brokerQueue.Partitions.Count; queues > 0 && !exchange.IsFull && _producerId >= 0; queues--) // a partition may exhaust the id's epochs
+        // a partition may exhaust the id's epochs
+        for (var queues = brokerQueue.Partitions.Count; queues > 0 && !exchange.IsFull && _producerId >= 0; queues--)
         {
             var queue = brokerQueue.Partitions.Dequeue();
             queue.IsInBrokerQueue = false;
@@ -286,13 +343,16 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             var isLeader = view.TryGetLeader(queue.Partition, out var leader) && leader == brokerQueue.Address;
             if (isLeader && queue.TryTake(_producerId, now, view.Topics[queue.Partition.Topic].Id) is { } batch)
             {
-                if (!batch.IsSealed) Seal(batch);
+                if (!batch.IsSealed)
+                    Seal(batch);
                 batch.WriteSequence();
-                if (CheckSize(brokerQueue, queue, batch, now)) exchange.Add(queue, batch);
+                if (CheckSize(brokerQueue, queue, batch, now))
+                    exchange.Add(queue, batch);
             }
 
             Route(queue, now);
-            if (!isLeader) Wake(); // this pass may already have served the new leader
+            if (!isLeader)
+                Wake(); // this pass may already have served the new leader
         }
 
         return exchange;
@@ -300,22 +360,28 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 
     private void Seal(ProducerBatch batch) => _builders.Return(batch.Seal(_client.Services.Frames));
 
-    /// <summary>Fails expired batches and reroutes partitions that wait for a broker that is no longer their leader.</summary>
+    /// <summary>
+    /// Fails expired batches and reroutes partitions that wait for a broker that is no longer their leader.
+    /// </summary>
     private void Sweep(long now)
     {
         var isBusy = false;
         foreach (var queue in _queues)
         {
-            if (queue.Expire(now, Report) is { } closed) Seal(closed);
-            if (queue.IsEmpty) continue;
+            if (queue.Expire(now, Report) is { } closed)
+                Seal(closed);
+            if (queue.IsEmpty)
+                continue;
             isBusy = true;
             var topic = queue.Partition.Topic;
-            if (!_client.Metadata.TryGetTopic(topic, out _) && _missingTopics.Add(topic)) _ = FindMissingTopicAsync(topic);
+            if (!_client.Metadata.TryGetTopic(topic, out _) && _missingTopics.Add(topic))
+                _ = FindMissingTopicAsync(topic);
         }
 
         for (var i = 0; i < _brokerQueues.Count; i++)
         {
-            if (_brokerQueues[i].IsConnecting) Reroute(_brokerQueues[i], now);
+            if (_brokerQueues[i].IsConnecting)
+                Reroute(_brokerQueues[i], now);
         }
 
         _sweepAt = isBusy ? now + _sweepTicks : long.MaxValue;
@@ -335,8 +401,11 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private void ArmTimer(long now)
     {
         var next = _due.TryPeek(out _, out var due) ? Math.Min(due, _sweepAt) : _sweepAt;
-        if (_hasTimerFired) (_hasTimerFired, _timerDueAt) = (false, long.MaxValue);
-        if (next >= _timerDueAt || _isDisposed) return; // rearming per request would cost more than an occasional spurious wake-up
+        if (_hasTimerFired)
+            (_hasTimerFired, _timerDueAt) = (false, long.MaxValue);
+        // rearming per request would cost more than an occasional spurious wake-up
+        if (next >= _timerDueAt || _isDisposed)
+            return;
         _timerDueAt = next;
 
         // Round up: timers count whole milliseconds, and rounding down would fire repeatedly before the deadline.

@@ -4,12 +4,15 @@ using RaftLog.Client.Producing;
 namespace RaftLog.Client;
 
 /// <summary>
-/// The pending delivery of a record. Await it to get the record's partition and offset, or rely on <see cref="Producer{TKey,TValue}.FlushAsync"/> to
-/// report failures. Can be awaited any number of times.
+/// The pending delivery of a record. Await it to get the record's partition and offset, or rely on
+/// <see cref="Producer{TKey,TValue}.FlushAsync"/> to report failures. Can be awaited any number of times.
 /// </summary>
 public readonly struct Delivery : IEquatable<Delivery>
 {
-    /// <summary>The receipt of the record's batch, or a task with the result. Null in the default value, which is completed: mocks return it.</summary>
+    /// <summary>
+    /// The receipt of the record's batch, or a task with the result. Null in the default value, which is completed:
+    /// mocks return it.
+    /// </summary>
     private readonly object? _source;
     private readonly int _index;
 
@@ -28,12 +31,15 @@ public readonly struct Delivery : IEquatable<Delivery>
     /// <summary>True once the delivery has succeeded or failed.</summary>
     public bool IsCompleted => _source is BatchCompletion completion ? completion.IsCompleted : Completion.IsCompleted;
 
-    private Task Completion => _source is BatchCompletion completion ? completion.Completion : (Task?)_source ?? Task.CompletedTask;
+    private Task Completion =>
+        _source is BatchCompletion completion ? completion.Completion : (Task?)_source ?? Task.CompletedTask;
 
     /// <summary>Gets the awaiter for <c>await</c>.</summary>
     public Awaiter GetAwaiter() => new(this);
 
-    /// <summary>Converts the delivery to a task, for example for <see cref="Task.WhenAll(IEnumerable{Task})"/>.</summary>
+    /// <summary>
+    /// Converts the delivery to a task, for example for <see cref="Task.WhenAll(IEnumerable{Task})"/>.
+    /// </summary>
     /// <param name="ct">Cancels the wait, but not the delivery.</param>
     public async Task<RecordMetadata> AsTask(CancellationToken ct = default)
     {
@@ -57,7 +63,9 @@ public readonly struct Delivery : IEquatable<Delivery>
     public static bool operator !=(Delivery left, Delivery right) => !left.Equals(right);
 
     private RecordMetadata ReadResult() =>
-        _source is BatchCompletion completion ? completion.ResultOf(_index) : ((Task<RecordMetadata>?)_source)?.GetAwaiter().GetResult() ?? default;
+        _source is BatchCompletion completion
+            ? completion.ResultOf(_index)
+            : ((Task<RecordMetadata>?)_source)?.GetAwaiter().GetResult() ?? default;
 
     /// <summary>Waits for a <see cref="Delivery"/>; the compiler uses it.</summary>
     public readonly struct Awaiter : ICriticalNotifyCompletion
@@ -73,7 +81,8 @@ public readonly struct Delivery : IEquatable<Delivery>
         /// <exception cref="RaftLogException">The record could not be delivered.</exception>
         public RecordMetadata GetResult()
         {
-            if (!IsCompleted) _delivery.Completion.GetAwaiter().GetResult();
+            if (!IsCompleted)
+                _delivery.Completion.GetAwaiter().GetResult();
             return _delivery.ReadResult();
         }
 
@@ -81,6 +90,7 @@ public readonly struct Delivery : IEquatable<Delivery>
         public void OnCompleted(Action continuation) => _delivery.Completion.GetAwaiter().OnCompleted(continuation);
 
         /// <inheritdoc/>
-        public void UnsafeOnCompleted(Action continuation) => _delivery.Completion.GetAwaiter().UnsafeOnCompleted(continuation);
+        public void UnsafeOnCompleted(Action continuation) =>
+            _delivery.Completion.GetAwaiter().UnsafeOnCompleted(continuation);
     }
 }

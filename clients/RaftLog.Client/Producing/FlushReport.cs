@@ -5,16 +5,22 @@ namespace RaftLog.Client.Producing;
 /// <summary>Collects the failures of enqueued records, and decides which flushes report them. Thread-safe.</summary>
 /// <remarks>
 /// <list type="number">
-/// <item>The next flush in the record's <see cref="FlushScope"/> reports a failure, even if another flush has reported it before.</item>
-/// <item>Unless that flush is already running, the next flush of any caller reports it too: a program may enqueue in one task and flush in another.</item>
+/// <item>
+/// The next flush in the record's <see cref="FlushScope"/> reports a failure, even if another flush has reported it
+/// before.
+/// </item>
+/// <item>
+/// Unless that flush is already running, the next flush of any caller reports it too: a program may enqueue in one task
+/// and flush in another.
+/// </item>
 /// <item>If the record or a running flush has no scope, that flush reports it: the record may be its caller's.</item>
 /// </list>
 /// </remarks>
 internal sealed class FlushReport
 {
     /// <summary>
-    /// The maximum number of new scopes between flushes. A scope ends with the async method that created it, so without a limit a helper method that
-    /// enqueues one record would allocate for each record.
+    /// The maximum number of new scopes between flushes. A scope ends with the async method that created it, so without
+    /// a limit a helper method that enqueues one record would allocate for each record.
     /// </summary>
     private const int NewScopesMax = 4096;
 
@@ -25,17 +31,20 @@ internal sealed class FlushReport
     private int _newScopes;
 
     /// <summary>
-    /// Returns the caller's scope, creating it if necessary. An async method between the caller and this call would discard a new scope.
+    /// Returns the caller's scope, creating it if necessary. An async method between the caller and this call would
+    /// discard a new scope.
     /// </summary>
     internal FlushScope EnterScope()
     {
         if (FlushScope.Current is { } scope)
         {
-            if (scope.EndedBy is { } other && other != this) scope.EndedBy = null;
+            if (scope.EndedBy is { } other && other != this)
+                scope.EndedBy = null;
             return scope;
         }
 
-        if (Volatile.Read(ref _newScopes) >= NewScopesMax) return FlushScope.Unknown;
+        if (Volatile.Read(ref _newScopes) >= NewScopesMax)
+            return FlushScope.Unknown;
         Interlocked.Increment(ref _newScopes);
         return FlushScope.Current = new FlushScope { EndedBy = this };
     }
@@ -50,31 +59,38 @@ internal sealed class FlushReport
                 _unreported[scope] = new Failures(records, failure).After(_unreported.GetValueOrDefault(scope));
                 foreach (var flush in _running)
                 {
-                    if (flush.Scope == scope || flush.Scope is null || scope == FlushScope.Unknown) flush.ObservedFailure ??= failure;
+                    if (flush.Scope == scope || flush.Scope is null || scope == FlushScope.Unknown)
+                        flush.ObservedFailure ??= failure;
                 }
             }
         }
     }
 
-    /// <summary>Runs a flush in the caller's scope. Not async, for the same reason as <see cref="EnterScope"/>.</summary>
+    /// <summary>
+    /// Runs a flush in the caller's scope. Not async, for the same reason as <see cref="EnterScope"/>.
+    /// </summary>
     /// <exception cref="RaftLogException">A record could not be delivered.</exception>
     internal Task FlushAsync(Func<CancellationToken, Task> waitForResults, CancellationToken ct)
     {
         var flush = new Flush(FlushScope.Current);
 
         // Tasks that the caller starts later get scopes of their own.
-        if (flush.Scope?.EndedBy == this) FlushScope.Current = null;
+        if (flush.Scope?.EndedBy == this)
+            FlushScope.Current = null;
         Volatile.Write(ref _newScopes, 0);
         return RunAsync(flush, waitForResults, ct);
     }
 
-    /// <summary>Removes the failures that no flush has reported, and that no running flush of their scope is about to report.</summary>
+    /// <summary>
+    /// Removes the failures that no flush has reported, and that no running flush of their scope is about to report.
+    /// </summary>
     internal Failures? TakeUnreported() => Take(own: null);
 
     private async Task RunAsync(Flush flush, Func<CancellationToken, Task> waitForResults, CancellationToken ct)
     {
         Failures? failures;
-        lock (_gate) _running.Add(flush);
+        lock (_gate)
+            _running.Add(flush);
         try
         {
             await waitForResults(ct).ConfigureAwait(false);
@@ -82,12 +98,16 @@ internal sealed class FlushReport
         }
         finally
         {
-            lock (_gate) _running.Remove(flush);
+            lock (_gate)
+                _running.Remove(flush);
         }
 
         if (failures is { Records: > 1 })
-            throw failures.First.WithDetail($"That is the first of {failures.Records} records that were not delivered. To identify them, await the Delivery of each.");
-        if ((failures?.First ?? flush.ObservedFailure) is { } failure) throw failure.Copy();
+            throw failures.First.WithDetail(
+                $"That is the first of {failures.Records} records that were not delivered. To identify them, await the Delivery of each."
+            );
+        if ((failures?.First ?? flush.ObservedFailure) is { } failure)
+            throw failure.Copy();
     }
 
     private Failures? Take(FlushScope? own)
@@ -95,13 +115,19 @@ internal sealed class FlushReport
         lock (_gate)
         {
             Failures? all = null;
-            if (own is not null && _reportedElsewhere.TryGetValue(own, out all)) _reportedElsewhere.Remove(own);
+            if (own is not null && _reportedElsewhere.TryGetValue(own, out all))
+                _reportedElsewhere.Remove(own);
             foreach (var (scope, failures) in _unreported)
             {
-                if (scope != own && _running.Exists(f => f.Scope == scope)) continue;
+                if (scope != own && _running.Exists(f => f.Scope == scope))
+                    continue;
                 _unreported.Remove(scope);
                 all = failures.After(all);
-                if (scope != own) _reportedElsewhere.AddOrUpdate(scope, failures.After(_reportedElsewhere.TryGetValue(scope, out var earlier) ? earlier : null));
+                if (scope != own)
+                    _reportedElsewhere.AddOrUpdate(
+                        scope,
+                        failures.After(_reportedElsewhere.TryGetValue(scope, out var earlier) ? earlier : null)
+                    );
             }
 
             return all;
@@ -111,7 +137,8 @@ internal sealed class FlushReport
     /// <summary>A number of failed records, and the first failure.</summary>
     internal sealed record Failures(long Records, RaftLogException First)
     {
-        internal Failures After(Failures? earlier) => earlier is null ? this : earlier with { Records = earlier.Records + Records };
+        internal Failures After(Failures? earlier) =>
+            earlier is null ? this : earlier with { Records = earlier.Records + Records };
     }
 
     private sealed class Flush(FlushScope? scope)

@@ -6,17 +6,35 @@ namespace RaftLog.Client;
 public interface IRaftLogProducer<TKey, TValue> : IAsyncDisposable
 {
     /// <inheritdoc cref="Producer{TKey,TValue}.SendAsync"/>
-    ValueTask<RecordMetadata> SendAsync(string topic, TKey? key, TValue value, RecordOptions options = default, CancellationToken ct = default);
+    ValueTask<RecordMetadata> SendAsync(
+        string topic,
+        TKey? key,
+        TValue value,
+        RecordOptions options = default,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Producer{TKey,TValue}.SendTombstoneAsync"/>
-    ValueTask<RecordMetadata> SendTombstoneAsync(string topic, TKey? key, RecordOptions options = default, CancellationToken ct = default);
+    ValueTask<RecordMetadata> SendTombstoneAsync(
+        string topic,
+        TKey? key,
+        RecordOptions options = default,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Producer{TKey,TValue}.EnqueueAsync"/>
     /// <remarks>
-    /// A decorator should call the inner producer from a method that is not <c>async</c>. An async method hides the caller from the producer, and a concurrent
-    /// flush can then take the caller's failure: see <see cref="Producer{TKey,TValue}.FlushAsync"/>.
+    /// A decorator should call the inner producer from a method that is not <c>async</c>. An async method hides the
+    /// caller from the producer, and a concurrent flush can then take the caller's failure: see
+    /// <see cref="Producer{TKey,TValue}.FlushAsync"/>.
     /// </remarks>
-    ValueTask<Delivery> EnqueueAsync(string topic, TKey? key, TValue value, RecordOptions options = default, CancellationToken ct = default);
+    ValueTask<Delivery> EnqueueAsync(
+        string topic,
+        TKey? key,
+        TValue value,
+        RecordOptions options = default,
+        CancellationToken ct = default
+    );
 
     /// <inheritdoc cref="Producer{TKey,TValue}.FlushAsync"/>
     Task FlushAsync(CancellationToken ct = default);

@@ -2,7 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Limits the bytes of unacknowledged records across all producers of a client. Waiters are served in FIFO order. Thread-safe.</summary>
+/// <summary>
+/// Limits the bytes of unacknowledged records across all producers of a client. Waiters are served in FIFO order.
+/// Thread-safe.
+/// </summary>
 internal sealed class MemoryBudget(long bytesMax)
 {
     private readonly Lock _gate = new();
@@ -14,7 +17,8 @@ internal sealed class MemoryBudget(long bytesMax)
     /// <summary>Reserves bytes if there is room and no other caller is waiting.</summary>
     internal bool TryTake(long bytes)
     {
-        lock (_gate) return _waiters.Count == 0 && TryTakeLocked(bytes);
+        lock (_gate)
+            return _waiters.Count == 0 && TryTakeLocked(bytes);
     }
 
     /// <summary>Reserves bytes, waiting for room if necessary.</summary>
@@ -25,12 +29,14 @@ internal sealed class MemoryBudget(long bytesMax)
         Waiter waiter;
         lock (_gate)
         {
-            if (_waiters.Count == 0 && TryTakeLocked(bytes)) return;
+            if (_waiters.Count == 0 && TryTakeLocked(bytes))
+                return;
             waiter = new Waiter(bytes);
             _waiters.Enqueue(waiter);
         }
 
-        await using var _ = ct.UnsafeRegister(static (state, token) => ((Waiter)state!).TrySetCanceled(token), waiter).ConfigureAwait(false);
+        await using var _ = ct.UnsafeRegister(static (state, token) => ((Waiter)state!).TrySetCanceled(token), waiter)
+            .ConfigureAwait(false);
         try
         {
             await waiter.Task.ConfigureAwait(false);
@@ -52,9 +58,11 @@ internal sealed class MemoryBudget(long bytesMax)
             while (_waiters.TryPeek(out var next))
             {
                 var isCancelled = next.Task.IsCompleted;
-                if (!isCancelled && !TryTakeLocked(next.Bytes)) return;
+                if (!isCancelled && !TryTakeLocked(next.Bytes))
+                    return;
                 _waiters.Dequeue();
-                if (!isCancelled && !next.TrySetResult()) _held -= next.Bytes;
+                if (!isCancelled && !next.TrySetResult())
+                    _held -= next.Bytes;
             }
         }
     }
@@ -62,7 +70,8 @@ internal sealed class MemoryBudget(long bytesMax)
     private bool TryTakeLocked(long bytes)
     {
         // A record larger than the budget is admitted when nothing else is reserved.
-        if (_held > 0 && _held + bytes > bytesMax) return false;
+        if (_held > 0 && _held + bytes > bytesMax)
+            return false;
         _held += bytes;
         return true;
     }

@@ -21,11 +21,14 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     /// <summary>True if a batch that the record opens is sent without linger.</summary>
     internal bool IsSequential { get; set; }
 
-    /// <summary>Returns the caller's task, which may be awaited only once. Cancellation ends the wait, but not the delivery.</summary>
+    /// <summary>
+    /// Returns the caller's task, which may be awaited only once. Cancellation ends the wait, but not the delivery.
+    /// </summary>
     internal ValueTask<RecordMetadata> WaitAsync(CancellationToken ct)
     {
         var result = new ValueTask<RecordMetadata>(this, _result.Version);
-        if (ct.CanBeCanceled) _cancellation = ct.UnsafeRegister(static (state, token) => ((PendingSend)state!).Cancel(token), this);
+        if (ct.CanBeCanceled)
+            _cancellation = ct.UnsafeRegister(static (state, token) => ((PendingSend)state!).Cancel(token), this);
         return result;
     }
 
@@ -49,18 +52,23 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     /// <summary>Completes the task and runs the caller's continuation on this thread.</summary>
     public void Execute()
     {
-        if (Interlocked.Exchange(ref _isEnded, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isEnded, 1) != 0)
+            return;
 
-        // Unregister here, not in GetResult: the task may never be awaited, and the token may live as long as the application.
+        // Unregister here, not in GetResult: the task may never be awaited, and the token may live as long as the
+        // application.
         _isReusable = _cancellation == default || _cancellation.Unregister();
-        if (_failure is null) _result.SetResult(_written);
-        else _result.SetException(_failure);
+        if (_failure is null)
+            _result.SetResult(_written);
+        else
+            _result.SetException(_failure);
     }
 
     RecordMetadata IValueTaskSource<RecordMetadata>.GetResult(short token)
     {
         // Support callers that block instead of awaiting.
-        if (_result.GetStatus(token) == ValueTaskSourceStatus.Pending) return new ValueTask<RecordMetadata>(this, token).AsTask().GetAwaiter().GetResult();
+        if (_result.GetStatus(token) == ValueTaskSourceStatus.Pending)
+            return new ValueTask<RecordMetadata>(this, token).AsTask().GetAwaiter().GetResult();
         try
         {
             return _result.GetResult(token);
@@ -68,14 +76,19 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
         finally
         {
             // Do not reuse a cancelled instance: the batch or the cancelling thread still references it.
-            if (_isReusable) sends.Return(this);
+            if (_isReusable)
+                sends.Return(this);
         }
     }
 
     ValueTaskSourceStatus IValueTaskSource<RecordMetadata>.GetStatus(short token) => _result.GetStatus(token);
 
-    void IValueTaskSource<RecordMetadata>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _result.OnCompleted(continuation, state, token, flags);
+    void IValueTaskSource<RecordMetadata>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _result.OnCompleted(continuation, state, token, flags);
 
     /// <summary>Resets the instance for reuse. The previous caller's task becomes invalid and throws if used.</summary>
     internal void Reset()
@@ -86,7 +99,8 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
 
     private void Cancel(CancellationToken token)
     {
-        if (Interlocked.Exchange(ref _isEnded, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isEnded, 1) != 0)
+            return;
         _result.RunContinuationsAsynchronously = true;
         _result.SetException(new TaskCanceledException(null, null, token));
     }

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Pools a producer's pending sends, and collects the finished sends to complete after the sender's pump has run.</summary>
+/// <summary>
+/// Pools a producer's pending sends, and collects the finished sends to complete after the sender's pump has run.
+/// </summary>
 /// <param name="lingers">False if the producer has no linger, so that sends need not be counted.</param>
 internal sealed class PendingSends(bool lingers)
 {
@@ -18,7 +20,8 @@ internal sealed class PendingSends(bool lingers)
     /// <summary>Rents an instance. Thread-safe.</summary>
     internal PendingSend Rent()
     {
-        if (!_idle.TryDequeue(out var send)) return new PendingSend(this);
+        if (!_idle.TryDequeue(out var send))
+            return new PendingSend(this);
         Interlocked.Decrement(ref _idleCount);
         return send;
     }
@@ -27,37 +30,44 @@ internal sealed class PendingSends(bool lingers)
     internal void Return(PendingSend send)
     {
         send.Reset();
-        if (Volatile.Read(ref _idleCount) >= IdleMax) return;
+        if (Volatile.Read(ref _idleCount) >= IdleMax)
+            return;
         Interlocked.Increment(ref _idleCount);
         _idle.Enqueue(send);
     }
 
     /// <summary>Counts a send that is about to join a batch. Thread-safe.</summary>
     /// <returns>
-    /// True if lingering would only delay the send: no other send is pending, and the previous send was also alone. Concurrent callers get their
-    /// results together, so without the second condition the first caller of each round would get a separate request.
+    /// True if lingering would only delay the send: no other send is pending, and the previous send was also alone.
+    /// Concurrent callers get their results together, so without the second condition the first caller of each round
+    /// would get a separate request.
     /// </returns>
     internal bool Begin()
     {
-        if (!lingers) return false;
+        if (!lingers)
+            return false;
         var overlaps = Interlocked.Increment(ref _pending) > 1;
         var hadOverlapped = _haveOverlapped;
-        if (overlaps != hadOverlapped) _haveOverlapped = overlaps;
+        if (overlaps != hadOverlapped)
+            _haveOverlapped = overlaps;
         return !overlaps && !hadOverlapped;
     }
 
     /// <summary>Stops counting a send that has its result or joined no batch. Thread-safe.</summary>
     internal void End()
     {
-        if (lingers) Interlocked.Decrement(ref _pending);
+        if (lingers)
+            Interlocked.Decrement(ref _pending);
     }
 
     /// <summary>Adds a finished send. Called only on the sender's pump.</summary>
     internal void Add(PendingSend send)
     {
         End();
-        if (_last is null) _first = send;
-        else _last.Next = send;
+        if (_last is null)
+            _first = send;
+        else
+            _last.Next = send;
         _last = send;
     }
 
@@ -74,12 +84,14 @@ internal sealed class PendingSends(bool lingers)
     /// <param name="mayRunUserCode">True if this thread may run application code.</param>
     internal static void Complete(PendingSend? first, bool mayRunUserCode)
     {
-        for (var send = first; send is not null;)
+        for (var send = first; send is not null; )
         {
             var next = send.Next;
             send.Next = null;
-            if (next is null && mayRunUserCode) send.Execute();
-            else ThreadPool.UnsafeQueueUserWorkItem(send, preferLocal: true);
+            if (next is null && mayRunUserCode)
+                send.Execute();
+            else
+                ThreadPool.UnsafeQueueUserWorkItem(send, preferLocal: true);
             send = next;
         }
     }

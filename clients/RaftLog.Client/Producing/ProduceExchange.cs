@@ -6,8 +6,8 @@ using RaftLog.Client.Producing.Transactions;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// A produce request and its batches, while being built or in flight. Enumerates the request's partitions. Reused, with its child objects, for later
-/// requests to the same broker.
+/// A produce request and its batches, while being built or in flight. Enumerates the request's partitions. Reused, with
+/// its child objects, for later requests to the same broker.
 /// </summary>
 internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
 {
@@ -27,11 +27,23 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     /// <param name="client">The client.</param>
     /// <param name="sender">Notified when the request completes or fails.</param>
     internal ProduceExchange(BrokerSendQueue brokerQueue, RaftLogClient client, BatchSender sender)
-        : this(brokerQueue, client, sender, new ProduceRequest { Acks = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout) })
-    {
-    }
+        : this(
+            brokerQueue,
+            client,
+            sender,
+            new ProduceRequest
+            {
+                Acks = -1,
+                TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout),
+            }
+        ) { }
 
-    private ProduceExchange(BrokerSendQueue brokerQueue, RaftLogClient client, BatchSender sender, ProduceRequest request)
+    private ProduceExchange(
+        BrokerSendQueue brokerQueue,
+        RaftLogClient client,
+        BatchSender sender,
+        ProduceRequest request
+    )
         : base(ApiKey.Produce, request)
     {
         (BrokerQueue, _sender, _request) = (brokerQueue, sender, request);
@@ -63,7 +75,11 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     /// <summary>Associates the request with a transaction. Call before sending.</summary>
     internal void SetTransaction(TransactionWork transaction)
     {
-        (Transaction, _request.TransactionalId, VersionMax) = (transaction, transaction.Id, transaction.Identity.VersionMax(Api));
+        (Transaction, _request.TransactionalId, VersionMax) = (
+            transaction,
+            transaction.Id,
+            transaction.Identity.VersionMax(Api)
+        );
         transaction.BeginRequest();
     }
 
@@ -72,7 +88,8 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     {
         Batches.Add((queue, batch));
         _bytes += batch.SealedBytes;
-        if (!_idlePartitions.TryPop(out var partition)) partition = new ProduceRequest.PartitionProduceData();
+        if (!_idlePartitions.TryPop(out var partition))
+            partition = new ProduceRequest.PartitionProduceData();
         (partition.Index, partition.Records) = (queue.Partition.Partition, new WireRecords(batch.Memory));
         TopicOf(queue.Partition.Topic, queue.TopicId).PartitionData.Add(partition);
     }
@@ -90,7 +107,8 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         try
         {
             // Send has set _connection.
-            if (!ProduceResponseReader.TryRead(frame.Memory, Version, Batches, _baseOffsets)) _response = _connection!.Decode<ProduceResponse>(frame, Api, Version);
+            if (!ProduceResponseReader.TryRead(frame.Memory, Version, Batches, _baseOffsets))
+                _response = _connection!.Decode<ProduceResponse>(frame, Api, Version);
             HasResponse = true;
         }
         catch (Exception e)
@@ -118,19 +136,40 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     /// <summary>Returns a batch's error and base offset.</summary>
     internal (Problem Problem, long BaseOffset) ResultOf(int index)
     {
-        if (Failure is not null) return (Failure, -1);
-        if (_response is null) return (None, _baseOffsets[index]);
+        if (Failure is not null)
+            return (Failure, -1);
+        if (_response is null)
+            return (None, _baseOffsets[index]);
         var queue = Batches[index].Line;
-        var result = _response.Responses.Find(t => t.TopicId == Guid.Empty ? t.Name == queue.Partition.Topic : t.TopicId == queue.TopicId)
+        var result = _response
+            .Responses.Find(t => t.TopicId == Guid.Empty ? t.Name == queue.Partition.Topic : t.TopicId == queue.TopicId)
             ?.PartitionResponses.Find(p => p.Index == queue.Partition.Partition);
         if (result is null)
-            return (new Problem(ErrorCode.UnknownServerError, BrokerQueue.Address.ToString(), "The Produce response does not include the partition."), -1);
-        if (result.ErrorCode == ErrorCode.None) return (None, result.BaseOffset);
+            return (
+                new Problem(
+                    ErrorCode.UnknownServerError,
+                    BrokerQueue.Address.ToString(),
+                    "The Produce response does not include the partition."
+                ),
+                -1
+            );
+        if (result.ErrorCode == ErrorCode.None)
+            return (None, result.BaseOffset);
         var detail = result.RecordErrors.Count > 0 ? result.RecordErrors[0].BatchIndexErrorMessage : null;
-        return (new Problem(Problem.ByName(result.ErrorCode), BrokerQueue.Address.ToString(), detail ?? result.ErrorMessage), -1);
+        return (
+            new Problem(
+                Problem.ByName(result.ErrorCode),
+                BrokerQueue.Address.ToString(),
+                detail ?? result.ErrorMessage
+            ),
+            -1
+        );
     }
 
-    /// <summary>Resets the request for reuse. Call only after a response, and only if its <c>LeaderChanges</c> cannot be running.</summary>
+    /// <summary>
+    /// Resets the request for reuse. Call only after a response, and only if its <c>LeaderChanges</c> cannot be
+    /// running.
+    /// </summary>
     internal void Clear()
     {
         foreach (var topic in _request.TopicData)
@@ -159,10 +198,12 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     {
         foreach (var known in _request.TopicData)
         {
-            if (known.Name == name && known.TopicId == id) return known;
+            if (known.Name == name && known.TopicId == id)
+                return known;
         }
 
-        if (!_idleTopics.TryPop(out var topic)) topic = new ProduceRequest.TopicProduceData();
+        if (!_idleTopics.TryPop(out var topic))
+            topic = new ProduceRequest.TopicProduceData();
         (topic.Name, topic.TopicId) = (name, id);
         _request.TopicData.Add(topic);
         return topic;

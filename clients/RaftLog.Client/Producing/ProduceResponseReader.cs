@@ -13,15 +13,24 @@ internal static class ProduceResponseReader
     /// <param name="version">The version of the request.</param>
     /// <param name="batches">The batches.</param>
     /// <param name="baseOffsets">Gets the offset of each batch's first record.</param>
-    /// <returns>False if a batch failed, or the response otherwise needs full decoding as a <see cref="ProduceResponse"/>.</returns>
-    internal static bool TryRead(ReadOnlyMemory<byte> frame, short version, List<(PartitionBatchQueue Line, ProducerBatch Batch)> batches, List<long> baseOffsets)
+    /// <returns>
+    /// False if a batch failed, or the response otherwise needs full decoding as a <see cref="ProduceResponse"/>.
+    /// </returns>
+    internal static bool TryRead(
+        ReadOnlyMemory<byte> frame,
+        short version,
+        List<(PartitionBatchQueue Line, ProducerBatch Batch)> batches,
+        List<long> baseOffsets
+    )
     {
         baseOffsets.Clear();
-        if (version < FirstFlexibleVersion) return false;
+        if (version < FirstFlexibleVersion)
+            return false;
         try
         {
             var reader = new KafkaReader(frame);
-            return TryRead(ref reader, version >= FirstTopicIdVersion, batches, baseOffsets) && baseOffsets.Count == batches.Count;
+            return TryRead(ref reader, version >= FirstTopicIdVersion, batches, baseOffsets)
+                && baseOffsets.Count == batches.Count;
         }
         catch (MalformedMessageException)
         {
@@ -29,7 +38,12 @@ internal static class ProduceResponseReader
         }
     }
 
-    private static bool TryRead(ref KafkaReader reader, bool hasIds, List<(PartitionBatchQueue Line, ProducerBatch Batch)> batches, List<long> baseOffsets)
+    private static bool TryRead(
+        ref KafkaReader reader,
+        bool hasIds,
+        List<(PartitionBatchQueue Line, ProducerBatch Batch)> batches,
+        List<long> baseOffsets
+    )
     {
         reader.ReadInt32(); // the correlation id
         reader.SkipTaggedSection();
@@ -41,13 +55,20 @@ internal static class ProduceResponseReader
             {
                 // Expect the partitions in request order.
                 var partition = reader.ReadInt32();
-                if (baseOffsets.Count == batches.Count) return false;
+                if (baseOffsets.Count == batches.Count)
+                    return false;
                 var requested = batches[baseOffsets.Count].Line;
-                if (partition != requested.Partition.Partition || !(hasIds ? id == requested.TopicId : Ascii.Equals(name, requested.Partition.Topic))) return false;
-                if (reader.ReadInt16() != (short)ErrorCode.None) return false;
+                if (
+                    partition != requested.Partition.Partition
+                    || !(hasIds ? id == requested.TopicId : Ascii.Equals(name, requested.Partition.Topic))
+                )
+                    return false;
+                if (reader.ReadInt16() != (short)ErrorCode.None)
+                    return false;
                 baseOffsets.Add(reader.ReadInt64());
                 reader.Skip(2 * sizeof(long)); // log append time, log start offset
-                if (reader.ReadUnsignedVarint() > 1) return false; // records with errors
+                if (reader.ReadUnsignedVarint() > 1)
+                    return false; // records with errors
                 reader.ReadNullableBytes(flexible: true);
                 reader.SkipTaggedSection();
             }

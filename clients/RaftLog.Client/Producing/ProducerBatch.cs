@@ -4,15 +4,18 @@ using RaftLog.Records;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Records for one partition that are sequenced, sent and acknowledged together. Owned by a <see cref="PartitionBatchQueue"/>, whose lock guards everything
-/// except the bytes. The bytes belong to the thread that closes the batch, and then to the sender.
+/// Records for one partition that are sequenced, sent and acknowledged together. Owned by a
+/// <see cref="PartitionBatchQueue"/>, whose lock guards everything except the bytes. The bytes belong to the thread
+/// that closes the batch, and then to the sender.
 /// </summary>
 internal sealed class ProducerBatch
 {
     private readonly TopicPartition _partition;
     private readonly int _first;
 
-    /// <summary>The index at which each run of records with the same scope begins. The halves of a batch share the list.</summary>
+    /// <summary>
+    /// The index at which each run of records with the same scope begins. The halves of a batch share the list.
+    /// </summary>
     private readonly List<(int Index, FlushScope? Scope)> _runs;
     private RecordBatchBuilder? _records;
     private Payload? _bytes;
@@ -21,12 +24,14 @@ internal sealed class ProducerBatch
 
     /// <summary>Creates an empty batch. Call <c>Open</c> before use.</summary>
     internal ProducerBatch(TopicPartition partition)
-        : this(partition, new BatchCompletion(partition), first: 0, runs: [])
-    {
-    }
+        : this(partition, new BatchCompletion(partition), first: 0, runs: []) { }
 
-    private ProducerBatch(TopicPartition partition, BatchCompletion completion, int first, List<(int Index, FlushScope? Scope)> runs) =>
-        (_partition, Results, _first, _runs) = (partition, completion, first, runs);
+    private ProducerBatch(
+        TopicPartition partition,
+        BatchCompletion completion,
+        int first,
+        List<(int Index, FlushScope? Scope)> runs
+    ) => (_partition, Results, _first, _runs) = (partition, completion, first, runs);
 
     internal BatchCompletion Results { get; private set; }
 
@@ -47,13 +52,18 @@ internal sealed class ProducerBatch
     /// <summary>True if an attempt ended with an unknown outcome.</summary>
     internal bool MayBeWritten { get; set; }
 
-    /// <summary>True for a part of a batch that may have been written as a whole. The broker would not recognise the part as a duplicate.</summary>
+    /// <summary>
+    /// True for a part of a batch that may have been written as a whole. The broker would not recognise the part as a
+    /// duplicate.
+    /// </summary>
     internal bool IsSplitWithUnknownOutcome { get; set; }
 
     /// <summary>The number of later batches that were acknowledged before this batch.</summary>
     internal int LaterBatchesWritten { get; set; }
 
-    /// <summary>True once the records' results are reported. The batch then matters only for later sequence numbers.</summary>
+    /// <summary>
+    /// True once the records' results are reported. The batch then matters only for later sequence numbers.
+    /// </summary>
     internal bool IsCompleted { get; private set; }
 
     internal bool IsSealed => _isSealed;
@@ -75,11 +85,18 @@ internal sealed class ProducerBatch
     }
 
     /// <summary>Adds a record and returns its index.</summary>
-    internal int Append(SerializedRecord record, long timestampMs, ReadOnlySpan<RecordHeader> headers, int chargedBytes, PendingSend? send)
+    internal int Append(
+        SerializedRecord record,
+        long timestampMs,
+        ReadOnlySpan<RecordHeader> headers,
+        int chargedBytes,
+        PendingSend? send
+    )
     {
         _records!.Append(timestampMs, record.Key, record.Value, headers); // open
         ChargedBytes += chargedBytes;
-        if (Count == 0 || _runs[^1].Scope != record.Scope) _runs.Add((Count, record.Scope));
+        if (Count == 0 || _runs[^1].Scope != record.Scope)
+            _runs.Add((Count, record.Scope));
         if (send is null)
         {
             Results.PreventReuse();
@@ -100,11 +117,14 @@ internal sealed class ProducerBatch
         {
             var end = Math.Min(i + 1 < _runs.Count ? _runs[i + 1].Index : int.MaxValue, _first + Count);
             var records = end - Math.Max(_runs[i].Index, _first);
-            if (records > 0 && _runs[i].Scope is { } scope) yield return (scope, records);
+            if (records > 0 && _runs[i].Scope is { } scope)
+                yield return (scope, records);
         }
     }
 
-    /// <summary>Compresses the records. Called only by the thread that closed the batch. An unsealed batch is never sent.</summary>
+    /// <summary>
+    /// Compresses the records. Called only by the thread that closed the batch. An unsealed batch is never sent.
+    /// </summary>
     /// <returns>The builder, for reuse.</returns>
     internal RecordBatchBuilder Seal(PayloadPool pool)
     {
@@ -122,7 +142,9 @@ internal sealed class ProducerBatch
         RecordBatch.StampProducer(_bytes!.Span, sequence.ProducerId, sequence.Epoch, sequence.Sequence);
     }
 
-    /// <summary>Splits the batch in two, keeping the sequence numbers. The second half holds the memory reservation of both.</summary>
+    /// <summary>
+    /// Splits the batch in two, keeping the sequence numbers. The second half holds the memory reservation of both.
+    /// </summary>
     internal (ProducerBatch First, ProducerBatch Second) Split(RecordBatchOptions options, PayloadPool pool)
     {
         var half = Count / 2;
@@ -140,18 +162,22 @@ internal sealed class ProducerBatch
     /// <returns>True if the batch is no longer referenced and can be reused.</returns>
     internal bool ReportWritten(long baseOffset)
     {
-        if (IsCompleted) return false;
+        if (IsCompleted)
+            return false;
         IsCompleted = true;
         Results.Written(_first, Count, baseOffset);
-        if (_isSplit) return false;
-        if (!Results.TryReset()) Results = new BatchCompletion(_partition);
+        if (_isSplit)
+            return false;
+        if (!Results.TryReset())
+            Results = new BatchCompletion(_partition);
         return true;
     }
 
     /// <summary>Fails its records.</summary>
     internal void ReportFailed(RaftLogException failure)
     {
-        if (IsCompleted) return;
+        if (IsCompleted)
+            return;
         IsCompleted = true;
         Results.Failed(_first, Count, failure);
     }
@@ -178,10 +204,17 @@ internal sealed class ProducerBatch
     }
 
     private ProducerBatch Take(
-        ref RecordEnumerator records, int count, int from, long baseTimestamp, RecordBatchOptions options, PayloadPool pool)
+        ref RecordEnumerator records,
+        int count,
+        int from,
+        long baseTimestamp,
+        RecordBatchOptions options,
+        PayloadPool pool
+    )
     {
         var builder = new RecordBatchBuilder(options);
-        for (var i = 0; i < count && records.MoveNext(); i++) builder.AppendCopy(records.Current, i, baseTimestamp + records.Current.TimestampDelta);
+        for (var i = 0; i < count && records.MoveNext(); i++)
+            builder.AppendCopy(records.Current, i, baseTimestamp + records.Current.TimestampDelta);
         return new ProducerBatch(_partition, Results, _first + from, _runs)
         {
             OpenedAt = OpenedAt,

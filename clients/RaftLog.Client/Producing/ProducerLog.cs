@@ -5,8 +5,13 @@ namespace RaftLog.Client.Producing;
 /// <summary>Log messages of producers. Event ids 50-99.</summary>
 internal static partial class ProducerLog
 {
-    internal static ILogger Of(RaftLogClient client) => client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Producer");
+    internal static ILogger Of(RaftLogClient client) =>
+        client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Producer");
 
-    [LoggerMessage(50, LogLevel.Error, "{Records} enqueued records were not delivered before the producer was disposed. First failure: {Reason}")]
+    [LoggerMessage(
+        50,
+        LogLevel.Error,
+        "{Records} enqueued records were not delivered before the producer was disposed. First failure: {Reason}"
+    )]
     internal static partial void Undelivered(ILogger logger, long records, string reason);
 }

@@ -13,8 +13,15 @@ namespace RaftLog.Client.Producing;
 /// <param name="RequestBytesMax">The size above which a batch is not sent; null for the leader's limit.</param>
 /// <param name="UncheckedBytesMax">The size above which the leader is asked for its limit.</param>
 internal sealed record ProducerSettings(
-    TimeSpan Linger, int BatchBytes, TimeSpan DeliveryTimeout, TimeSpan DisposeTimeout, RecordBatchOptions Batches, TransactionSettings? Transactions = null,
-    int? RequestBytesMax = null, int UncheckedBytesMax = int.MaxValue)
+    TimeSpan Linger,
+    int BatchBytes,
+    TimeSpan DeliveryTimeout,
+    TimeSpan DisposeTimeout,
+    RecordBatchOptions Batches,
+    TransactionSettings? Transactions = null,
+    int? RequestBytesMax = null,
+    int UncheckedBytesMax = int.MaxValue
+)
 {
     internal KeyPartitioner Partitioner { get; init; } = KeyPartitioner.Default;
 }

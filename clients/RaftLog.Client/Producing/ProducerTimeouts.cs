@@ -11,6 +11,11 @@ internal readonly record struct ProducerTimeouts(long Linger, long Delivery, lon
     {
         var frequency = options.TimeProvider.TimestampFrequency;
         long In(TimeSpan duration) => (long)(duration.TotalSeconds * frequency);
-        return new ProducerTimeouts(In(settings.Linger), In(settings.DeliveryTimeout), In(options.RetryBackoff), In(options.RetryBackoffMax));
+        return new ProducerTimeouts(
+            In(settings.Linger),
+            In(settings.DeliveryTimeout),
+            In(options.RetryBackoff),
+            In(options.RetryBackoffMax)
+        );
     }
 }

@@ -8,13 +8,19 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Accepts serialized records: waits for topic metadata and memory, chooses the partition, and appends to its queue. Thread-safe.</summary>
+/// <summary>
+/// Accepts serialized records: waits for topic metadata and memory, chooses the partition, and appends to its queue.
+/// Thread-safe.
+/// </summary>
 internal sealed class RecordAccumulator : IAsyncDisposable
 {
     /// <summary>The maximum encoded size of a record, excluding its key, value and headers.</summary>
     private const int RecordOverheadBytes = 1 + VarInt.Int64BytesMax + (5 * VarInt.Int32BytesMax);
 
-    /// <summary>Size limits for the serialization buffer pool and for one pooled buffer. Each caller that waits for memory holds a buffer.</summary>
+    /// <summary>
+    /// Size limits for the serialization buffer pool and for one pooled buffer. Each caller that waits for memory holds
+    /// a buffer.
+    /// </summary>
     private const int IdleBytesMax = 8 << 20;
     private const int BufferBytesMax = 1 << 20;
     private const int BufferOverheadBytes = 128;
@@ -63,31 +69,45 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <inheritdoc cref="BatchSender.SetTransaction"/>
     internal void SetTransaction(TransactionWork transaction) => _sender.SetTransaction(transaction);
 
-    /// <summary>Rents a serialization buffer. It is returned when the record is appended, or by <see cref="Return"/>.</summary>
+    /// <summary>
+    /// Rents a serialization buffer. It is returned when the record is appended, or by <see cref="Return"/>.
+    /// </summary>
     internal SerializedRecord Rent()
     {
         Disposal.ThrowIf(_isDisposing, typeof(Producer<,>));
-        if (!_idle.TryDequeue(out var record)) return new SerializedRecord();
+        if (!_idle.TryDequeue(out var record))
+            return new SerializedRecord();
         Interlocked.Add(ref _idleBytes, -record.Capacity - BufferOverheadBytes);
         return record;
     }
 
     internal void Return(SerializedRecord record)
     {
-        if (record.Capacity > BufferBytesMax || Volatile.Read(ref _idleBytes) >= IdleBytesMax) return;
+        if (record.Capacity > BufferBytesMax || Volatile.Read(ref _idleBytes) >= IdleBytesMax)
+            return;
         record.ClearHeaders();
         Interlocked.Add(ref _idleBytes, record.Capacity + BufferOverheadBytes);
         _idle.Enqueue(record);
     }
 
     /// <summary>
-    /// Adds a record, synchronously if its topic is cached and memory is available. <paramref name="send"/> receives the result; if it is null, a
-    /// flush reports failures.
+    /// Adds a record, synchronously if its topic is cached and memory is available. <paramref name="send"/> receives
+    /// the result; if it is null, a flush reports failures.
     /// </summary>
-    internal ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, in RecordOptions options, PendingSend? send, CancellationToken ct)
+    internal ValueTask<Delivery> AddAsync(
+        string topic,
+        SerializedRecord record,
+        in RecordOptions options,
+        PendingSend? send,
+        CancellationToken ct
+    )
     {
-        if (record.Serialization is not null || _waiting.Has(topic)
-            || !_client.Metadata.TryGetTopic(topic, out var view) || options.Partition >= view.Partitions.Length)
+        if (
+            record.Serialization is not null
+            || _waiting.Has(topic)
+            || !_client.Metadata.TryGetTopic(topic, out var view)
+            || options.Partition >= view.Partitions.Length
+        )
             return _waiting.AddAsync(topic, record, options, send, ct);
         var headers = HeadersOf(record);
         var bytes = BytesOf(record, headers);
@@ -96,16 +116,23 @@ internal sealed class RecordAccumulator : IAsyncDisposable
             : _waiting.AddAsync(topic, record, options, send, ct);
     }
 
-    /// <summary>Limits the wait for an async serializer, which may ignore its token: the topic's later records wait behind it.</summary>
+    /// <summary>
+    /// Limits the wait for an async serializer, which may ignore its token: the topic's later records wait behind it.
+    /// </summary>
     /// <exception cref="RaftLogException">The serializer exceeded the delivery timeout.</exception>
     internal async Task LimitSerializationAsync(string topic, Task serialization, CancellationToken ct)
     {
-        await serialization.WaitAsync(_settings.DeliveryTimeout, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await serialization
+            .WaitAsync(_settings.DeliveryTimeout, Time, ct)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!serialization.IsCompleted)
         {
             ct.ThrowIfCancellationRequested();
-            var problem = new Problem(ErrorCode.RequestTimedOut, Detail: "The async serializer did not complete within DeliveryTimeout.",
-                Remedy: "Check the service that the serializer calls, such as a schema registry.");
+            var problem = new Problem(
+                ErrorCode.RequestTimedOut,
+                Detail: "The async serializer did not complete within DeliveryTimeout.",
+                Remedy: "Check the service that the serializer calls, such as a schema registry."
+            );
             throw new RaftLogException($"Serializing a record for topic {topic}", problem, _settings.DeliveryTimeout);
         }
 
@@ -118,7 +145,9 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <inheritdoc cref="FlushReport.EnterScope"/>
     internal FlushScope EnterScope() => _report.EnterScope();
 
-    /// <summary>Like <see cref="FlushAsync"/>, but leaves failures for the next flush or the disposal to report.</summary>
+    /// <summary>
+    /// Like <see cref="FlushAsync"/>, but leaves failures for the next flush or the disposal to report.
+    /// </summary>
     internal async Task WaitForResultsAsync(CancellationToken ct)
     {
         if (_waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
@@ -130,7 +159,9 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         await FlushBatchesAsync().WaitAsync(ct).ConfigureAwait(false);
     }
 
-    /// <summary>Flushes until the application's shutdown timeout expires. If it expires, the later disposal waits only briefly.</summary>
+    /// <summary>
+    /// Flushes until the application's shutdown timeout expires. If it expires, the later disposal waits only briefly.
+    /// </summary>
     internal async Task DrainAsync(CancellationToken ct)
     {
         try
@@ -157,7 +188,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         };
         foreach (var header in headers)
         {
-            if (header.Key is null) throw new ArgumentException("A header in RecordOptions.Headers has no key.");
+            if (header.Key is null)
+                throw new ArgumentException("A header in RecordOptions.Headers has no key.");
         }
 
         return headers;
@@ -167,13 +199,24 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     {
         var bytes = RecordOverheadBytes + record.Length;
         foreach (var header in headers)
-            bytes += (2 * VarInt.Int32BytesMax) + System.Text.Encoding.UTF8.GetByteCount(header.Key) + (header.Value?.Length ?? 0);
+            bytes +=
+                (2 * VarInt.Int32BytesMax)
+                + System.Text.Encoding.UTF8.GetByteCount(header.Key)
+                + (header.Value?.Length ?? 0);
         return bytes;
     }
 
-    /// <summary>Appends a record to its partition queue. The caller has reserved its bytes from the memory budget.</summary>
+    /// <summary>
+    /// Appends a record to its partition queue. The caller has reserved its bytes from the memory budget.
+    /// </summary>
     internal Delivery Append(
-        TopicView topic, SerializedRecord record, in RecordOptions options, ReadOnlySpan<RecordHeader> headers, int bytes, PendingSend? send)
+        TopicView topic,
+        SerializedRecord record,
+        in RecordOptions options,
+        ReadOnlySpan<RecordHeader> headers,
+        int bytes,
+        PendingSend? send
+    )
     {
         var isSequential = send is not null && (send.IsSequential = Sends.Begin());
         try
@@ -182,28 +225,43 @@ internal sealed class RecordAccumulator : IAsyncDisposable
             var queue = queues.Of(topic, PartitionOf(topic, queues, record, options, bytes));
 
             // Disposal misses a queue that is created concurrently, so close it here.
-            if (_isDisposed) queue.Close();
+            if (_isDisposed)
+                queue.Close();
             var timestamp = (options.Timestamp ?? Time.GetUtcNow()).ToUnixTimeMilliseconds();
-            var (delivery, full, needsSender) = queue.Append(record, timestamp, headers, bytes, send, _builders, Time.GetTimestamp());
+            var (delivery, full, needsSender) = queue.Append(
+                record,
+                timestamp,
+                headers,
+                bytes,
+                send,
+                _builders,
+                Time.GetTimestamp()
+            );
             Return(record);
-            if (full is not null) _builders.Return(full.Seal(_client.Services.Frames));
+            if (full is not null)
+                _builders.Return(full.Seal(_client.Services.Frames));
             if (full is not null || needsSender)
             {
-                if (send is null || (_settings.Linger > TimeSpan.Zero && !isSequential)) _sender.Schedule(queue);
-                else _sender.ScheduleInline(queue);
+                if (send is null || (_settings.Linger > TimeSpan.Zero && !isSequential))
+                    _sender.Schedule(queue);
+                else
+                    _sender.ScheduleInline(queue);
             }
 
             return delivery;
         }
         catch
         {
-            if (send is not null) Sends.End();
+            if (send is not null)
+                Sends.End();
             _client.Memory.Return(bytes);
             throw;
         }
     }
 
-    /// <summary>Sends the batches without linger. The task completes when all have their results, and never fails.</summary>
+    /// <summary>
+    /// Sends the batches without linger. The task completes when all have their results, and never fails.
+    /// </summary>
     private Task FlushBatchesAsync()
     {
         var completions = new List<Task>();
@@ -211,7 +269,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         {
             var before = completions.Count;
             queue.Flush(completions);
-            if (completions.Count > before) _sender.Schedule(queue);
+            if (completions.Count > before)
+                _sender.Schedule(queue);
         }
 
         return Task.WhenAll(completions);
@@ -232,30 +291,48 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         }
 
         _isDisposed = true;
-        foreach (var queue in _topics.Values.SelectMany(static t => t.All)) queue.Close();
+        foreach (var queue in _topics.Values.SelectMany(static t => t.All))
+            queue.Close();
         var flushing = FlushBatchesAsync();
         await flushing.WaitAsync(timeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!flushing.IsCompleted) _sender.AbortBatches();
+        if (!flushing.IsCompleted)
+            _sender.AbortBatches();
         await flushing.ConfigureAwait(false);
 
-        // Only log: throwing from dispose could hide the caller's exception. To see failures, callers flush or await the deliveries.
-        if (_report.TakeUnreported() is { } lost) ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, lost.First.Message);
+        // Only log: throwing from dispose could hide the caller's exception. To see failures, callers flush or await
+        // the deliveries.
+        if (_report.TakeUnreported() is { } lost)
+            ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, lost.First.Message);
         _sender.Dispose();
         _client.Unregister(this);
     }
 
-    private int PartitionOf(TopicView topic, TopicQueues queues, SerializedRecord record, in RecordOptions options, int bytes)
+    private int PartitionOf(
+        TopicView topic,
+        TopicQueues queues,
+        SerializedRecord record,
+        in RecordOptions options,
+        int bytes
+    )
     {
         if (options.Partition is { } chosen)
         {
             return (uint)chosen < (uint)topic.Partitions.Length
                 ? chosen
                 : throw new ArgumentOutOfRangeException(
-                    nameof(options), chosen, $"Topic {topic.Name} has no partition {chosen}: valid partitions are 0 to {topic.Partitions.Length - 1}.");
+                    nameof(options),
+                    chosen,
+                    $"Topic {topic.Name} has no partition {chosen}: valid partitions are 0 to {topic.Partitions.Length - 1}."
+                );
         }
 
-        return (options.Partitioner ?? _settings.Partitioner).PartitionOf(topic.Name, record.Key, topic.Partitions.Length) ?? queues.Sticky.Next(topic, bytes);
+        return (options.Partitioner ?? _settings.Partitioner).PartitionOf(
+            topic.Name,
+            record.Key,
+            topic.Partitions.Length
+        ) ?? queues.Sticky.Next(topic, bytes);
     }
 
-    private PartitionBatchQueue CreateQueue(TopicPartition partition) => new(partition, _timeouts, _settings.BatchBytes, Time, _client.Memory);
+    private PartitionBatchQueue CreateQueue(TopicPartition partition) =>
+        new(partition, _timeouts, _settings.BatchBytes, Time, _client.Memory);
 }

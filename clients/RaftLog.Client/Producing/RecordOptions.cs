@@ -15,6 +15,8 @@ public readonly record struct RecordOptions
     /// <summary>The headers. Their order is preserved.</summary>
     public IReadOnlyList<RecordHeader>? Headers { get; init; }
 
-    /// <summary>Overrides the partitioner, for a host that sends records with different producer options through one producer.</summary>
+    /// <summary>
+    /// Overrides the partitioner, for a host that sends records with different producer options through one producer.
+    /// </summary>
     internal KeyPartitioner? Partitioner { get; init; }
 }

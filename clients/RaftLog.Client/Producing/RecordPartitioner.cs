@@ -5,5 +5,7 @@ namespace RaftLog.Client;
 /// <param name="key">The serialized key; empty if the record has none.</param>
 /// <param name="hasKey">False if the record has no key.</param>
 /// <param name="partitionCount">The topic's number of partitions.</param>
-/// <returns>A partition, counted from 0; or null to leave the choice to <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>.</returns>
+/// <returns>
+/// A partition, counted from 0; or null to leave the choice to <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>.
+/// </returns>
 public delegate int? RecordPartitioner(string topic, ReadOnlySpan<byte> key, bool hasKey, int partitionCount);

@@ -4,19 +4,39 @@ using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Serializes and traces the records of a producer or transaction, and passes them to the accumulator. Thread-safe.</summary>
-internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISerializer<TKey> keys, ISerializer<TValue> values, TransactionWork? transaction)
+/// <summary>
+/// Serializes and traces the records of a producer or transaction, and passes them to the accumulator. Thread-safe.
+/// </summary>
+internal sealed class RecordWriter<TKey, TValue>(
+    RecordAccumulator records,
+    ISerializer<TKey> keys,
+    ISerializer<TValue> values,
+    TransactionWork? transaction
+)
 {
     private readonly bool _isAsync = keys is IAsyncRecordSerializer<TKey> || values is IAsyncRecordSerializer<TValue>;
 
     internal RecordAccumulator Records => records;
 
-    internal ValueTask<RecordMetadata> SendAsync(string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct) =>
+    internal ValueTask<RecordMetadata> SendAsync(
+        string topic,
+        TKey? key,
+        TValue value,
+        bool isTombstone,
+        in RecordOptions options,
+        CancellationToken ct
+    ) =>
         ProducerTelemetry.IsTraced
             ? SendTracedAsync(topic, key, value, isTombstone, options, ct)
             : SendUntracedAsync(topic, key, value, isTombstone, options, ct);
 
-    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey? key, TValue value, in RecordOptions options, CancellationToken ct)
+    internal ValueTask<Delivery> EnqueueAsync(
+        string topic,
+        TKey? key,
+        TValue value,
+        in RecordOptions options,
+        CancellationToken ct
+    )
     {
         var scope = transaction is null ? records.EnterScope() : null;
         return ProducerTelemetry.IsTraced
@@ -24,7 +44,11 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
             : AddAsync(topic, key, value, isTombstone: false, options, send: null, scope, ct);
     }
 
-    private static async ValueTask<RecordMetadata> SendLaterAsync(ValueTask<Delivery> adding, PendingSend send, ValueTask<RecordMetadata> result)
+    private static async ValueTask<RecordMetadata> SendLaterAsync(
+        ValueTask<Delivery> adding,
+        PendingSend send,
+        ValueTask<RecordMetadata> result
+    )
     {
         try
         {
@@ -39,7 +63,14 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         return await result.ConfigureAwait(false);
     }
 
-    private ValueTask<RecordMetadata> SendUntracedAsync(string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct)
+    private ValueTask<RecordMetadata> SendUntracedAsync(
+        string topic,
+        TKey? key,
+        TValue value,
+        bool isTombstone,
+        in RecordOptions options,
+        CancellationToken ct
+    )
     {
         var send = records.Sends.Rent();
         var result = send.WaitAsync(ct);
@@ -56,12 +87,26 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
     }
 
     private async ValueTask<RecordMetadata> SendTracedAsync(
-        string topic, TKey? key, TValue value, bool isTombstone, RecordOptions options, CancellationToken ct)
+        string topic,
+        TKey? key,
+        TValue value,
+        bool isTombstone,
+        RecordOptions options,
+        CancellationToken ct
+    )
     {
         using var span = ProducerTelemetry.BeginSend(topic, records.ClientId);
         try
         {
-            var written = await SendUntracedAsync(topic, key, value, isTombstone, ProducerTelemetry.WithTraceContext(options, span), ct).ConfigureAwait(false);
+            var written = await SendUntracedAsync(
+                    topic,
+                    key,
+                    value,
+                    isTombstone,
+                    ProducerTelemetry.WithTraceContext(options, span),
+                    ct
+                )
+                .ConfigureAwait(false);
             span.SetResultTags(written);
             return written;
         }
@@ -72,12 +117,29 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
     }
 
-    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey? key, TValue value, RecordOptions options, FlushScope? scope, CancellationToken ct)
+    private async ValueTask<Delivery> EnqueueTracedAsync(
+        string topic,
+        TKey? key,
+        TValue value,
+        RecordOptions options,
+        FlushScope? scope,
+        CancellationToken ct
+    )
     {
         using var span = ProducerTelemetry.BeginCreate(topic, records.ClientId);
         try
         {
-            return await AddAsync(topic, key, value, isTombstone: false, ProducerTelemetry.WithTraceContext(options, span), send: null, scope, ct).ConfigureAwait(false);
+            return await AddAsync(
+                    topic,
+                    key,
+                    value,
+                    isTombstone: false,
+                    ProducerTelemetry.WithTraceContext(options, span),
+                    send: null,
+                    scope,
+                    ct
+                )
+                .ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -87,7 +149,15 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
     }
 
     private ValueTask<Delivery> AddAsync(
-        string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, FlushScope? scope, CancellationToken ct)
+        string topic,
+        TKey? key,
+        TValue value,
+        bool isTombstone,
+        in RecordOptions options,
+        PendingSend? send,
+        FlushScope? scope,
+        CancellationToken ct
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ct.ThrowIfCancellationRequested();
@@ -96,8 +166,10 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         (record.Scope, record.Headers) = (scope, options.Headers);
         try
         {
-            if (_isAsync) Track(topic, record, record.WriteAsync(topic, key, keys, value, isTombstone, values, ct), ct);
-            else record.Write(topic, key, keys, value, isTombstone, values);
+            if (_isAsync)
+                Track(topic, record, record.WriteAsync(topic, key, keys, value, isTombstone, values, ct), ct);
+            else
+                record.Write(topic, key, keys, value, isTombstone, values);
         }
         catch
         {
@@ -105,12 +177,18 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
             throw;
         }
 
-        return transaction is null ? records.AddAsync(topic, record, options, send, ct) : transaction.AddAsync(topic, record, options, send, ct);
+        return transaction is null
+            ? records.AddAsync(topic, record, options, send, ct)
+            : transaction.AddAsync(topic, record, options, send, ct);
     }
 
-    /// <summary>A record whose serialization is pending or has failed takes its place in the topic's queue, which awaits the result.</summary>
+    /// <summary>
+    /// A record whose serialization is pending or has failed takes its place in the topic's queue, which awaits the
+    /// result.
+    /// </summary>
     private void Track(string topic, SerializedRecord record, ValueTask serialization, CancellationToken ct)
     {
-        if (!serialization.IsCompletedSuccessfully) record.Serialization = records.LimitSerializationAsync(topic, serialization.AsTask(), ct);
+        if (!serialization.IsCompletedSuccessfully)
+            record.Serialization = records.LimitSerializationAsync(topic, serialization.AsTask(), ct);
     }
 }

@@ -23,9 +23,14 @@ internal sealed class TopicQueues(int batchBytes, Func<TopicPartition, Partition
         lock (_gate)
         {
             var queues = _queues;
-            if (queues.Length >= topic.Partitions.Length) return queues;
-            return _queues = [.. queues, .. Enumerable.Range(queues.Length, topic.Partitions.Length - queues.Length)
-                .Select(i => create(new TopicPartition(topic.Name, i)))];
+            if (queues.Length >= topic.Partitions.Length)
+                return queues;
+            return _queues = [
+                .. queues,
+                .. Enumerable
+                    .Range(queues.Length, topic.Partitions.Length - queues.Length)
+                    .Select(i => create(new TopicPartition(topic.Name, i))),
+            ];
         }
     }
 }

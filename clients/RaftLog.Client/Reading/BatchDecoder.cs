@@ -13,12 +13,15 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     private const long TimestampMax = 253_402_300_799_999;
 
     private readonly List<ConsumedRecord<TKey, TValue>> _records = [];
-    private readonly bool _isAsync = keys is IAsyncRecordDeserializer<TKey> || values is IAsyncRecordDeserializer<TValue>;
+    private readonly bool _isAsync =
+        keys is IAsyncRecordDeserializer<TKey> || values is IAsyncRecordDeserializer<TValue>;
     private BatchDecoder<byte[], byte[]>? _rawDecoder;
     private RecordFormatException? _preparedFailure;
     private bool _isPrepared;
 
-    /// <summary>An optional list that receives the key hash of each record in the last batch; null entries mean no key.</summary>
+    /// <summary>
+    /// An optional list that receives the key hash of each record in the last batch; null entries mean no key.
+    /// </summary>
     internal List<int?>? KeyHashes { get; init; }
 
     /// <summary>Called before each record that an async deserializer gets; null for none.</summary>
@@ -30,25 +33,38 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     /// <summary>The uncompressed size of the last batch.</summary>
     internal int Bytes { get; private set; }
 
-    /// <summary>Awaits async deserializers, so that <see cref="Decode"/>, which must follow for the same batch, does not block on them.</summary>
+    /// <summary>
+    /// Awaits async deserializers, so that <see cref="Decode"/>, which must follow for the same batch, does not block
+    /// on them.
+    /// </summary>
     /// <exception cref="RaftLogException">The batch cannot be decompressed, or is malformed.</exception>
     internal ValueTask PrepareAsync(in FetchedBatch batch, CancellationToken ct)
     {
-        if (!_isAsync) return ValueTask.CompletedTask;
+        if (!_isAsync)
+            return ValueTask.CompletedTask;
 
         // Keys and values are copied first: the fetch's buffer may be released during an await.
-        _rawDecoder ??= new BatchDecoder<byte[], byte[]>(topic, Serdes.ByteArray, Serdes.ByteArray) { KeyHashes = KeyHashes };
+        _rawDecoder ??= new BatchDecoder<byte[], byte[]>(topic, Serdes.ByteArray, Serdes.ByteArray)
+        {
+            KeyHashes = KeyHashes,
+        };
         _rawDecoder.TopicHash = TopicHash;
         var raw = _rawDecoder.Decode(batch, out _preparedFailure);
         Bytes = _rawDecoder.Bytes;
         return DeserializeAllAsync(raw, ct);
     }
 
-    /// <summary>Decodes the requested records of a batch, up to the first deserialization failure. The result is valid until the next call.</summary>
+    /// <summary>
+    /// Decodes the requested records of a batch, up to the first deserialization failure. The result is valid until the
+    /// next call.
+    /// </summary>
     /// <param name="batch">The batch.</param>
     /// <param name="rejection">The deserialization failure, or null.</param>
     /// <exception cref="RaftLogException">The batch cannot be decompressed, or is malformed.</exception>
-    internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in FetchedBatch batch, out RecordFormatException? rejection)
+    internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(
+        in FetchedBatch batch,
+        out RecordFormatException? rejection
+    )
     {
         if (_isPrepared)
         {
@@ -60,14 +76,16 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
         _records.Clear();
         KeyHashes?.Clear();
         using var reader = new RecordBatchReader(batch.Bytes.Span, DecompressedBytesMax);
-        if (reader.Fault != RecordFault.None) throw Corrupt(batch, reader.Fault);
+        if (reader.Fault != RecordFault.None)
+            throw Corrupt(batch, reader.Fault);
         var header = reader.Header;
         Bytes = reader.Block.Length;
         var records = new RecordEnumerator(reader.Block, header.RecordsCount);
         while (records.MoveNext())
         {
             var offset = header.BaseOffset.Value + records.Current.OffsetDelta;
-            if (offset < batch.From || offset >= batch.End) continue;
+            if (offset < batch.From || offset >= batch.End)
+                continue;
             try
             {
                 _records.Add(Read(batch.Partition, offset, header, records.Current));
@@ -99,7 +117,11 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             {
                 // A cancelled deserializer does not mean that the record is invalid.
                 ct.ThrowIfCancellationRequested();
-                _preparedFailure = new RecordFormatException(new TopicPartition(topic, record.Partition), record.Offset, e);
+                _preparedFailure = new RecordFormatException(
+                    new TopicPartition(topic, record.Partition),
+                    record.Offset,
+                    e
+                );
                 break;
             }
         }
@@ -107,9 +129,17 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
         _isPrepared = true;
     }
 
-    private ConsumedRecord<TKey, TValue> Read(int partition, long offset, RecordBatchHeader header, in RecordView record)
+    private ConsumedRecord<TKey, TValue> Read(
+        int partition,
+        long offset,
+        RecordBatchHeader header,
+        in RecordView record
+    )
     {
-        var timestamp = header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + record.TimestampDelta;
+        var timestamp =
+            header.TimestampType == TimestampType.LogAppendTime
+                ? header.MaxTimestamp
+                : header.BaseTimestamp + record.TimestampDelta;
         var headers = record.HeadersCount == 0 ? [] : ReadHeaders(record);
         return new ConsumedRecord<TKey, TValue>
         {
@@ -117,8 +147,15 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             Partition = partition,
             Offset = offset,
             Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(timestamp, TimestampMin, TimestampMax)),
-            Key = record.Key.IsNull ? default : keys.Deserialize(record.Key.Span, new SerializationContext(topic, IsKey: true) { Headers = headers }),
-            Value = record.Value.IsNull ? default : values.Deserialize(record.Value.Span, new SerializationContext(topic, IsKey: false) { Headers = headers }),
+            Key = record.Key.IsNull
+                ? default
+                : keys.Deserialize(record.Key.Span, new SerializationContext(topic, IsKey: true) { Headers = headers }),
+            Value = record.Value.IsNull
+                ? default
+                : values.Deserialize(
+                    record.Value.Span,
+                    new SerializationContext(topic, IsKey: false) { Headers = headers }
+                ),
             IsTombstone = record.Value.IsNull,
             Headers = headers,
             TopicHash = TopicHash,
@@ -136,10 +173,15 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     {
         var headers = new RecordHeader[record.HeadersCount];
         var at = 0;
-        foreach (var header in record.Headers) headers[at++] = new RecordHeader(Encoding.UTF8.GetString(header.Key), header.Value.ToArray());
+        foreach (var header in record.Headers)
+            headers[at++] = new RecordHeader(Encoding.UTF8.GetString(header.Key), header.Value.ToArray());
         return headers;
     }
 
     private RaftLogException Corrupt(in FetchedBatch batch, RecordFault fault) =>
-        new($"Reading {topic}-{batch.Partition}", new Problem(ErrorCode.CorruptMessage, null, $"The batch at offset {batch.From} is corrupt: {fault}."), TimeSpan.Zero);
+        new(
+            $"Reading {topic}-{batch.Partition}",
+            new Problem(ErrorCode.CorruptMessage, null, $"The batch at offset {batch.From} is corrupt: {fault}."),
+            TimeSpan.Zero
+        );
 }

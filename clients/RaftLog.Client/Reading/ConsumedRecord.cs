@@ -9,7 +9,10 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public readonly record struct ConsumedRecord<TKey, TValue>
 {
-    /// <summary>Creates a record without headers at the Unix epoch, for example in a unit test. A null value makes it a tombstone.</summary>
+    /// <summary>
+    /// Creates a record without headers at the Unix epoch, for example in a unit test. A null value makes it a
+    /// tombstone.
+    /// </summary>
     [SetsRequiredMembers]
     public ConsumedRecord(string topic, int partition, long offset, TKey? key, TValue? value)
     {
@@ -27,7 +30,9 @@ public readonly record struct ConsumedRecord<TKey, TValue>
     /// <summary>The record's offset. To resume after this record, start at the offset plus one.</summary>
     public required long Offset { get; init; }
 
-    /// <summary>The create time, or the log append time if the topic is configured for it. Clamped to the years 1 to 9999.</summary>
+    /// <summary>
+    /// The create time, or the log append time if the topic is configured for it. Clamped to the years 1 to 9999.
+    /// </summary>
     public required DateTimeOffset Timestamp { get; init; }
 
     /// <summary>The key; the type's default when the record has none.</summary>

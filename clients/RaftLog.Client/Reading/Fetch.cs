@@ -7,8 +7,15 @@ namespace RaftLog.Client.Reading;
 /// <param name="Leader">The broker that received the request.</param>
 /// <param name="Cursors">The partitions.</param>
 /// <param name="Response">The pending response.</param>
-/// <param name="Rows">The response's rows once it has arrived; valid until the next fetch from this leader starts.</param>
-internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<PooledResponse<FetchResponse>> Response, List<FetchRow> Rows)
+/// <param name="Rows">
+/// The response's rows once it has arrived; valid until the next fetch from this leader starts.
+/// </param>
+internal sealed record Fetch<TCursor>(
+    BrokerAddress Leader,
+    TCursor[] Cursors,
+    Task<PooledResponse<FetchResponse>> Response,
+    List<FetchRow> Rows
+)
 {
     internal Problem? Problem { get; private set; }
 
@@ -32,13 +39,17 @@ internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, T
     }
 
     /// <summary>Discards the fetch and disposes its response when it arrives.</summary>
-    internal void Abandon() => _ = Response.ContinueWith(
-        static response =>
-        {
-            if (response.IsCompletedSuccessfully) response.Result.Dispose();
-            else _ = response.Exception;
-        },
-        CancellationToken.None,
-        TaskContinuationOptions.ExecuteSynchronously,
-        TaskScheduler.Default);
+    internal void Abandon() =>
+        _ = Response.ContinueWith(
+            static response =>
+            {
+                if (response.IsCompletedSuccessfully)
+                    response.Result.Dispose();
+                else
+                    _ = response.Exception;
+            },
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
 }

@@ -5,13 +5,14 @@ using RaftLog.Records;
 namespace RaftLog.Client.Reading;
 
 /// <summary>
-/// The client's side of a fetch session with one broker (KIP-227): builds requests that name only what has changed, and matches responses. Does no I/O.
-/// One request at a time; only <see cref="Close"/> may be called from another thread.
+/// The client's side of a fetch session with one broker (KIP-227): builds requests that name only what has changed, and
+/// matches responses. Does no I/O. One request at a time; only <see cref="Close"/> may be called from another thread.
 /// </summary>
 /// <remarks>
-/// A session is opened once a partition is idle, so a read to a fixed end never has one. In a session the broker decides the order of the partitions, and not
-/// every broker rotates them fairly. So a response that leaves out a partition with a backlog ends the session, and <see cref="FetchRotation"/> decides the
-/// order until every partition is served again.
+/// A session is opened once a partition is idle, so a read to a fixed end never has one. In a session the broker
+/// decides the order of the partitions, and not every broker rotates them fairly. So a response that leaves out a
+/// partition with a backlog ends the session, and <see cref="FetchRotation"/> decides the order until every partition
+/// is served again.
 /// </remarks>
 internal sealed class FetchSession
 {
@@ -28,20 +29,33 @@ internal sealed class FetchSession
     private long _round;
 
     /// <summary>
-    /// The highest API version for the last request. A session uses either topic ids or names throughout, even in a request without topics.
+    /// The highest API version for the last request. A session uses either topic ids or names throughout, even in a
+    /// request without topics.
     /// </summary>
     internal short VersionMax { get; private set; }
 
-    /// <summary>True if the broker has rejected the session of an incremental request, as after an eviction. A full request can follow at once.</summary>
-    internal static bool IsRejected(FetchRequest request, FetchResponse response) => request.SessionEpoch > OpeningEpoch
-        && response.ErrorCode is ErrorCode.FetchSessionIdNotFound or ErrorCode.InvalidFetchSessionEpoch or ErrorCode.FetchSessionTopicIdError;
+    /// <summary>
+    /// True if the broker has rejected the session of an incremental request, as after an eviction. A full request can
+    /// follow at once.
+    /// </summary>
+    internal static bool IsRejected(FetchRequest request, FetchResponse response) =>
+        request.SessionEpoch > OpeningEpoch
+        && response.ErrorCode
+            is ErrorCode.FetchSessionIdNotFound
+                or ErrorCode.InvalidFetchSessionEpoch
+                or ErrorCode.FetchSessionTopicIdError;
 
-    /// <summary>Builds the request for these partitions and no others. A full request has them in the given order.</summary>
+    /// <summary>
+    /// Builds the request for these partitions and no others. A full request has them in the given order.
+    /// </summary>
     internal FetchRequest NewRequest(FetchPosition[] positions, FetchLimits limits)
     {
         var epoch = _isClosed ? ClosingEpoch : _nextEpoch;
-        var versionMax = Array.Exists(positions, static p => p.TopicId == Guid.Empty) ? LastVersionWithNames : short.MaxValue;
-        if (epoch > OpeningEpoch && (versionMax != VersionMax || HasRecreatedTopic(positions))) epoch = OpeningEpoch;
+        var versionMax = Array.Exists(positions, static p => p.TopicId == Guid.Empty)
+            ? LastVersionWithNames
+            : short.MaxValue;
+        if (epoch > OpeningEpoch && (versionMax != VersionMax || HasRecreatedTopic(positions)))
+            epoch = OpeningEpoch;
 
         // Unless the response arrives, the broker's state is unknown, and the next request replaces the session.
         (_nextEpoch, VersionMax) = (Math.Min(epoch, OpeningEpoch), versionMax);
@@ -65,15 +79,24 @@ internal sealed class FetchSession
             (entry.TopicId, entry.Offset, entry.Index, entry.Round) = (topicId, offset, i, _round);
             (entry.IsReported, entry.HasRecords) = (false, false);
             _topicNames[topicId] = name.Topic;
-            if (isUnchanged && epoch > OpeningEpoch) continue;
+            if (isUnchanged && epoch > OpeningEpoch)
+                continue;
 
             // A topic may have several rows. Grouping by topic would let one topic starve the next.
-            if (topic is null || topic.Topic != name.Topic) request.Topics.Add(topic = new FetchRequest.FetchTopic { Topic = name.Topic, TopicId = topicId });
+            if (topic is null || topic.Topic != name.Topic)
+                request.Topics.Add(topic = new FetchRequest.FetchTopic { Topic = name.Topic, TopicId = topicId });
             topic.Partitions.Add(
-                new FetchRequest.FetchPartition { Partition = name.Partition, FetchOffset = offset, PartitionMaxBytes = limits.PartitionBytesMax });
+                new FetchRequest.FetchPartition
+                {
+                    Partition = name.Partition,
+                    FetchOffset = offset,
+                    PartitionMaxBytes = limits.PartitionBytesMax,
+                }
+            );
         }
 
-        if (_partitions.Count > positions.Length) ForgetOthers(request);
+        if (_partitions.Count > positions.Length)
+            ForgetOthers(request);
         return request;
     }
 
@@ -81,27 +104,41 @@ internal sealed class FetchSession
     /// <param name="request">The last request.</param>
     /// <param name="response">Its response.</param>
     /// <param name="rows">
-    /// Receives a row for every partition. A partition omitted from an incremental response gets an empty row with its last known offsets.
+    /// Receives a row for every partition. A partition omitted from an incremental response gets an empty row with its
+    /// last known offsets.
     /// </param>
     internal void HandleResponse(FetchRequest request, FetchResponse response, List<FetchRow> rows)
     {
-        if (response.ErrorCode == ErrorCode.FetchSessionIdNotFound) _id = NoSession;
-        if (response.ErrorCode != ErrorCode.None) return;
+        if (response.ErrorCode == ErrorCode.FetchSessionIdNotFound)
+            _id = NoSession;
+        if (response.ErrorCode != ErrorCode.None)
+            return;
         var hasRecords = false;
         foreach (var topic in response.Responses)
         {
             // Depending on its version, a response has the name or the id.
-            if ((topic.TopicId == Guid.Empty ? topic.Topic : _topicNames.GetValueOrDefault(topic.TopicId)) is not { } name) continue;
+            if (
+                (topic.TopicId == Guid.Empty ? topic.Topic : _topicNames.GetValueOrDefault(topic.TopicId))
+                is not { } name
+            )
+                continue;
             foreach (var row in topic.Partitions)
             {
-                if (!_partitions.TryGetValue(new TopicPartition(name, row.PartitionIndex), out var entry)) continue;
-                (entry.IsReported, entry.HighWatermark, entry.LastStableOffset) = (true, row.HighWatermark, row.LastStableOffset);
-                hasRecords |= entry.HasRecords = RecordBatch.ReadFrame(row.Records.Bytes.Span, out _) == OperationStatus.Done;
+                if (!_partitions.TryGetValue(new TopicPartition(name, row.PartitionIndex), out var entry))
+                    continue;
+                (entry.IsReported, entry.HighWatermark, entry.LastStableOffset) = (
+                    true,
+                    row.HighWatermark,
+                    row.LastStableOffset
+                );
+                hasRecords |= entry.HasRecords =
+                    RecordBatch.ReadFrame(row.Records.Bytes.Span, out _) == OperationStatus.Done;
                 rows.Add(new FetchRow(entry.Index, row));
             }
         }
 
-        if (request.SessionEpoch > OpeningEpoch) AddOmitted(rows);
+        if (request.SessionEpoch > OpeningEpoch)
+            AddOmitted(rows);
         _id = response.SessionId;
         _nextEpoch = NextEpoch(request, hasRecords);
     }
@@ -111,15 +148,22 @@ internal sealed class FetchSession
     internal FetchRequest? Close()
     {
         _isClosed = true;
-        return _id is var id and not NoSession ? new FetchRequest { SessionId = id, SessionEpoch = ClosingEpoch } : null;
+        return _id is var id and not NoSession
+            ? new FetchRequest { SessionId = id, SessionEpoch = ClosingEpoch }
+            : null;
     }
 
     private void AddOmitted(List<FetchRow> rows)
     {
         foreach (var (name, entry) in _partitions)
         {
-            if (entry.IsReported) continue;
-            var row = entry.EmptyRow ??= new FetchResponse.PartitionData { PartitionIndex = name.Partition, Records = WireRecords.Empty };
+            if (entry.IsReported)
+                continue;
+            var row = entry.EmptyRow ??= new FetchResponse.PartitionData
+            {
+                PartitionIndex = name.Partition,
+                Records = WireRecords.Empty,
+            };
             (row.HighWatermark, row.LastStableOffset) = (entry.HighWatermark, entry.LastStableOffset);
             rows.Add(new FetchRow(entry.Index, row));
         }
@@ -131,12 +175,15 @@ internal sealed class FetchSession
         var hasIdlePartition = false;
         foreach (var entry in _partitions.Values)
         {
-            if (entry.HasRecords) continue;
-            if (hasRecords && (readsCommitted ? entry.LastStableOffset : entry.HighWatermark) > entry.Offset) return ClosingEpoch;
+            if (entry.HasRecords)
+                continue;
+            if (hasRecords && (readsCommitted ? entry.LastStableOffset : entry.HighWatermark) > entry.Offset)
+                return ClosingEpoch;
             hasIdlePartition = true;
         }
 
-        if (_id == NoSession) return hasIdlePartition ? OpeningEpoch : ClosingEpoch;
+        if (_id == NoSession)
+            return hasIdlePartition ? OpeningEpoch : ClosingEpoch;
         return request.SessionEpoch == int.MaxValue ? 1 : request.SessionEpoch + 1;
     }
 
@@ -144,7 +191,8 @@ internal sealed class FetchSession
     {
         foreach (var position in positions)
         {
-            if (_partitions.TryGetValue(position.Name, out var entry) && entry.TopicId != position.TopicId) return true;
+            if (_partitions.TryGetValue(position.Name, out var entry) && entry.TopicId != position.TopicId)
+                return true;
         }
 
         return false;
@@ -155,11 +203,15 @@ internal sealed class FetchSession
         FetchRequest.ForgottenTopic? topic = null;
         foreach (var (name, entry) in _partitions)
         {
-            if (entry.Round == _round) continue;
+            if (entry.Round == _round)
+                continue;
             _partitions.Remove(name);
-            if (request.SessionEpoch <= OpeningEpoch) continue;
+            if (request.SessionEpoch <= OpeningEpoch)
+                continue;
             if (topic is null || topic.Topic != name.Topic)
-                request.ForgottenTopicsData.Add(topic = new FetchRequest.ForgottenTopic { Topic = name.Topic, TopicId = entry.TopicId });
+                request.ForgottenTopicsData.Add(
+                    topic = new FetchRequest.ForgottenTopic { Topic = name.Topic, TopicId = entry.TopicId }
+                );
             topic.Partitions.Add(name.Partition);
         }
     }

@@ -4,11 +4,14 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Reading;
 
 /// <summary>
-/// Sends the fetches of one consumer or one reader call, with a <see cref="FetchSession"/> per leader. Not thread-safe, except for closing.
+/// Sends the fetches of one consumer or one reader call, with a <see cref="FetchSession"/> per leader. Not thread-safe,
+/// except for closing.
 /// </summary>
 internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connections)
 {
-    /// <summary>The longest wait for brokers to close their sessions. A broker evicts a session that stays open.</summary>
+    /// <summary>
+    /// The longest wait for brokers to close their sessions. A broker evicts a session that stays open.
+    /// </summary>
     private static readonly TimeSpan CloseWaitMax = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -18,50 +21,88 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
 
     /// <summary>Starts a fetch.</summary>
     /// <param name="leader">The leader of the partitions.</param>
-    /// <param name="cursors">All partitions that are wanted from this leader now, in the order of their <see cref="FetchRotation"/>.</param>
+    /// <param name="cursors">
+    /// All partitions that are wanted from this leader now, in the order of their <see cref="FetchRotation"/>.
+    /// </param>
     /// <param name="positionOf">Returns a partition and its offset.</param>
     /// <param name="limits">Only the wait may differ between fetches.</param>
     /// <param name="ct">Cancels the wait for the response.</param>
     internal Fetch<TCursor> Start<TCursor>(
-        BrokerAddress leader, TCursor[] cursors, Converter<TCursor, FetchPosition> positionOf, FetchLimits limits, CancellationToken ct)
+        BrokerAddress leader,
+        TCursor[] cursors,
+        Converter<TCursor, FetchPosition> positionOf,
+        FetchLimits limits,
+        CancellationToken ct
+    )
     {
         (FetchSession Session, Task LastFetch) state;
         lock (_gate)
         {
-            if (!_sessions.TryGetValue(leader, out state)) state = (new FetchSession(), Task.CompletedTask);
+            if (!_sessions.TryGetValue(leader, out state))
+                state = (new FetchSession(), Task.CompletedTask);
         }
 
         var rows = new List<FetchRow>(cursors.Length);
-        var response = FetchAsync(leader, state.Session, state.LastFetch, Array.ConvertAll(cursors, positionOf), limits, rows, ct);
-        lock (_gate) _sessions[leader] = (state.Session, response);
+        var response = FetchAsync(
+            leader,
+            state.Session,
+            state.LastFetch,
+            Array.ConvertAll(cursors, positionOf),
+            limits,
+            rows,
+            ct
+        );
+        lock (_gate)
+            _sessions[leader] = (state.Session, response);
         return new Fetch<TCursor>(leader, cursors, response, rows);
     }
 
     /// <summary>Frees the sessions at the brokers. Never fails; a second call returns the same task.</summary>
     internal Task CloseAsync()
     {
-        lock (_gate) return _closing ??= CloseAllAsync();
+        lock (_gate)
+            return _closing ??= CloseAllAsync();
     }
 
-    /// <summary>Starts <see cref="CloseAsync"/> when a token is cancelled, so that it runs in parallel with the owner's last requests.</summary>
+    /// <summary>
+    /// Starts <see cref="CloseAsync"/> when a token is cancelled, so that it runs in parallel with the owner's last
+    /// requests.
+    /// </summary>
     internal FetchSessions CloseOn(CancellationToken closing)
     {
-        closing.UnsafeRegister(static sessions => _ = ((FetchSessions)sessions!).CloseAsync(), this); // the state argument
+        // the state argument
+        closing.UnsafeRegister(static sessions => _ = ((FetchSessions)sessions!).CloseAsync(), this);
         return this;
     }
 
     private async Task<PooledResponse<FetchResponse>> FetchAsync(
-        BrokerAddress leader, FetchSession session, Task lastFetch, FetchPosition[] positions, FetchLimits limits, List<FetchRow> rows, CancellationToken ct)
+        BrokerAddress leader,
+        FetchSession session,
+        Task lastFetch,
+        FetchPosition[] positions,
+        FetchLimits limits,
+        List<FetchRow> rows,
+        CancellationToken ct
+    )
     {
         // An abandoned fetch may still be in flight. Waiting for it costs no time, because a broker responds in order.
         await lastFetch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (true)
         {
             var request = session.NewRequest(positions, limits);
-            var response = await _leaders.RequestAsync<FetchRequest, FetchResponse>(
-                leader, positions.Select(static p => p.Name), request, limits.WaitMax, ct, versionMax: session.VersionMax).ConfigureAwait(false);
+            var response = await _leaders
+                .RequestAsync<FetchRequest, FetchResponse>(
+                    leader,
+                    positions.Select(static p => p.Name),
+                    request,
+                    limits.WaitMax,
+                    ct,
+                    versionMax: session.VersionMax
+                )
+                .ConfigureAwait(false);
             session.HandleResponse(request, response.Body, rows);
-            if (!FetchSession.IsRejected(request, response.Body)) return response;
+            if (!FetchSession.IsRejected(request, response.Body))
+                return response;
             response.Dispose();
         }
     }
@@ -74,7 +115,8 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
         foreach (var (leader, (session, _)) in _sessions)
         {
             // On the fetch connection the request would queue behind a fetch that waits for records.
-            if (session.Close() is { } request) closes.Add(client.Probes.NotifyAsync<FetchRequest, FetchResponse>(leader, request, session.VersionMax));
+            if (session.Close() is { } request)
+                closes.Add(client.Probes.NotifyAsync<FetchRequest, FetchResponse>(leader, request, session.VersionMax));
         }
 
         await Task.WhenAll(closes).WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,10 +1,14 @@
 namespace RaftLog.Client;
 
-/// <summary>The isolation level (<c>isolation.level</c>) for transactional records. It has no effect on topics without transactions.</summary>
+/// <summary>
+/// The isolation level (<c>isolation.level</c>) for transactional records. It has no effect on topics without
+/// transactions.
+/// </summary>
 public enum Isolation
 {
     /// <summary>
-    /// Skips aborted records and stops at the last stable offset. An open transaction therefore also delays all later records of its partition.
+    /// Skips aborted records and stops at the last stable offset. An open transaction therefore also delays all later
+    /// records of its partition.
     /// </summary>
     ReadCommitted,
 

@@ -7,9 +7,17 @@ namespace RaftLog.Client.Reading;
 internal static class OffsetLookup
 {
     /// <summary>Resolves a position in the given partitions of a topic, or in all of them.</summary>
-    /// <exception cref="RaftLogException">The topic does not exist, or a partition had no leader within the call timeout.</exception>
+    /// <exception cref="RaftLogException">
+    /// The topic does not exist, or a partition had no leader within the call timeout.
+    /// </exception>
     internal static async Task<Dictionary<int, long>> FindAsync(
-        RaftLogClient client, string topic, Position position, CancellationToken ct, List<int>? partitions = null, Isolation isolation = Isolation.ReadUncommitted)
+        RaftLogClient client,
+        string topic,
+        Position position,
+        CancellationToken ct,
+        List<int>? partitions = null,
+        Isolation isolation = Isolation.ReadUncommitted
+    )
     {
         var view = partitions is null
             ? await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
@@ -17,11 +25,17 @@ internal static class OffsetLookup
         var wanted = partitions ?? [.. Enumerable.Range(0, view.Partitions.Length)];
         if (position.Offsets is not null)
         {
-            foreach (var partition in position.Offsets.Keys) CheckExists(client, view, partition);
+            foreach (var partition in position.Offsets.Keys)
+                CheckExists(client, view, partition);
             var all = new Dictionary<int, long>(position.Offsets);
             List<int> rest = position.Others is null ? [] : [.. wanted.Where(p => !all.ContainsKey(p))];
-            if (rest.Count == 0) return all;
-            foreach (var (partition, offset) in await FindAsync(client, topic, position.Others!, ct, rest, isolation).ConfigureAwait(false)) // rest is not empty
+            if (rest.Count == 0)
+                return all;
+            // rest is not empty
+            foreach (
+                var (partition, offset) in await FindAsync(client, topic, position.Others!, ct, rest, isolation)
+                    .ConfigureAwait(false)
+            )
                 all.TryAdd(partition, offset);
             return all;
         }
@@ -30,37 +44,94 @@ internal static class OffsetLookup
 
         // If no record is at or after the timestamp, use the end offset.
         var missing = found.Where(static f => f.Value < 0).Select(static f => f.Key).ToList();
-        if (missing.Count == 0) return found;
-        foreach (var (partition, end) in await RequestAsync(client, topic, missing, Position.End.Timestamp, isolation, ct).ConfigureAwait(false)) found[partition] = end;
+        if (missing.Count == 0)
+            return found;
+        foreach (
+            var (partition, end) in await RequestAsync(client, topic, missing, Position.End.Timestamp, isolation, ct)
+                .ConfigureAwait(false)
+        )
+            found[partition] = end;
         return found;
     }
 
     private static void CheckExists(RaftLogClient client, TopicView topic, int partition)
     {
-        if (partition < topic.Partitions.Length) return;
-        var problem = new Problem(ErrorCode.UnknownTopicOrPartition, null, $"The topic has {topic.Partitions.Length} partitions, so partition {partition} does not exist.");
-        throw new RetryDeadline($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(problem);
+        if (partition < topic.Partitions.Length)
+            return;
+        var problem = new Problem(
+            ErrorCode.UnknownTopicOrPartition,
+            null,
+            $"The topic has {topic.Partitions.Length} partitions, so partition {partition} does not exist."
+        );
+        throw new RetryDeadline($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(
+            problem
+        );
     }
 
     private static Task<Dictionary<int, long>> RequestAsync(
-        RaftLogClient client, string topic, List<int> partitions, long timestamp, Isolation isolation, CancellationToken ct)
+        RaftLogClient client,
+        string topic,
+        List<int> partitions,
+        long timestamp,
+        Isolation isolation,
+        CancellationToken ct
+    )
     {
-        return client.Leaders.RequestEachAsync<long>($"Looking up offsets of topic {topic}", topic, partitions, RequestLeaderAsync, ct);
+        return client.Leaders.RequestEachAsync<long>(
+            $"Looking up offsets of topic {topic}",
+            topic,
+            partitions,
+            RequestLeaderAsync,
+            ct
+        );
 
-        async Task<Problem?> RequestLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> requested, Dictionary<int, long> found, RetryDeadline retryDeadline)
+        async Task<Problem?> RequestLeaderAsync(
+            BrokerAddress leader,
+            IReadOnlyCollection<TopicPartition> requested,
+            Dictionary<int, long> found,
+            RetryDeadline retryDeadline
+        )
         {
             var row = new ListOffsetsRequest.ListOffsetsTopic { Name = topic };
             foreach (var partition in requested)
-                row.Partitions.Add(new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Partition, Timestamp = timestamp });
-            var request = new ListOffsetsRequest { ReplicaId = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout), Topics = [row] };
+                row.Partitions.Add(
+                    new ListOffsetsRequest.ListOffsetsPartition
+                    {
+                        PartitionIndex = partition.Partition,
+                        Timestamp = timestamp,
+                    }
+                );
+            var request = new ListOffsetsRequest
+            {
+                ReplicaId = -1,
+                TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout),
+                Topics = [row],
+            };
             request.IsolationLevel = isolation.Level();
-            using var response = await client.Leaders
-                .RequestAsync<ListOffsetsRequest, ListOffsetsResponse>(leader, requested, request, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
+            using var response = await client
+                .Leaders.RequestAsync<ListOffsetsRequest, ListOffsetsResponse>(
+                    leader,
+                    requested,
+                    request,
+                    TimeSpan.Zero,
+                    ct,
+                    retryDeadline
+                )
+                .ConfigureAwait(false);
             Problem? problem = null;
             foreach (var partition in response.Body.Topics.SelectMany(static t => t.Partitions))
             {
-                if (partition.ErrorCode == ErrorCode.None) found[partition.PartitionIndex] = partition.Offset;
-                else problem = Problem.OfPartitions(problem, Problem.At(new TopicPartition(topic, partition.PartitionIndex), partition.ErrorCode, leader.ToString()));
+                if (partition.ErrorCode == ErrorCode.None)
+                    found[partition.PartitionIndex] = partition.Offset;
+                else
+                    problem = Problem.OfPartitions(
+                        problem,
+                        Problem.At(
+                            new TopicPartition(topic, partition.PartitionIndex),
+                            partition.ErrorCode,
+                            leader.ToString()
+                        )
+                    );
             }
 
             return problem;

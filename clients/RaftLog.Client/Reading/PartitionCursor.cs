@@ -25,11 +25,18 @@ internal sealed class PartitionCursor(int partition, long next, long end)
 
     /// <summary>Extracts the batches from a fetch response and advances past them.</summary>
     /// <returns>The error, or null on success.</returns>
-    internal Problem? ReadBatches(FetchResponse.PartitionData response, List<FetchedBatch> batches, BrokerAddress leader)
+    internal Problem? ReadBatches(
+        FetchResponse.PartitionData response,
+        List<FetchedBatch> batches,
+        BrokerAddress leader
+    )
     {
         var records = response.Records.Bytes;
-        if (RecordBatch.ReadFrame(records.Span, out _) == OperationStatus.Done) Rotation.MoveToEnd();
-        var aborted = response.AbortedTransactions is { Count: > 0 } transactions ? new AbortedBatches(transactions) : null;
+        if (RecordBatch.ReadFrame(records.Span, out _) == OperationStatus.Done)
+            Rotation.MoveToEnd();
+        var aborted = response.AbortedTransactions is { Count: > 0 } transactions
+            ? new AbortedBatches(transactions)
+            : null;
 
         // The last batch may be cut off.
         while (!IsAtEnd && RecordBatch.ReadFrame(records.Span, out var length) == OperationStatus.Done)
@@ -37,13 +44,19 @@ internal sealed class PartitionCursor(int partition, long next, long end)
             var batch = records[..length];
             records = records[length..];
             if (!RecordBatch.HasValidCrc(batch.Span))
-                return new Problem(ErrorCode.CorruptMessage, leader.ToString(), $"The batch of partition {partition} at offset {Next} is corrupt: CRC mismatch.");
+                return new Problem(
+                    ErrorCode.CorruptMessage,
+                    leader.ToString(),
+                    $"The batch of partition {partition} at offset {Next} is corrupt: CRC mismatch."
+                );
             var header = new RecordBatchHeader(batch.Span);
             var isAborted = aborted is not null && aborted.Includes(batch.Span);
-            if (header.LastOffset.Value < Next) continue;
+            if (header.LastOffset.Value < Next)
+                continue;
 
             // Compaction preserves a batch's last offset, even if it removes all of the records.
-            if (!header.IsControl && !isAborted && header.RecordsCount != 0) batches.Add(new FetchedBatch(partition, Next, end, batch));
+            if (!header.IsControl && !isAborted && header.RecordsCount != 0)
+                batches.Add(new FetchedBatch(partition, Next, end, batch));
             Next = header.LastOffset.Value + 1;
         }
 

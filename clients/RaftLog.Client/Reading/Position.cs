@@ -16,7 +16,8 @@ public sealed class Position
     public static Position Earliest { get; } = new(EarliestTimestamp);
 
     /// <summary>
-    /// The offset after the last record at the time of the call. With <see cref="Isolation.ReadCommitted"/>, the last stable offset.
+    /// The offset after the last record at the time of the call. With <see cref="Isolation.ReadCommitted"/>, the last
+    /// stable offset.
     /// </summary>
     public static Position End { get; } = new(EndTimestamp);
 
@@ -32,15 +33,16 @@ public sealed class Position
     public static Position AtTime(DateTimeOffset time) => new(Math.Max(0, time.ToUnixTimeMilliseconds()));
 
     /// <summary>
-    /// An explicit offset per partition. Reads, seeks and record deletions skip unlisted partitions. To resume from stored offsets, use
-    /// <see cref="AtOffsets(IReadOnlyDictionary{int, long}, Position)"/>, which also covers the unlisted partitions.
+    /// An explicit offset per partition. Reads, seeks and record deletions skip unlisted partitions. To resume from
+    /// stored offsets, use <see cref="AtOffsets(IReadOnlyDictionary{int, long}, Position)"/>, which also covers the
+    /// unlisted partitions.
     /// </summary>
     /// <param name="offsets">The offset of each partition.</param>
     public static Position AtOffsets(IReadOnlyDictionary<int, long> offsets) => new(0, Checked(offsets));
 
     /// <summary>
-    /// Explicit offsets for some partitions, and a fallback position for the rest. With <see cref="Earliest"/> as the fallback, resuming from stored
-    /// offsets misses no records in partitions that were empty or did not exist yet.
+    /// Explicit offsets for some partitions, and a fallback position for the rest. With <see cref="Earliest"/> as the
+    /// fallback, resuming from stored offsets misses no records in partitions that were empty or did not exist yet.
     /// </summary>
     /// <param name="offsets">The offsets by partition.</param>
     /// <param name="others">The position of all other partitions.</param>
@@ -52,14 +54,20 @@ public sealed class Position
 
     /// <summary>Returns true if the partition starts at its earliest retained record.</summary>
     internal bool IsEarliest(int partition) =>
-        Offsets is null ? Timestamp == EarliestTimestamp : !Offsets.ContainsKey(partition) && Others is not null && Others.IsEarliest(partition);
+        Offsets is null
+            ? Timestamp == EarliestTimestamp
+            : !Offsets.ContainsKey(partition) && Others is not null && Others.IsEarliest(partition);
 
     private static Dictionary<int, long> Checked(IReadOnlyDictionary<int, long> offsets)
     {
         ArgumentNullException.ThrowIfNull(offsets);
         foreach (var (partition, offset) in offsets)
         {
-            if (partition < 0 || offset < 0) throw new ArgumentException($"Partition {partition} at offset {offset}: neither may be negative.", nameof(offsets));
+            if (partition < 0 || offset < 0)
+                throw new ArgumentException(
+                    $"Partition {partition} at offset {offset}: neither may be negative.",
+                    nameof(offsets)
+                );
         }
 
         return new Dictionary<int, long>(offsets);

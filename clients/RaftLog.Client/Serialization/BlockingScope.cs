@@ -1,6 +1,9 @@
 namespace RaftLog.Client.Serialization;
 
-/// <summary>Removes the thread's synchronization context while the thread blocks on a task. A continuation that was posted there would deadlock.</summary>
+/// <summary>
+/// Removes the thread's synchronization context while the thread blocks on a task. A continuation that was posted there
+/// would deadlock.
+/// </summary>
 internal readonly struct BlockingScope(SynchronizationContext? previous) : IDisposable
 {
     internal static BlockingScope Enter()

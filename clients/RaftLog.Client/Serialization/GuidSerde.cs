@@ -16,6 +16,8 @@ internal sealed class GuidSerde : ISerde<Guid>
     public Guid Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
     {
         FixedLength.Check(data, Characters, context);
-        return Utf8Parser.TryParse(data, out Guid value, out _) ? value : throw new FormatException($"A value of topic {context.Topic} is not a UUID.");
+        return Utf8Parser.TryParse(data, out Guid value, out _)
+            ? value
+            : throw new FormatException($"A value of topic {context.Topic} is not a UUID.");
     }
 }

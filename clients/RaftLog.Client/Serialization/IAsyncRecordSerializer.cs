@@ -4,12 +4,13 @@ using RaftLog.Client.Serialization;
 namespace RaftLog.Client;
 
 /// <summary>
-/// An asynchronous serializer, for example one that calls a schema registry. Implement only <see cref="SerializeAsync"/>, and use it wherever an
-/// <see cref="ISerializer{T}"/> is accepted. Must be thread-safe.
+/// An asynchronous serializer, for example one that calls a schema registry. Implement only
+/// <see cref="SerializeAsync"/>, and use it wherever an <see cref="ISerializer{T}"/> is accepted. Must be thread-safe.
 /// </summary>
 /// <remarks>
-/// A producer keeps the order of its calls for each topic, so a slow call delays the topic's later records. A call that exceeds
-/// <see cref="ProducerOptions{TKey,TValue}.DeliveryTimeout"/> fails its record. Calling the inherited synchronous method blocks the thread.
+/// A producer keeps the order of its calls for each topic, so a slow call delays the topic's later records. A call that
+/// exceeds <see cref="ProducerOptions{TKey,TValue}.DeliveryTimeout"/> fails its record. Calling the inherited
+/// synchronous method blocks the thread.
 /// </remarks>
 public interface IAsyncRecordSerializer<in T> : ISerializer<T>
 {

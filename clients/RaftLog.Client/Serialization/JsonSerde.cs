@@ -12,13 +12,17 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions write
     public void Serialize(T value, IBufferWriter<byte> writer, in SerializationContext context)
     {
         var json = Interlocked.Exchange(ref _idle, null);
-        if (json is null) json = new Utf8JsonWriter(writer, writerOptions);
-        else json.Reset(writer);
+        if (json is null)
+            json = new Utf8JsonWriter(writer, writerOptions);
+        else
+            json.Reset(writer);
         JsonSerializer.Serialize(json, value, type);
         json.Flush();
         _idle = json;
     }
 
     /// <exception cref="JsonException">The bytes are not JSON of this type.</exception>
-    public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) => JsonSerializer.Deserialize(data, type)!; // JSON null is kept
+    // JSON null is kept
+    public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+        JsonSerializer.Deserialize(data, type)!;
 }

@@ -2,7 +2,9 @@ using System.Buffers;
 
 namespace RaftLog.Client.Serialization;
 
-/// <summary>Adapts the format of a value type to its nullable type. The client never calls a serializer for null.</summary>
+/// <summary>
+/// Adapts the format of a value type to its nullable type. The client never calls a serializer for null.
+/// </summary>
 internal sealed class NullableSerde<T>(ISerde<T> inner) : ISerde<T?>
     where T : struct
 {

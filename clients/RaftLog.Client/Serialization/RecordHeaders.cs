@@ -14,10 +14,15 @@ public static class RecordHeaders
     }
 
     /// <summary>Returns the header's value as UTF-8 text; null if the value is null.</summary>
-    public static string? GetText(this RecordHeader header) => header.Value is null ? null : Encoding.UTF8.GetString(header.Value);
+    public static string? GetText(this RecordHeader header) =>
+        header.Value is null ? null : Encoding.UTF8.GetString(header.Value);
 
-    /// <summary>Returns the value of the last header with a name as UTF-8 text; null if there is no such header, or its value is null.</summary>
-    public static string? GetText(this IReadOnlyList<RecordHeader> headers, string name) => headers.GetLast(name)?.GetText();
+    /// <summary>
+    /// Returns the value of the last header with a name as UTF-8 text; null if there is no such header, or its value is
+    /// null.
+    /// </summary>
+    public static string? GetText(this IReadOnlyList<RecordHeader> headers, string name) =>
+        headers.GetLast(name)?.GetText();
 
     /// <summary>Returns the last header with a name; null if there is none.</summary>
     public static RecordHeader? GetLast(this IReadOnlyList<RecordHeader> headers, string name)
@@ -26,7 +31,8 @@ public static class RecordHeaders
         ArgumentNullException.ThrowIfNull(name);
         for (var i = headers.Count - 1; i >= 0; i--)
         {
-            if (headers[i].Key == name) return headers[i];
+            if (headers[i].Key == name)
+                return headers[i];
         }
 
         return null;

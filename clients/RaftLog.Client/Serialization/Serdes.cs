@@ -39,7 +39,9 @@ public static class Serdes
         return new JsonSerde<T>(type);
     }
 
-    /// <summary>JSON by reflection, with the default options of <see cref="JsonSerializer"/>: property names are case-sensitive.</summary>
+    /// <summary>
+    /// JSON by reflection, with the default options of <see cref="JsonSerializer"/>: property names are case-sensitive.
+    /// </summary>
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
     public static ISerde<T> Json<T>() => Json<T>(JsonSerializerOptions.Default);
@@ -57,7 +59,8 @@ public static class Serdes
     }
 
     /// <summary>
-    /// Adapts a value type's serde to the nullable type, where null means no key or a tombstone. The default serdes already support nullable types.
+    /// Adapts a value type's serde to the nullable type, where null means no key or a tombstone. The default serdes
+    /// already support nullable types.
     /// </summary>
     public static ISerde<T?> Nullable<T>(ISerde<T> serde)
         where T : struct
@@ -72,20 +75,38 @@ public static class Serdes
     internal static ISerde<T> Default<T>(string option)
     {
         object? serde = null;
-        if (typeof(T) == typeof(string)) serde = String;
-        else if (typeof(T) == typeof(byte[])) serde = ByteArray;
-        else if (typeof(T) == typeof(ReadOnlyMemory<byte>)) serde = Memory;
-        else if (typeof(T) == typeof(int)) serde = Int32;
-        else if (typeof(T) == typeof(long)) serde = Int64;
-        else if (typeof(T) == typeof(double)) serde = Double;
-        else if (typeof(T) == typeof(System.Guid)) serde = Guid;
-        else if (typeof(T) == typeof(ReadOnlyMemory<byte>?)) serde = Nullable(Memory);
-        else if (typeof(T) == typeof(int?)) serde = Nullable(Int32);
-        else if (typeof(T) == typeof(long?)) serde = Nullable(Int64);
-        else if (typeof(T) == typeof(double?)) serde = Nullable(Double);
-        else if (typeof(T) == typeof(System.Guid?)) serde = Nullable(Guid);
-        if (serde is not null) return (ISerde<T>)serde;
-        var name = System.Nullable.GetUnderlyingType(typeof(T)) is { } underlying ? $"{underlying.Name}?" : typeof(T).Name;
-        throw new ArgumentException($"There is no default serde for {name}: set {option}, for example to Serdes.Json(…).", option);
+        if (typeof(T) == typeof(string))
+            serde = String;
+        else if (typeof(T) == typeof(byte[]))
+            serde = ByteArray;
+        else if (typeof(T) == typeof(ReadOnlyMemory<byte>))
+            serde = Memory;
+        else if (typeof(T) == typeof(int))
+            serde = Int32;
+        else if (typeof(T) == typeof(long))
+            serde = Int64;
+        else if (typeof(T) == typeof(double))
+            serde = Double;
+        else if (typeof(T) == typeof(System.Guid))
+            serde = Guid;
+        else if (typeof(T) == typeof(ReadOnlyMemory<byte>?))
+            serde = Nullable(Memory);
+        else if (typeof(T) == typeof(int?))
+            serde = Nullable(Int32);
+        else if (typeof(T) == typeof(long?))
+            serde = Nullable(Int64);
+        else if (typeof(T) == typeof(double?))
+            serde = Nullable(Double);
+        else if (typeof(T) == typeof(System.Guid?))
+            serde = Nullable(Guid);
+        if (serde is not null)
+            return (ISerde<T>)serde;
+        var name = System.Nullable.GetUnderlyingType(typeof(T)) is { } underlying
+            ? $"{underlying.Name}?"
+            : typeof(T).Name;
+        throw new ArgumentException(
+            $"There is no default serde for {name}: set {option}, for example to Serdes.Json(…).",
+            option
+        );
     }
 }

@@ -15,7 +15,8 @@ public readonly record struct SerializationContext(string Topic, bool IsKey)
         : this(topic, isKey) => _headers = record;
 
     /// <summary>
-    /// The record's headers; never null. In a unit test of a serializer, set a <see cref="List{T}"/>: <see cref="AddHeader"/> adds to that list.
+    /// The record's headers; never null. In a unit test of a serializer, set a <see cref="List{T}"/>:
+    /// <see cref="AddHeader"/> adds to that list.
     /// </summary>
     public IReadOnlyList<RecordHeader> Headers
     {
@@ -23,14 +24,23 @@ public readonly record struct SerializationContext(string Topic, bool IsKey)
         init => _headers = value;
     }
 
-    /// <summary>Appends a header to the record that is being serialized. The sender's <see cref="RecordOptions.Headers"/> list is not modified.</summary>
+    /// <summary>
+    /// Appends a header to the record that is being serialized. The sender's <see cref="RecordOptions.Headers"/> list
+    /// is not modified.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The record is being deserialized.</exception>
     public void AddHeader(RecordHeader header)
     {
-        if (header.Key is null) throw new ArgumentException("A header needs a key.", nameof(header));
-        if (_headers is SerializedRecord record) record.AddHeader(header);
-        else if (_headers is List<RecordHeader> list) list.Add(header);
-        else throw new InvalidOperationException("Only a serializer can add headers. In a unit test, set the context's Headers to a List<RecordHeader>.");
+        if (header.Key is null)
+            throw new ArgumentException("A header needs a key.", nameof(header));
+        if (_headers is SerializedRecord record)
+            record.AddHeader(header);
+        else if (_headers is List<RecordHeader> list)
+            list.Add(header);
+        else
+            throw new InvalidOperationException(
+                "Only a serializer can add headers. In a unit test, set the context's Headers to a List<RecordHeader>."
+            );
     }
 
     /// <summary>Compares <see cref="Topic"/> and <see cref="IsKey"/>, and ignores the headers.</summary>

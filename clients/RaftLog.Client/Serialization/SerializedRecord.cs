@@ -3,7 +3,9 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Serialization;
 
-/// <summary>A pooled buffer for a record's key, value and headers until they are appended to a batch. Has one owner at a time.</summary>
+/// <summary>
+/// A pooled buffer for a record's key, value and headers until they are appended to a batch. Has one owner at a time.
+/// </summary>
 internal sealed class SerializedRecord
 {
     private readonly ArrayBufferWriter<byte> _bytes = new();
@@ -13,29 +15,38 @@ internal sealed class SerializedRecord
 
     internal NullableBytes Key => _keyLength < 0 ? default : new NullableBytes(_bytes.WrittenSpan[.._keyLength]);
 
-    internal NullableBytes Value => _valueLength < 0 ? default : new NullableBytes(_bytes.WrittenSpan[Math.Max(_keyLength, 0)..]);
+    internal NullableBytes Value =>
+        _valueLength < 0 ? default : new NullableBytes(_bytes.WrittenSpan[Math.Max(_keyLength, 0)..]);
 
     internal int Length => _bytes.WrittenCount;
 
     internal int Capacity => _bytes.Capacity;
 
-    /// <summary>The scope whose flush reports a failure; null if the caller awaits the result, or a transaction reports it.</summary>
+    /// <summary>
+    /// The scope whose flush reports a failure; null if the caller awaits the result, or a transaction reports it.
+    /// </summary>
     internal FlushScope? Scope { get; set; }
 
     /// <summary>True if the record was written by <see cref="WriteAsync"/>.</summary>
     internal bool IsAsync { get; private set; }
 
-    /// <summary>The async serialization, unless it succeeded at once. A record with a task is not reused before that task has succeeded.</summary>
+    /// <summary>
+    /// The async serialization, unless it succeeded at once. A record with a task is not reused before that task has
+    /// succeeded.
+    /// </summary>
     internal Task? Serialization { get; set; }
 
-    /// <summary>The caller's headers, set before serialization, followed by any headers that the serializers add.</summary>
+    /// <summary>
+    /// The caller's headers, set before serialization, followed by any headers that the serializers add.
+    /// </summary>
     internal IReadOnlyList<RecordHeader>? Headers { get; set; }
 
     /// <summary>Appends a header. Copies the caller's list first, because other records may share it.</summary>
     internal void AddHeader(RecordHeader header)
     {
         _ownHeaders ??= [];
-        if (!ReferenceEquals(Headers, _ownHeaders)) _ownHeaders.AddRange(Headers ?? []);
+        if (!ReferenceEquals(Headers, _ownHeaders))
+            _ownHeaders.AddRange(Headers ?? []);
         _ownHeaders.Add(header);
         Headers = _ownHeaders;
     }
@@ -49,7 +60,14 @@ internal sealed class SerializedRecord
 
     /// <summary>Serializes a key and a value.</summary>
     /// <exception cref="Exception">Whatever a serializer throws.</exception>
-    internal void Write<TKey, TValue>(string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
+    internal void Write<TKey, TValue>(
+        string topic,
+        TKey? key,
+        ISerializer<TKey> keys,
+        TValue value,
+        bool isTombstone,
+        ISerializer<TValue> values
+    )
     {
         Reset(isAsync: false);
         if (key is not null)
@@ -58,30 +76,47 @@ internal sealed class SerializedRecord
             _keyLength = _bytes.WrittenCount;
         }
 
-        if (isTombstone || value is null) return;
+        if (isTombstone || value is null)
+            return;
         values.Serialize(value, _bytes, new SerializationContext(topic, isKey: false, this));
         _valueLength = _bytes.WrittenCount - Math.Max(_keyLength, 0);
     }
 
     /// <summary>Like <see cref="Write"/>, but awaits async serializers.</summary>
     internal async ValueTask WriteAsync<TKey, TValue>(
-        string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values, CancellationToken ct)
+        string topic,
+        TKey? key,
+        ISerializer<TKey> keys,
+        TValue value,
+        bool isTombstone,
+        ISerializer<TValue> values,
+        CancellationToken ct
+    )
     {
         Reset(isAsync: true);
         if (key is not null)
         {
-            await SerializeAsync(key, keys, new SerializationContext(topic, isKey: true, this), ct).ConfigureAwait(false);
+            await SerializeAsync(key, keys, new SerializationContext(topic, isKey: true, this), ct)
+                .ConfigureAwait(false);
             _keyLength = _bytes.WrittenCount;
         }
 
-        if (isTombstone || value is null) return;
-        await SerializeAsync(value, values, new SerializationContext(topic, isKey: false, this), ct).ConfigureAwait(false);
+        if (isTombstone || value is null)
+            return;
+        await SerializeAsync(value, values, new SerializationContext(topic, isKey: false, this), ct)
+            .ConfigureAwait(false);
         _valueLength = _bytes.WrittenCount - Math.Max(_keyLength, 0);
     }
 
-    private ValueTask SerializeAsync<T>(T value, ISerializer<T> serializer, SerializationContext context, CancellationToken ct)
+    private ValueTask SerializeAsync<T>(
+        T value,
+        ISerializer<T> serializer,
+        SerializationContext context,
+        CancellationToken ct
+    )
     {
-        if (serializer is IAsyncRecordSerializer<T> awaitable) return awaitable.SerializeAsync(value, _bytes, context, ct);
+        if (serializer is IAsyncRecordSerializer<T> awaitable)
+            return awaitable.SerializeAsync(value, _bytes, context, ct);
         serializer.Serialize(value, _bytes, context);
         return ValueTask.CompletedTask;
     }

@@ -11,5 +11,6 @@ internal sealed class StringSerde : ISerde<string>
         writer.Advance(Encoding.UTF8.GetBytes(value, span));
     }
 
-    public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) => Encoding.UTF8.GetString(data);
+    public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+        Encoding.UTF8.GetString(data);
 }

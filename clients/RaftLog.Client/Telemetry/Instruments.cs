@@ -17,28 +17,55 @@ internal static class Instruments
     internal static ActivitySource Spans { get; } = new(RaftLogTelemetry.ActivitySourceName);
 
     internal static Counter<long> Sent { get; } =
-        Meter.CreateCounter<long>("messaging.client.sent.messages", "{message}", "Records that were written, rejected or timed out.");
+        Meter.CreateCounter<long>(
+            "messaging.client.sent.messages",
+            "{message}",
+            "Records that were written, rejected or timed out."
+        );
 
-    internal static Histogram<double> SendDuration { get; } = Meter.CreateHistogram(
-        "messaging.client.operation.duration", "s", "Time from appending a batch's first record until the batch completes.", tags: null, Seconds);
+    internal static Histogram<double> SendDuration { get; } =
+        Meter.CreateHistogram(
+            "messaging.client.operation.duration",
+            "s",
+            "Time from appending a batch's first record until the batch completes.",
+            tags: null,
+            Seconds
+        );
 
     internal static Counter<long> Consumed { get; } =
-        Meter.CreateCounter<long>("messaging.client.consumed.messages", "{message}", "Records delivered to the application by group consumers.");
+        Meter.CreateCounter<long>(
+            "messaging.client.consumed.messages",
+            "{message}",
+            "Records delivered to the application by group consumers."
+        );
 
     internal static Histogram<double> ProcessDuration { get; } =
-        Meter.CreateHistogram("messaging.process.duration", "s", "Time that the application spent processing a record or batch.", tags: null, Seconds);
+        Meter.CreateHistogram(
+            "messaging.process.duration",
+            "s",
+            "Time that the application spent processing a record or batch.",
+            tags: null,
+            Seconds
+        );
 
     /// <summary>Returns the tags common to all spans and metrics.</summary>
-    internal static TagList Tags(string operation, string type, string? topic) => new(
-        new("messaging.system", "kafka"), new("messaging.operation.name", operation), new("messaging.operation.type", type), new("messaging.destination.name", topic));
+    internal static TagList Tags(string operation, string type, string? topic) =>
+        new(
+            new("messaging.system", "kafka"),
+            new("messaging.operation.name", operation),
+            new("messaging.operation.type", type),
+            new("messaging.destination.name", topic)
+        );
 
     /// <summary>The value of <c>error.type</c>: Kafka's name of the error, or the type of another exception.</summary>
-    internal static string NameOf(Exception failure) => failure is RaftLogException kafka ? kafka.ErrorCode.ProtocolName() : failure.GetType().FullName ?? "_OTHER";
+    internal static string NameOf(Exception failure) =>
+        failure is RaftLogException kafka ? kafka.ErrorCode.ProtocolName() : failure.GetType().FullName ?? "_OTHER";
 
     /// <summary>Marks a span as failed and records the error.</summary>
     internal static void Fail(this Activity? span, Exception failure)
     {
-        if (span is null) return;
+        if (span is null)
+            return;
         span.SetTag("error.type", NameOf(failure));
         span.SetStatus(ActivityStatusCode.Error, failure.Message);
     }

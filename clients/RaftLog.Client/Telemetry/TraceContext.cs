@@ -13,17 +13,26 @@ internal static class TraceContext
     internal static IReadOnlyList<RecordHeader>? AddTo(IReadOnlyList<RecordHeader>? existing, Activity? span)
     {
         span ??= Activity.Current;
-        if (span is null || Of(existing ?? []) != default) return existing;
+        if (span is null || Of(existing ?? []) != default)
+            return existing;
         List<RecordHeader> headers = [.. existing ?? []];
         DistributedContextPropagator.Current.Inject(
-            span, headers, static (carrier, name, value) => ((List<RecordHeader>)carrier!).Add(new RecordHeader(name, Encoding.UTF8.GetBytes(value)))); // from above
+            // from above
+            span,
+            headers,
+            static (carrier, name, value) =>
+                ((List<RecordHeader>)carrier!).Add(new RecordHeader(name, Encoding.UTF8.GetBytes(value)))
+        );
         return headers;
     }
 
-    /// <summary>Extracts a record's trace context. Returns the default value if the context is missing or malformed.</summary>
+    /// <summary>
+    /// Extracts a record's trace context. Returns the default value if the context is missing or malformed.
+    /// </summary>
     internal static ActivityContext Of(IReadOnlyList<RecordHeader> headers)
     {
-        if (headers.Count == 0) return default;
+        if (headers.Count == 0)
+            return default;
         DistributedContextPropagator.Current.ExtractTraceIdAndState(
             headers,
             static (object? carrier, string name, out string? value, out IEnumerable<string>? values) =>
@@ -31,11 +40,13 @@ internal static class TraceContext
                 (value, values) = (null, null);
                 foreach (var header in (IReadOnlyList<RecordHeader>)carrier!) // from above
                 {
-                    if (header.Key == name && header.Value is not null) value = Encoding.UTF8.GetString(header.Value);
+                    if (header.Key == name && header.Value is not null)
+                        value = Encoding.UTF8.GetString(header.Value);
                 }
             },
             out var parent,
-            out var state);
+            out var state
+        );
         return ActivityContext.TryParse(parent, state, isRemote: true, out var context) ? context : default;
     }
 }

@@ -13,22 +13,29 @@ internal sealed class ClientCutOffs
     {
         lock (_gate)
         {
-            if (!_clients.TryGetValue(clientId, out var client)) _clients.Add(clientId, client = new Client());
-            foreach (var api in apis) client.Resets[api] = isSilent ? client.Healed.Task : Task.CompletedTask;
+            if (!_clients.TryGetValue(clientId, out var client))
+                _clients.Add(clientId, client = new Client());
+            foreach (var api in apis)
+                client.Resets[api] = isSilent ? client.Healed.Task : Task.CompletedTask;
         }
     }
 
-    /// <summary>A task that completes when the connection of such a request is to be reset; null if the client is not cut off from the API.</summary>
+    /// <summary>
+    /// A task that completes when the connection of such a request is to be reset; null if the client is not cut off
+    /// from the API.
+    /// </summary>
     internal Task? Find(ApiKey api, string clientId)
     {
-        lock (_gate) return _clients.TryGetValue(clientId, out var client) ? client.Resets.GetValueOrDefault(api) : null;
+        lock (_gate)
+            return _clients.TryGetValue(clientId, out var client) ? client.Resets.GetValueOrDefault(api) : null;
     }
 
     internal void Heal(string clientId)
     {
         lock (_gate)
         {
-            if (_clients.Remove(clientId, out var client)) client.Healed.SetResult();
+            if (_clients.Remove(clientId, out var client))
+                client.Healed.SetResult();
         }
     }
 
@@ -36,7 +43,8 @@ internal sealed class ClientCutOffs
     {
         lock (_gate)
         {
-            foreach (var client in _clients.Values) client.Healed.SetResult();
+            foreach (var client in _clients.Values)
+                client.Healed.SetResult();
             _clients.Clear();
         }
     }

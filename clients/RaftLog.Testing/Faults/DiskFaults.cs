@@ -12,9 +12,9 @@ internal sealed class DiskFaults
     {
         get
         {
-            lock (_gate) return _delay;
+            lock (_gate)
+                return _delay;
         }
-
         set
         {
             ArgumentOutOfRangeException.ThrowIfNegative(value.Ticks, nameof(Delay));

@@ -82,7 +82,8 @@ internal sealed class FaultyDisk(IDisk disk, DiskFaults faults) : IDisk
 
         private void ThrowIfFull(long length)
         {
-            if (faults.IsFull && length > file.Length) throw new DiskException(DiskFailure.Full, path, "the test has filled the disk");
+            if (faults.IsFull && length > file.Length)
+                throw new DiskException(DiskFailure.Full, path, "the test has filled the disk");
         }
     }
 }

@@ -11,7 +11,9 @@ internal sealed class RequestFaults : IRequestFaults
     private readonly Dictionary<ApiKey, Queue<Series>> _waiting = [];
     private volatile bool _isSilent;
 
-    /// <summary>True to drop all responses, so that the broker acknowledges nothing more before a simulated power loss.</summary>
+    /// <summary>
+    /// True to drop all responses, so that the broker acknowledges nothing more before a simulated power loss.
+    /// </summary>
     internal bool IsSilent
     {
         get => _isSilent;
@@ -25,7 +27,8 @@ internal sealed class RequestFaults : IRequestFaults
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(times);
         lock (_waiting)
         {
-            if (!_waiting.TryGetValue(api, out var queue)) _waiting.Add(api, queue = []);
+            if (!_waiting.TryGetValue(api, out var queue))
+                _waiting.Add(api, queue = []);
             queue.Enqueue(new Series(fault, times));
         }
     }
@@ -33,12 +36,14 @@ internal sealed class RequestFaults : IRequestFaults
     /// <summary>Returns the number of pending faults for an API.</summary>
     internal int CountLeft(ApiKey api)
     {
-        lock (_waiting) return _waiting.TryGetValue(api, out var queue) ? queue.Sum(static s => s.Left) : 0;
+        lock (_waiting)
+            return _waiting.TryGetValue(api, out var queue) ? queue.Sum(static s => s.Left) : 0;
     }
 
     internal void Clear()
     {
-        lock (_waiting) _waiting.Clear();
+        lock (_waiting)
+            _waiting.Clear();
         CutOffs.HealAll();
     }
 
@@ -48,14 +53,18 @@ internal sealed class RequestFaults : IRequestFaults
     /// <inheritdoc/>
     public RequestFault? Next(ApiKey api, string clientId)
     {
-        if (IsSilent) return Silence;
+        if (IsSilent)
+            return Silence;
 
         // The request counts as never received, so it uses up no fault.
-        if (CutOff(api, clientId) is not null) return null;
+        if (CutOff(api, clientId) is not null)
+            return null;
         lock (_waiting)
         {
-            if (!_waiting.TryGetValue(api, out var queue) || !queue.TryPeek(out var series)) return null;
-            if (--series.Left == 0) queue.Dequeue();
+            if (!_waiting.TryGetValue(api, out var queue) || !queue.TryPeek(out var series))
+                return null;
+            if (--series.Left == 0)
+                queue.Dequeue();
             return series.Fault;
         }
     }

@@ -13,7 +13,14 @@ async Task BillAsync()
 {
     await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "till-1" });
     await producer.InitTransactionsAsync();
-    await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "tills", Topics = ["purchases"], AckMode = AckMode.Transactional });
+    await using var consumer = client.CreateConsumer<string, string>(
+        new()
+        {
+            GroupId = "tills",
+            Topics = ["purchases"],
+            AckMode = AckMode.Transactional,
+        }
+    );
     var attempt = 1;
     await foreach (var batch in consumer.ReadBatchesAsync())
     {
@@ -22,7 +29,8 @@ async Task BillAsync()
             await using var transaction = await producer.BeginTransactionAsync();
             foreach (var purchase in batch)
                 await transaction.SendAsync("receipts", purchase.Key, $"{purchase.Value}, attempt {attempt}");
-            if (attempt == 1) throw new IOException("The till is out of paper.");
+            if (attempt == 1)
+                throw new IOException("The till is out of paper.");
             await transaction.SendOffsetsAsync(batch);
             await transaction.CommitAsync();
         }

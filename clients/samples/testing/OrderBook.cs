@@ -7,13 +7,15 @@ public sealed class OrderBook(RaftLogClient client) : IAsyncDisposable
 {
     private readonly Producer<string, string> _producer = client.CreateProducer<string, string>();
 
-    public async Task PlaceAsync(string id, string what, CancellationToken ct) => await _producer.SendAsync("orders", id, what, ct: ct);
+    public async Task PlaceAsync(string id, string what, CancellationToken ct) =>
+        await _producer.SendAsync("orders", id, what, ct: ct);
 
     public async Task<IReadOnlyList<string>> AllAsync(CancellationToken ct)
     {
         var orders = new List<string>();
         await using var reader = client.CreateReader<string, string>("orders");
-        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, ct)) orders.Add($"{record.Key}: {record.Value}");
+        await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, ct))
+            orders.Add($"{record.Key}: {record.Value}");
         return orders;
     }
 

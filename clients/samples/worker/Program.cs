@@ -3,7 +3,8 @@ using Microsoft.Extensions.Hosting;
 using Worker;
 
 var builder = Host.CreateApplicationBuilder(args);
-builder.Services.AddRaftLog(o => o.BootstrapServers = args.FirstOrDefault() ?? "localhost:9092")
+builder
+    .Services.AddRaftLog(o => o.BootstrapServers = args.FirstOrDefault() ?? "localhost:9092")
     .AddProducer<string, string>()
     .AddHandler<BillOrders, string, string>(o =>
     {

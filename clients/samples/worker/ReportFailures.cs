@@ -4,13 +4,18 @@ using RaftLog.Client.Hosting;
 
 namespace Worker;
 
-/// <summary>Reports orders that could not be billed. A dead letter is the original record, with headers that describe the failure.</summary>
+/// <summary>
+/// Reports orders that could not be billed. A dead letter is the original record, with headers that describe the
+/// failure.
+/// </summary>
 internal sealed class ReportFailures : IRecordHandler<string, string>
 {
     public ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct)
     {
         var attempts = Header(record, DeadLetterHeaders.Attempts);
-        Console.WriteLine($"not billed after {attempts} attempts: {record.Value}. {Header(record, DeadLetterHeaders.Message)}");
+        Console.WriteLine(
+            $"not billed after {attempts} attempts: {record.Value}. {Header(record, DeadLetterHeaders.Message)}"
+        );
         return ValueTask.CompletedTask;
     }
 

@@ -7,10 +7,11 @@ internal sealed class ZLibCompressionOptions
 {
     internal int CompressionLevel { get; init; }
 
-    public static implicit operator Level(ZLibCompressionOptions options) => options.CompressionLevel switch
-    {
-        <= 3 => Level.Fastest,
-        <= 7 => Level.Optimal,
-        _ => Level.SmallestSize,
-    };
+    public static implicit operator Level(ZLibCompressionOptions options) =>
+        options.CompressionLevel switch
+        {
+            <= 3 => Level.Fastest,
+            <= 7 => Level.Optimal,
+            _ => Level.SmallestSize,
+        };
 }

@@ -113,7 +113,10 @@ public sealed record BrokerSettings
     /// <summary>The transaction coordinator settings.</summary>
     public required TransactionSettings Transactions { get; init; }
 
-    /// <summary>Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were set.</summary>
+    /// <summary>
+    /// Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were
+    /// set.
+    /// </summary>
     internal static BrokerSettings Resolve(Func<string, string> value)
     {
         return new BrokerSettings
@@ -138,10 +141,17 @@ public sealed record BrokerSettings
             GroupMaxSessionTimeoutMs = Int(BrokerConfigs.GroupMaxSessionTimeoutMs),
             GroupMaxSize = Int(BrokerConfigs.GroupMaxSize),
             GroupMinSessionTimeoutMs = Int(BrokerConfigs.GroupMinSessionTimeoutMs),
-            LeaderReplicationThrottledRate = Long(BrokerConfigs.LeaderReplicationThrottledRate) is < long.MaxValue and var rate ? rate : null,
+            LeaderReplicationThrottledRate = Long(BrokerConfigs.LeaderReplicationThrottledRate)
+                is < long.MaxValue
+                    and var rate
+                ? rate
+                : null,
             LogCleanerBackoffMs = Long(BrokerConfigs.LogCleanerBackoffMs),
             LogCleanerDedupeBufferSize = Long(BrokerConfigs.LogCleanerDedupeBufferSize),
-            LogCleanerIoMaxBytesPerSecond = double.Parse(value(BrokerConfigs.LogCleanerIoMaxBytesPerSecond), CultureInfo.InvariantCulture),
+            LogCleanerIoMaxBytesPerSecond = double.Parse(
+                value(BrokerConfigs.LogCleanerIoMaxBytesPerSecond),
+                CultureInfo.InvariantCulture
+            ),
             LogCleanerThreads = Int(BrokerConfigs.LogCleanerThreads),
             LogRetentionCheckIntervalMs = Long(BrokerConfigs.LogRetentionCheckIntervalMs),
             MaxConnections = Int(BrokerConfigs.MaxConnections),

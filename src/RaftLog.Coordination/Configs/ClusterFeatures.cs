@@ -6,20 +6,31 @@ namespace RaftLog.Coordination.Configs;
 public readonly record struct SupportedFeature(string Name, short LevelMin, short LevelMax);
 
 /// <summary>
-/// The features that ApiVersions advertises. Clients change their behaviour based on these, so a feature is finalized only when it is fully
-/// implemented.
+/// The features that ApiVersions advertises. Clients change their behaviour based on these, so a feature is finalized
+/// only when it is fully implemented.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
-/// <item><c>metadata.version</c> is finalized: UIs show it as "the Kafka version" and hide features when it is missing. It is 29
-/// (4.2-IV1), the highest level that implies no feature RaftLog lacks; 30 (4.3-IV0) adds cordoned log directories.
-/// Only one level is supported, because RaftLog's own format level gates what the cluster may write.</item>
-/// <item><c>group.version</c> is finalized at 1, for ConsumerGroupHeartbeat and ConsumerGroupDescribe (KIP-848). An older cluster
-/// finalizes it with UpdateFeatures, and until then rejects ConsumerGroupHeartbeat with UNSUPPORTED_VERSION, as Kafka does.</item>
-/// <item><c>transaction.version</c> is finalized at 2, which makes Java 4 and franz-go use protocol v2 (KIP-890). A cluster bootstrapped below
-/// <see cref="TransactionsLevel"/> finalizes it with UpdateFeatures. Brokers serve both protocols, selected by the request version.</item>
+/// <item>
+/// <c>metadata.version</c> is finalized: UIs show it as "the Kafka version" and hide features when it is missing. It is
+/// 29 (4.2-IV1), the highest level that implies no feature RaftLog lacks; 30 (4.3-IV0) adds cordoned log directories.
+/// Only one level is supported, because RaftLog's own format level gates what the cluster may write.
+/// </item>
+/// <item>
+/// <c>group.version</c> is finalized at 1, for ConsumerGroupHeartbeat and ConsumerGroupDescribe (KIP-848). An older
+/// cluster finalizes it with UpdateFeatures, and until then rejects ConsumerGroupHeartbeat with UNSUPPORTED_VERSION, as
+/// Kafka does.
+/// </item>
+/// <item>
+/// <c>transaction.version</c> is finalized at 2, which makes Java 4 and franz-go use protocol v2 (KIP-890). A cluster
+/// bootstrapped below <see cref="TransactionsLevel"/> finalizes it with UpdateFeatures. Brokers serve both protocols,
+/// selected by the request version.
+/// </item>
 /// <item><c>kraft.version</c> is absent: it gates AddRaftVoter and related APIs, which are specific to KRaft.</item>
-/// <item><c>eligible.leader.replicas.version</c>, <c>share.version</c> and <c>streams.version</c> are absent, as are their APIs.</item>
+/// <item>
+/// <c>eligible.leader.replicas.version</c>, <c>share.version</c> and <c>streams.version</c> are absent, as are their
+/// APIs.
+/// </item>
 /// </list>
 /// </remarks>
 public static class ClusterFeatures
@@ -36,22 +47,31 @@ public static class ClusterFeatures
     /// <summary><c>group.version</c></summary>
     public const string GroupVersion = "group.version";
 
-    /// <summary>The level of <see cref="GroupVersion"/> a new cluster finalizes: the consumer group protocol of KIP-848.</summary>
+    /// <summary>
+    /// The level of <see cref="GroupVersion"/> a new cluster finalizes: the consumer group protocol of KIP-848.
+    /// </summary>
     public const short GroupVersionLevel = 1;
 
     /// <summary><c>transaction.version</c></summary>
     public const string TransactionVersion = "transaction.version";
 
-    /// <summary>The level of <see cref="TransactionVersion"/> a new cluster finalizes: the protocol of KIP-890.</summary>
+    /// <summary>
+    /// The level of <see cref="TransactionVersion"/> a new cluster finalizes: the protocol of KIP-890.
+    /// </summary>
     public const short TransactionVersionLevel = 2;
 
     /// <summary>The oldest RaftLog format level this release can run.</summary>
     public const int FormatLevelMin = 1;
 
-    /// <summary>The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are written.</summary>
+    /// <summary>
+    /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
+    /// written.
+    /// </summary>
     public const int FormatLevelMax = TransactionsLevel;
 
-    /// <summary>The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).</summary>
+    /// <summary>
+    /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
+    /// </summary>
     public const int UncleanElectionLevel = 2;
 
     /// <summary>The first format level that supports witnesses (ADR 0012).</summary>
@@ -63,7 +83,9 @@ public static class ClusterFeatures
     /// <summary>The first format level that stores ACLs and quotas in the metadata.</summary>
     public const int AclsLevel = 4;
 
-    /// <summary>The first format level with transactional batches and markers in logs, and transaction state in snapshots.</summary>
+    /// <summary>
+    /// The first format level with transactional batches and markers in logs, and transaction state in snapshots.
+    /// </summary>
     public const int TransactionsLevel = 5;
 
     /// <summary>The first format level that supports log compaction.</summary>
@@ -71,5 +93,9 @@ public static class ClusterFeatures
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
-        [new(GroupVersion, 0, GroupVersionLevel), new(MetadataVersion, MetadataVersionLevel, MetadataVersionLevel), new(TransactionVersion, 0, TransactionVersionLevel)];
+    [
+        new(GroupVersion, 0, GroupVersionLevel),
+        new(MetadataVersion, MetadataVersionLevel, MetadataVersionLevel),
+        new(TransactionVersion, 0, TransactionVersionLevel),
+    ];
 }

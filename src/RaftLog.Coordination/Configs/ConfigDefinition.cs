@@ -4,7 +4,8 @@ using System.Globalization;
 namespace RaftLog.Coordination.Configs;
 
 /// <summary>
-/// Defines a config: Kafka name, type, default, bounds and synonyms. Validation errors use Kafka's wording, because tools match on it.
+/// Defines a config: Kafka name, type, default, bounds and synonyms. Validation errors use Kafka's wording, because
+/// tools match on it.
 /// </summary>
 public sealed class ConfigDefinition
 {
@@ -23,7 +24,10 @@ public sealed class ConfigDefinition
     /// <summary>The smallest legal number (inclusive).</summary>
     public long? Minimum { get; init; }
 
-    /// <summary>The smallest number that AlterConfigs may set (inclusive); null if it is the same as the minimum for broker.yaml.</summary>
+    /// <summary>
+    /// The smallest number that AlterConfigs may set (inclusive); null if it is the same as the minimum for
+    /// broker.yaml.
+    /// </summary>
     internal long? DynamicMinimum { get; init; }
 
     /// <summary>The largest legal number (inclusive).</summary>
@@ -33,7 +37,8 @@ public sealed class ConfigDefinition
     public ImmutableArray<string> Allowed { get; init; } = [];
 
     /// <summary>
-    /// The broker configs to fall back to, most specific first: the defaults of a topic config, or a broker config's variants in coarser units.
+    /// The broker configs to fall back to, most specific first: the defaults of a topic config, or a broker config's
+    /// variants in coarser units.
     /// </summary>
     public ImmutableArray<ConfigSynonym> Synonyms { get; init; } = [];
 
@@ -43,10 +48,14 @@ public sealed class ConfigDefinition
     /// <summary>True when its value is never reported.</summary>
     public bool IsSensitive => Type == ConfigType.Password;
 
-    /// <summary>Additional validation beyond type and bounds. Returns an error message for the trimmed value, or null.</summary>
+    /// <summary>
+    /// Additional validation beyond type and bounds. Returns an error message for the trimmed value, or null.
+    /// </summary>
     internal Func<string, string?>? Rule { get; init; }
 
-    /// <summary>Validates <paramref name="value"/>. Returns Kafka's error message, or null if the value is valid.</summary>
+    /// <summary>
+    /// Validates <paramref name="value"/>. Returns Kafka's error message, or null if the value is valid.
+    /// </summary>
     public string? Check(string value)
     {
         var trimmed = value.Trim();
@@ -68,11 +77,20 @@ public sealed class ConfigDefinition
 
     /// <summary>As <see cref="Check"/>, for a value that is to be set at run time.</summary>
     internal string? CheckDynamic(string value) =>
-        Check(value) ?? (IsBelowDynamicMinimum(value) ? InvalidValueMessage(value.Trim(), $"Value must be at least {DynamicMinimum}") : null);
+        Check(value)
+        ?? (
+            IsBelowDynamicMinimum(value)
+                ? InvalidValueMessage(value.Trim(), $"Value must be at least {DynamicMinimum}")
+                : null
+        );
 
-    /// <summary>True if the value is below <c>DynamicMinimum</c>. An earlier release may have accepted and stored such a value.</summary>
+    /// <summary>
+    /// True if the value is below <c>DynamicMinimum</c>. An earlier release may have accepted and stored such a value.
+    /// </summary>
     internal bool IsBelowDynamicMinimum(string value) =>
-        DynamicMinimum is { } minimum && long.TryParse(value.Trim(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number < minimum;
+        DynamicMinimum is { } minimum
+        && long.TryParse(value.Trim(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+        && number < minimum;
 
     /// <summary>Splits a list value into trimmed elements. An empty string has no elements.</summary>
     public static ImmutableArray<string> Elements(string list)
@@ -85,28 +103,38 @@ public sealed class ConfigDefinition
     {
         var trimmed = value.Trim();
         const NumberStyles Style = NumberStyles.AllowLeadingSign;
-        if (!long.TryParse(trimmed, Style, CultureInfo.InvariantCulture, out var number)
-            || number < typeMinimum || number > typeMaximum)
+        if (
+            !long.TryParse(trimmed, Style, CultureInfo.InvariantCulture, out var number)
+            || number < typeMinimum
+            || number > typeMaximum
+        )
         {
             return InvalidValueMessage(value, $"Not a number of type {typeName}");
         }
 
-        if (number < Minimum) return InvalidValueMessage(trimmed, $"Value must be at least {Minimum}");
-        if (number > Maximum) return InvalidValueMessage(trimmed, $"Value must be no more than {Maximum}");
+        if (number < Minimum)
+            return InvalidValueMessage(trimmed, $"Value must be at least {Minimum}");
+        if (number > Maximum)
+            return InvalidValueMessage(trimmed, $"Value must be no more than {Maximum}");
         return CheckRule(trimmed);
     }
 
     private string? CheckDouble(string value)
     {
         var trimmed = value.Trim();
-        if (!double.TryParse(trimmed, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) || double.IsNaN(number))
+        if (
+            !double.TryParse(trimmed, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            || double.IsNaN(number)
+        )
         {
             return InvalidValueMessage(value, "Not a number of type DOUBLE");
         }
 
         var shown = number.ToString("0.0################", CultureInfo.InvariantCulture);
-        if (number < Minimum) return InvalidValueMessage(shown, $"Value must be at least {Minimum}");
-        if (number > Maximum) return InvalidValueMessage(shown, $"Value must be no more than {Maximum}");
+        if (number < Minimum)
+            return InvalidValueMessage(shown, $"Value must be at least {Minimum}");
+        if (number > Maximum)
+            return InvalidValueMessage(shown, $"Value must be no more than {Maximum}");
         return CheckRule(trimmed);
     }
 
@@ -114,8 +142,10 @@ public sealed class ConfigDefinition
     {
         foreach (var element in Elements(trimmed))
         {
-            if (element.Length == 0) return $"Configuration '{Name}' values must not be empty.";
-            if (!Allowed.IsEmpty && !Allowed.Contains(element, StringComparer.Ordinal)) return InvalidValueMessage(element, OneOf());
+            if (element.Length == 0)
+                return $"Configuration '{Name}' values must not be empty.";
+            if (!Allowed.IsEmpty && !Allowed.Contains(element, StringComparer.Ordinal))
+                return InvalidValueMessage(element, OneOf());
         }
 
         return CheckRule(trimmed);
@@ -124,10 +154,16 @@ public sealed class ConfigDefinition
     private string? CheckRule(string trimmed)
     {
         var wrong = Rule?.Invoke(trimmed);
-        return wrong is null ? null : InvalidValueMessage(Type == ConfigType.List ? $"[{string.Join(", ", Elements(trimmed))}]" : trimmed, wrong);
+        return wrong is null
+            ? null
+            : InvalidValueMessage(
+                Type == ConfigType.List ? $"[{string.Join(", ", Elements(trimmed))}]" : trimmed,
+                wrong
+            );
     }
 
     private string OneOf() => $"String must be one of: {string.Join(", ", Allowed)}";
 
-    private string InvalidValueMessage(string value, string reason) => $"Invalid value {value} for configuration {Name}: {reason}";
+    private string InvalidValueMessage(string value, string reason) =>
+        $"Invalid value {value} for configuration {Name}: {reason}";
 }

@@ -16,7 +16,9 @@ public sealed class ConfigRegistry
         Definitions = [.. definitions.OrderBy(static definition => definition.Name, StringComparer.Ordinal)];
         _byName = Definitions.ToFrozenDictionary(static definition => definition.Name, StringComparer.Ordinal);
         _nameByBrokerSynonym = Definitions
-            .SelectMany(static definition => definition.Synonyms.Select(synonym => (synonym.BrokerName, definition.Name)))
+            .SelectMany(static definition =>
+                definition.Synonyms.Select(synonym => (synonym.BrokerName, definition.Name))
+            )
             .Where(pair => !_byName.ContainsKey(pair.BrokerName))
             .ToFrozenDictionary(static pair => pair.BrokerName, static pair => pair.Name, StringComparer.Ordinal);
     }
@@ -32,15 +34,17 @@ public sealed class ConfigRegistry
         _byName.TryGetValue(name, out definition);
 
     /// <summary>
-    /// Suggests a replacement for <paramref name="unknownName"/>: the config it is a broker synonym of, or else the closest spelling. Returns null if
-    /// nothing is close.
+    /// Suggests a replacement for <paramref name="unknownName"/>: the config it is a broker synonym of, or else the
+    /// closest spelling. Returns null if nothing is close.
     /// </summary>
     public string? Suggest(string unknownName)
     {
-        if (_nameByBrokerSynonym.TryGetValue(unknownName, out var suggestion)) return suggestion;
+        if (_nameByBrokerSynonym.TryGetValue(unknownName, out var suggestion))
+            return suggestion;
         return Spelling.Closest(unknownName, Definitions.Select(static definition => definition.Name));
     }
 
     /// <summary>Returns the message suffix <c>. Did you mean X?</c>, or an empty string.</summary>
-    internal string SuggestionFor(string unknownName) => Suggest(unknownName) is { } name ? $". Did you mean {name}?" : "";
+    internal string SuggestionFor(string unknownName) =>
+        Suggest(unknownName) is { } name ? $". Did you mean {name}?" : "";
 }

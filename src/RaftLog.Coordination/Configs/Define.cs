@@ -3,67 +3,100 @@ namespace RaftLog.Coordination.Configs;
 /// <summary>Short forms for the tables of <see cref="TopicConfigs"/> and <see cref="BrokerConfigs"/>.</summary>
 internal static class Define
 {
-    public static ConfigDefinition Boolean(string name, bool @default, string documentation) => new()
-    {
-        Name = name,
-        Type = ConfigType.Boolean,
-        Default = @default ? "true" : "false",
-        Documentation = documentation,
-    };
+    public static ConfigDefinition Boolean(string name, bool @default, string documentation) =>
+        new()
+        {
+            Name = name,
+            Type = ConfigType.Boolean,
+            Default = @default ? "true" : "false",
+            Documentation = documentation,
+        };
 
     public static ConfigDefinition Int(
-        string name, int? @default, string documentation, long? minimum = null, long? maximum = null) =>
-        Number(ConfigType.Int, name, @default, documentation, minimum, maximum);
+        string name,
+        int? @default,
+        string documentation,
+        long? minimum = null,
+        long? maximum = null
+    ) => Number(ConfigType.Int, name, @default, documentation, minimum, maximum);
 
     public static ConfigDefinition Short(string name, short @default, string documentation, long? minimum = null) =>
         Number(ConfigType.Short, name, @default, documentation, minimum, null);
 
     public static ConfigDefinition Long(
-        string name, long? @default, string documentation, long? minimum = null, long? maximum = null) =>
-        Number(ConfigType.Long, name, @default, documentation, minimum, maximum);
+        string name,
+        long? @default,
+        string documentation,
+        long? minimum = null,
+        long? maximum = null
+    ) => Number(ConfigType.Long, name, @default, documentation, minimum, maximum);
 
-    public static ConfigDefinition Double(string name, string @default, string documentation) => new()
-    {
-        Name = name,
-        Type = ConfigType.Double,
-        Default = @default,
-        Documentation = documentation,
-    };
+    public static ConfigDefinition Double(string name, string @default, string documentation) =>
+        new()
+        {
+            Name = name,
+            Type = ConfigType.Double,
+            Default = @default,
+            Documentation = documentation,
+        };
 
-    public static ConfigDefinition Text(string name, string? @default, string documentation, params string[] allowed) => new()
-    {
-        Name = name,
-        Type = ConfigType.String,
-        Default = @default,
-        Documentation = documentation,
-        Allowed = [.. allowed],
-    };
+    public static ConfigDefinition Text(string name, string? @default, string documentation, params string[] allowed) =>
+        new()
+        {
+            Name = name,
+            Type = ConfigType.String,
+            Default = @default,
+            Documentation = documentation,
+            Allowed = [.. allowed],
+        };
 
-    public static ConfigDefinition List(string name, string? @default, string documentation, params string[] allowed) => new()
-    {
-        Name = name,
-        Type = ConfigType.List,
-        Default = @default,
-        Documentation = documentation,
-        Allowed = [.. allowed],
-    };
+    public static ConfigDefinition List(string name, string? @default, string documentation, params string[] allowed) =>
+        new()
+        {
+            Name = name,
+            Type = ConfigType.List,
+            Default = @default,
+            Documentation = documentation,
+            Allowed = [.. allowed],
+        };
 
     /// <summary>Returns a copy with the given broker synonyms, most specific first.</summary>
     public static ConfigDefinition From(this ConfigDefinition definition, params ConfigSynonym[] synonyms) =>
-        Copy(definition, definition.Name, [.. synonyms], definition.IsDynamic, definition.Rule, definition.Documentation);
+        Copy(
+            definition,
+            definition.Name,
+            [.. synonyms],
+            definition.IsDynamic,
+            definition.Rule,
+            definition.Documentation
+        );
 
     /// <summary>Returns a copy with one broker synonym in the same unit.</summary>
-    public static ConfigDefinition From(this ConfigDefinition definition, string synonym) => From(definition, new ConfigSynonym(synonym));
+    public static ConfigDefinition From(this ConfigDefinition definition, string synonym) =>
+        From(definition, new ConfigSynonym(synonym));
 
     /// <summary>Returns a copy that can be altered at run time, to no less than <paramref name="minimum"/>.</summary>
     public static ConfigDefinition Dynamic(this ConfigDefinition definition, long? minimum = null) =>
-        Copy(definition, definition.Name, definition.Synonyms, true, definition.Rule, definition.Documentation, minimum);
+        Copy(
+            definition,
+            definition.Name,
+            definition.Synonyms,
+            true,
+            definition.Rule,
+            definition.Documentation,
+            minimum
+        );
 
-    /// <summary>Returns a copy with a validation rule, which returns an error message for a trimmed value, or null.</summary>
+    /// <summary>
+    /// Returns a copy with a validation rule, which returns an error message for a trimmed value, or null.
+    /// </summary>
     public static ConfigDefinition With(this ConfigDefinition definition, Func<string, string?> rule) =>
         Copy(definition, definition.Name, definition.Synonyms, definition.IsDynamic, rule, definition.Documentation);
 
-    /// <summary>Defines the broker config that supplies a topic config's default: the same type, bounds and rule under another name.</summary>
+    /// <summary>
+    /// Defines the broker config that supplies a topic config's default: the same type, bounds and rule under another
+    /// name.
+    /// </summary>
     public static ConfigDefinition BrokerDefaultOf(ConfigDefinition topicConfig, string brokerName) =>
         Copy(
             topicConfig,
@@ -71,10 +104,18 @@ internal static class Define
             [.. topicConfig.Synonyms.Where(synonym => synonym.BrokerName != brokerName)],
             true,
             topicConfig.Rule,
-            $"The default of {topicConfig.Name} for topics that do not set it. {topicConfig.Documentation}");
+            $"The default of {topicConfig.Name} for topics that do not set it. {topicConfig.Documentation}"
+        );
 
     private static ConfigDefinition Number(
-        ConfigType type, string name, long? @default, string documentation, long? minimum, long? maximum) => new()
+        ConfigType type,
+        string name,
+        long? @default,
+        string documentation,
+        long? minimum,
+        long? maximum
+    ) =>
+        new()
         {
             Name = name,
             Type = type,
@@ -91,7 +132,9 @@ internal static class Define
         bool isDynamic,
         Func<string, string?>? rule,
         string documentation,
-        long? dynamicMinimum = null) => new()
+        long? dynamicMinimum = null
+    ) =>
+        new()
         {
             Name = name,
             Type = from.Type,

@@ -10,24 +10,28 @@ namespace RaftLog.Coordination.Configs;
 public readonly record struct ConfigProblem(string Name, string Problem);
 
 /// <summary>
-/// One broker's static configuration (broker.yaml including <c>topicDefaults</c> and <c>groups</c>, environment, command line), keyed by broker
-/// config name. Immutable.
+/// One broker's static configuration (broker.yaml including <c>topicDefaults</c> and <c>groups</c>, environment,
+/// command line), keyed by broker config name. Immutable.
 /// </summary>
 public sealed class StaticConfigs
 {
     private readonly FrozenDictionary<string, string> _values;
 
-    private StaticConfigs(Dictionary<string, string> values) => _values = values.ToFrozenDictionary(StringComparer.Ordinal);
+    private StaticConfigs(Dictionary<string, string> values) =>
+        _values = values.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>Nothing is set.</summary>
     public static StaticConfigs Empty { get; } = new([]);
 
     /// <summary>
-    /// Accepts broker config names (<c>log.retention.ms</c>) and topic config names (<c>retention.ms</c>, which sets the topic default). Setting a
-    /// config twice, under either name, is an error. Invalid entries are skipped and reported in <c>problems</c>.
+    /// Accepts broker config names (<c>log.retention.ms</c>) and topic config names (<c>retention.ms</c>, which sets
+    /// the topic default). Setting a config twice, under either name, is an error. Invalid entries are skipped and
+    /// reported in <c>problems</c>.
     /// </summary>
     public static StaticConfigs Create(
-        IEnumerable<KeyValuePair<string, string>> given, out ImmutableArray<ConfigProblem> problems)
+        IEnumerable<KeyValuePair<string, string>> given,
+        out ImmutableArray<ConfigProblem> problems
+    )
     {
         var values = new Dictionary<string, string>(StringComparer.Ordinal);
         var found = ImmutableArray.CreateBuilder<ConfigProblem>();
@@ -56,15 +60,19 @@ public sealed class StaticConfigs
 
     private static ConfigDefinition? BrokerNameOf(string name)
     {
-        if (BrokerConfigs.Registry.TryFind(name, out var definition)) return definition;
-        if (!TopicConfigs.Registry.TryFind(name, out var topic) || topic.Synonyms.IsEmpty) return null;
+        if (BrokerConfigs.Registry.TryFind(name, out var definition))
+            return definition;
+        if (!TopicConfigs.Registry.TryFind(name, out var topic) || topic.Synonyms.IsEmpty)
+            return null;
         return BrokerConfigs.Registry.Find(topic.Synonyms[0].BrokerName);
     }
 
     private static string Suggestion(string name)
     {
-        var known = TopicConfigs.Registry.Definitions.Where(static definition => !definition.Synonyms.IsEmpty)
-            .Concat(BrokerConfigs.Registry.Definitions).Select(static definition => definition.Name);
+        var known = TopicConfigs
+            .Registry.Definitions.Where(static definition => !definition.Synonyms.IsEmpty)
+            .Concat(BrokerConfigs.Registry.Definitions)
+            .Select(static definition => definition.Name);
         return Spelling.Closest(name, known) is { } suggestion ? $". Did you mean {suggestion}?" : "";
     }
 }

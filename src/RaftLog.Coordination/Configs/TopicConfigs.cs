@@ -3,8 +3,8 @@ using static RaftLog.Coordination.Configs.Define;
 namespace RaftLog.Coordination.Configs;
 
 /// <summary>
-/// Every Kafka topic config, with Kafka's names, types, defaults and bounds, plus <c>raftlog.durability</c>. All are accepted, stored and reported.
-/// If RaftLog ignores a config, its documentation states that.
+/// Every Kafka topic config, with Kafka's names, types, defaults and bounds, plus <c>raftlog.durability</c>. All are
+/// accepted, stored and reported. If RaftLog ignores a config, its documentation states that.
 /// </summary>
 public static class TopicConfigs
 {
@@ -86,7 +86,9 @@ public static class TopicConfigs
     /// <summary>Value of <see cref="RaftLogDurability"/>: acknowledged when a majority has fsynced.</summary>
     public const string QuorumFsync = "quorum-fsync";
 
-    /// <summary>Value of <see cref="RaftLogDurability"/>: acknowledged when a majority has written to the page cache.</summary>
+    /// <summary>
+    /// Value of <see cref="RaftLogDurability"/>: acknowledged when a majority has written to the page cache.
+    /// </summary>
     public const string QuorumMemory = "quorum-memory";
 
     private const long HourMs = 3_600_000;
@@ -94,141 +96,291 @@ public static class TopicConfigs
     private const string StoredOnly = " Stored and reported; RaftLog does not act on it.";
 
     /// <summary>All topic configs.</summary>
-    public static ConfigRegistry Registry { get; } = new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. CompatibilityOnly()]);
+    public static ConfigRegistry Registry { get; } =
+        new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. CompatibilityOnly()]);
 
     private static ConfigDefinition[] Retention() =>
-    [
-        List(CleanupPolicy, "delete",
-            "The cleanup policy: 'delete' removes whole segments by age and size; 'compact' keeps the latest record of each key. Both"
-            + " may be set. An empty value keeps everything.", "compact", "delete").From("log.cleanup.policy"),
-        Long(RetentionMs, WeekMs,
-            "The retention time under the 'delete' policy, in ms; -1 for no limit. A segment is deleted once its newest"
-            + " record is older than this.", -1)
-            .From(new("log.retention.ms"), new("log.retention.minutes", 60_000), new("log.retention.hours", HourMs)),
-        Long(RetentionBytes, -1,
-            "The retention size per partition under the 'delete' policy, in bytes; -1 for no limit.").From("log.retention.bytes"),
-        Long(FileDeleteDelayMs, 60_000,
-            "How long files of deleted segments and partitions stay in the trash before they are removed, in ms.", 0)
-            .From("log.segment.delete.delay.ms"),
-    ];
+        [
+            List(
+                    CleanupPolicy,
+                    "delete",
+                    "The cleanup policy: 'delete' removes whole segments by age and size; 'compact' keeps the latest record of each key. Both"
+                        + " may be set. An empty value keeps everything.",
+                    "compact",
+                    "delete"
+                )
+                .From("log.cleanup.policy"),
+            Long(
+                    RetentionMs,
+                    WeekMs,
+                    "The retention time under the 'delete' policy, in ms; -1 for no limit. A segment is deleted once its newest"
+                        + " record is older than this.",
+                    -1
+                )
+                .From(
+                    new("log.retention.ms"),
+                    new("log.retention.minutes", 60_000),
+                    new("log.retention.hours", HourMs)
+                ),
+            Long(
+                    RetentionBytes,
+                    -1,
+                    "The retention size per partition under the 'delete' policy, in bytes; -1 for no limit."
+                )
+                .From("log.retention.bytes"),
+            Long(
+                    FileDeleteDelayMs,
+                    60_000,
+                    "How long files of deleted segments and partitions stay in the trash before they are removed, in ms.",
+                    0
+                )
+                .From("log.segment.delete.delay.ms"),
+        ];
 
     private static ConfigDefinition[] Segments() =>
-    [
-        Int(SegmentBytes, 1 << 30,
-            "The size at which a segment rolls, in bytes. Kafka 4 rejects values below 1 MiB; RaftLog, like"
-            + " earlier Kafka releases, accepts them.", 1024).From("log.segment.bytes"),
-        Long(SegmentMs, WeekMs, "The age at which a segment rolls even if it is not full, in ms.", 1)
-            .From(new("log.roll.ms"), new("log.roll.hours", HourMs)),
-        Long(SegmentJitterMs, 0, "The maximum jitter subtracted from segment.ms, in ms, so that segments do not all roll at once.", 0)
-            .From(new("log.roll.jitter.ms"), new("log.roll.jitter.hours", HourMs)),
-        Int(IndexIntervalBytes, 4096, "The number of log bytes between entries of the sparse index.", 0)
-            .From("log.index.interval.bytes"),
-        Long(FlushMessages, long.MaxValue,
-            "Kafka's flush interval in records." + StoredOnly + " raftlog.durability controls fsync instead.", 1)
-            .From("log.flush.interval.messages"),
-        Long(FlushMs, long.MaxValue,
-            "Kafka's flush interval in ms." + StoredOnly + " raftlog.durability controls fsync instead.", 0)
-            .From(new("log.flush.interval.ms"), new("log.flush.scheduler.interval.ms")),
-    ];
+        [
+            Int(
+                    SegmentBytes,
+                    1 << 30,
+                    "The size at which a segment rolls, in bytes. Kafka 4 rejects values below 1 MiB; RaftLog, like"
+                        + " earlier Kafka releases, accepts them.",
+                    1024
+                )
+                .From("log.segment.bytes"),
+            Long(SegmentMs, WeekMs, "The age at which a segment rolls even if it is not full, in ms.", 1)
+                .From(new("log.roll.ms"), new("log.roll.hours", HourMs)),
+            Long(
+                    SegmentJitterMs,
+                    0,
+                    "The maximum jitter subtracted from segment.ms, in ms, so that segments do not all roll at once.",
+                    0
+                )
+                .From(new("log.roll.jitter.ms"), new("log.roll.jitter.hours", HourMs)),
+            Int(IndexIntervalBytes, 4096, "The number of log bytes between entries of the sparse index.", 0)
+                .From("log.index.interval.bytes"),
+            Long(
+                    FlushMessages,
+                    long.MaxValue,
+                    "Kafka's flush interval in records." + StoredOnly + " raftlog.durability controls fsync instead.",
+                    1
+                )
+                .From("log.flush.interval.messages"),
+            Long(
+                    FlushMs,
+                    long.MaxValue,
+                    "Kafka's flush interval in ms." + StoredOnly + " raftlog.durability controls fsync instead.",
+                    0
+                )
+                .From(new("log.flush.interval.ms"), new("log.flush.scheduler.interval.ms")),
+        ];
 
     private static ConfigDefinition[] Messages() =>
-    [
-        Int(MaxMessageBytes, 1_048_588, "The largest record batch a producer may send, in bytes, after compression.", 0)
-            .From("message.max.bytes"),
-        Text(CompressionType, "producer",
-            "The compression codec for stored batches; 'producer' keeps the producer's codec.",
-            "uncompressed", "zstd", "lz4", "snappy", "gzip", "producer").From("compression.type"),
-        Int(CompressionGzipLevel, -1, "The gzip level used when compression.type is gzip: 1 to 9, or -1 for the default level.")
-            .With(static value => value is "-1" || (value.Length == 1 && value[0] is >= '1' and <= '9')
-                ? null
-                : "Value must be between 1 and 9 or equal to -1").From("compression.gzip.level"),
-        Int(CompressionLz4Level, 9, "The lz4 level used when compression.type is lz4.", 1, 17).From("compression.lz4.level"),
-        Int(CompressionZstdLevel, 3, "The zstd level used when compression.type is zstd.", -131072, 22).From("compression.zstd.level"),
-        Text(MessageTimestampType, "CreateTime",
-            "The source of record timestamps: the producer's clock (CreateTime) or the leader's clock at append (LogAppendTime).",
-            "CreateTime", "LogAppendTime").From("log.message.timestamp.type"),
-        Long(MessageTimestampBeforeMaxMs, long.MaxValue,
-            "The maximum time a CreateTime timestamp may be behind the leader's clock, in ms. Older records are rejected.", 0)
-            .From("log.message.timestamp.before.max.ms"),
-        Long(MessageTimestampAfterMaxMs, HourMs,
-            "The maximum time a CreateTime timestamp may be ahead of the leader's clock, in ms. Later records are rejected.", 0)
-            .From("log.message.timestamp.after.max.ms"),
-    ];
+        [
+            Int(
+                    MaxMessageBytes,
+                    1_048_588,
+                    "The largest record batch a producer may send, in bytes, after compression.",
+                    0
+                )
+                .From("message.max.bytes"),
+            Text(
+                    CompressionType,
+                    "producer",
+                    "The compression codec for stored batches; 'producer' keeps the producer's codec.",
+                    "uncompressed",
+                    "zstd",
+                    "lz4",
+                    "snappy",
+                    "gzip",
+                    "producer"
+                )
+                .From("compression.type"),
+            Int(
+                    CompressionGzipLevel,
+                    -1,
+                    "The gzip level used when compression.type is gzip: 1 to 9, or -1 for the default level."
+                )
+                .With(static value =>
+                    value is "-1" || (value.Length == 1 && value[0] is >= '1' and <= '9')
+                        ? null
+                        : "Value must be between 1 and 9 or equal to -1"
+                )
+                .From("compression.gzip.level"),
+            Int(CompressionLz4Level, 9, "The lz4 level used when compression.type is lz4.", 1, 17)
+                .From("compression.lz4.level"),
+            Int(CompressionZstdLevel, 3, "The zstd level used when compression.type is zstd.", -131072, 22)
+                .From("compression.zstd.level"),
+            Text(
+                    MessageTimestampType,
+                    "CreateTime",
+                    "The source of record timestamps: the producer's clock (CreateTime) or the leader's clock at append (LogAppendTime).",
+                    "CreateTime",
+                    "LogAppendTime"
+                )
+                .From("log.message.timestamp.type"),
+            Long(
+                    MessageTimestampBeforeMaxMs,
+                    long.MaxValue,
+                    "The maximum time a CreateTime timestamp may be behind the leader's clock, in ms. Older records are rejected.",
+                    0
+                )
+                .From("log.message.timestamp.before.max.ms"),
+            Long(
+                    MessageTimestampAfterMaxMs,
+                    HourMs,
+                    "The maximum time a CreateTime timestamp may be ahead of the leader's clock, in ms. Later records are rejected.",
+                    0
+                )
+                .From("log.message.timestamp.after.max.ms"),
+        ];
 
     private static ConfigDefinition[] Compaction() =>
-    [
-        Long(DeleteRetentionMs, 24 * HourMs, "How long compaction keeps a tombstone, in ms, so that slow consumers see it.", 0)
-            .From("log.cleaner.delete.retention.ms"),
-        new()
-        {
-            Name = MinCleanableDirtyRatio,
-            Type = ConfigType.Double,
-            Default = "0.5",
-            Documentation = "The fraction of a log that must be uncompacted before the log is eligible for compaction.",
-            Minimum = 0,
-            Maximum = 1,
-            Synonyms = [new("log.cleaner.min.cleanable.ratio")],
-        },
-        Long(MinCompactionLagMs, 0, "The minimum time a record remains uncompacted, in ms.", 0).From("log.cleaner.min.compaction.lag.ms"),
-        Long(MaxCompactionLagMs, long.MaxValue, "The maximum time a record remains uncompacted, in ms.", 1)
-            .From("log.cleaner.max.compaction.lag.ms"),
-    ];
+        [
+            Long(
+                    DeleteRetentionMs,
+                    24 * HourMs,
+                    "How long compaction keeps a tombstone, in ms, so that slow consumers see it.",
+                    0
+                )
+                .From("log.cleaner.delete.retention.ms"),
+            new()
+            {
+                Name = MinCleanableDirtyRatio,
+                Type = ConfigType.Double,
+                Default = "0.5",
+                Documentation =
+                    "The fraction of a log that must be uncompacted before the log is eligible for compaction.",
+                Minimum = 0,
+                Maximum = 1,
+                Synonyms = [new("log.cleaner.min.cleanable.ratio")],
+            },
+            Long(MinCompactionLagMs, 0, "The minimum time a record remains uncompacted, in ms.", 0)
+                .From("log.cleaner.min.compaction.lag.ms"),
+            Long(MaxCompactionLagMs, long.MaxValue, "The maximum time a record remains uncompacted, in ms.", 1)
+                .From("log.cleaner.max.compaction.lag.ms"),
+        ];
 
     private static ConfigDefinition[] Replication() =>
-    [
-        Int(MinInsyncReplicas, 1,
-            "The minimum number of replicas that must have a record before an acks=all write is acknowledged. At least a"
-            + " majority is always required. A partition with fewer replicas than this requires all of them.", 1).From("min.insync.replicas"),
-        Text(RaftLogDurability, QuorumFsync,
-            "The durability of an acks=all write: fsynced on a majority of replicas, or in the page cache of a"
-            + " majority, where a simultaneous power failure on several machines can lose it. RaftLog only.", QuorumFsync, QuorumMemory)
-            .From(RaftLogDurability),
-        Boolean(UncleanLeaderElectionEnable, false,
-            "Whether a replica that lacks acknowledged records can be elected automatically. Must be false: Raft never elects such a replica.")
-            .With(static value => bool.Parse(value)
-                ? "every partition is a Raft group, and Raft elects only a replica that has all committed records;"
-                  + " only false is accepted"
-                : null).From("unclean.leader.election.enable"),
-        List("leader.replication.throttled.replicas", "", "The replicas to throttle on the leader side during reassignment." + StoredOnly)
-            .With(static value => ThrottledReplicas(value, "leader.replication.throttled.replicas")),
-        List("follower.replication.throttled.replicas", "", "The replicas to throttle on the follower side during reassignment." + StoredOnly)
-            .With(static value => ThrottledReplicas(value, "follower.replication.throttled.replicas")),
-    ];
+        [
+            Int(
+                    MinInsyncReplicas,
+                    1,
+                    "The minimum number of replicas that must have a record before an acks=all write is acknowledged. At least a"
+                        + " majority is always required. A partition with fewer replicas than this requires all of them.",
+                    1
+                )
+                .From("min.insync.replicas"),
+            Text(
+                    RaftLogDurability,
+                    QuorumFsync,
+                    "The durability of an acks=all write: fsynced on a majority of replicas, or in the page cache of a"
+                        + " majority, where a simultaneous power failure on several machines can lose it. RaftLog only.",
+                    QuorumFsync,
+                    QuorumMemory
+                )
+                .From(RaftLogDurability),
+            Boolean(
+                    UncleanLeaderElectionEnable,
+                    false,
+                    "Whether a replica that lacks acknowledged records can be elected automatically. Must be false: Raft never elects such a replica."
+                )
+                .With(static value =>
+                    bool.Parse(value)
+                        ? "every partition is a Raft group, and Raft elects only a replica that has all committed records;"
+                            + " only false is accepted"
+                        : null
+                )
+                .From("unclean.leader.election.enable"),
+            List(
+                    "leader.replication.throttled.replicas",
+                    "",
+                    "The replicas to throttle on the leader side during reassignment." + StoredOnly
+                )
+                .With(static value => ThrottledReplicas(value, "leader.replication.throttled.replicas")),
+            List(
+                    "follower.replication.throttled.replicas",
+                    "",
+                    "The replicas to throttle on the follower side during reassignment." + StoredOnly
+                )
+                .With(static value => ThrottledReplicas(value, "follower.replication.throttled.replicas")),
+        ];
 
     private static ConfigDefinition[] CompatibilityOnly() =>
-    [
-        Boolean("preallocate", false, "Whether Kafka reserves a segment's size on disk when it creates it." + StoredOnly)
-            .From("log.preallocate"),
-        Int("segment.index.bytes", 10_485_760, "The maximum size of Kafka's index files. RaftLog's indexes grow as needed." + StoredOnly, 4)
-            .From("log.index.size.max.bytes"),
-        Boolean("remote.storage.enable", false, "Whether tiered storage is enabled. Must be false: RaftLog does not support tiered storage.")
-            .With(static value => bool.Parse(value)
-                ? "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
-                : null),
-        Boolean("remote.log.copy.disable", false, "Whether copying to tiered storage pauses." + StoredOnly),
-        Boolean("remote.log.delete.on.disable", false, "Whether tiered data is deleted when tiered storage is disabled." + StoredOnly),
-        Long("local.retention.bytes", -2, "Bytes kept locally once tiered; -2 follows retention.bytes." + StoredOnly, -2)
-            .From("log.local.retention.bytes"),
-        Long("local.retention.ms", -2, "Time kept locally once tiered, in ms; -2 follows retention.ms." + StoredOnly, -2)
-            .From("log.local.retention.ms"),
-        Boolean("message.downconversion.enable", true,
-            "Whether Kafka before 4.0 converted batches for old consumers. RaftLog never converts." + StoredOnly)
-            .From("log.message.downconversion.enable"),
-        Text("message.format.version", "3.0-IV1",
-            "The message format version in Kafka before 4.0. RaftLog stores batch format v2 only." + StoredOnly)
-            .From("log.message.format.version"),
-        Long("message.timestamp.difference.max.ms", long.MaxValue,
-            "The predecessor of message.timestamp.before.max.ms and .after.max.ms in Kafka before 4.0." + StoredOnly, 0)
-            .From("log.message.timestamp.difference.max.ms"),
-    ];
+        [
+            Boolean(
+                    "preallocate",
+                    false,
+                    "Whether Kafka reserves a segment's size on disk when it creates it." + StoredOnly
+                )
+                .From("log.preallocate"),
+            Int(
+                    "segment.index.bytes",
+                    10_485_760,
+                    "The maximum size of Kafka's index files. RaftLog's indexes grow as needed." + StoredOnly,
+                    4
+                )
+                .From("log.index.size.max.bytes"),
+            Boolean(
+                    "remote.storage.enable",
+                    false,
+                    "Whether tiered storage is enabled. Must be false: RaftLog does not support tiered storage."
+                )
+                .With(static value =>
+                    bool.Parse(value)
+                        ? "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
+                        : null
+                ),
+            Boolean("remote.log.copy.disable", false, "Whether copying to tiered storage pauses." + StoredOnly),
+            Boolean(
+                "remote.log.delete.on.disable",
+                false,
+                "Whether tiered data is deleted when tiered storage is disabled." + StoredOnly
+            ),
+            Long(
+                    "local.retention.bytes",
+                    -2,
+                    "Bytes kept locally once tiered; -2 follows retention.bytes." + StoredOnly,
+                    -2
+                )
+                .From("log.local.retention.bytes"),
+            Long(
+                    "local.retention.ms",
+                    -2,
+                    "Time kept locally once tiered, in ms; -2 follows retention.ms." + StoredOnly,
+                    -2
+                )
+                .From("log.local.retention.ms"),
+            Boolean(
+                    "message.downconversion.enable",
+                    true,
+                    "Whether Kafka before 4.0 converted batches for old consumers. RaftLog never converts." + StoredOnly
+                )
+                .From("log.message.downconversion.enable"),
+            Text(
+                    "message.format.version",
+                    "3.0-IV1",
+                    "The message format version in Kafka before 4.0. RaftLog stores batch format v2 only." + StoredOnly
+                )
+                .From("log.message.format.version"),
+            Long(
+                    "message.timestamp.difference.max.ms",
+                    long.MaxValue,
+                    "The predecessor of message.timestamp.before.max.ms and .after.max.ms in Kafka before 4.0."
+                        + StoredOnly,
+                    0
+                )
+                .From("log.message.timestamp.difference.max.ms"),
+        ];
 
     private static string? ThrottledReplicas(string value, string name)
     {
-        if (value is "" or "*") return null;
+        if (value is "" or "*")
+            return null;
         foreach (var element in ConfigDefinition.Elements(value))
         {
             var parts = element.Split(':');
-            if (parts.Length == 2 && IsNumber(parts[0]) && IsNumber(parts[1])) continue;
+            if (parts.Length == 2 && IsNumber(parts[0]) && IsNumber(parts[1]))
+                continue;
             return $"{name} must be the literal '*' or a list of replicas in the following format:"
                 + " [partitionId]:[brokerId],[partitionId]:[brokerId],...";
         }

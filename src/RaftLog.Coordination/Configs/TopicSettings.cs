@@ -130,13 +130,18 @@ public sealed record TopicSettings
     /// <summary><c>flush.ms</c>. Stored only; it does not affect durability.</summary>
     public required long FlushMs { get; init; }
 
-    /// <summary><c>raftlog.durability</c>; always <see cref="TopicDurability.QuorumFsync"/> for internal topics.</summary>
+    /// <summary>
+    /// <c>raftlog.durability</c>; always <see cref="TopicDurability.QuorumFsync"/> for internal topics.
+    /// </summary>
     public required TopicDurability Durability { get; init; }
 
     /// <summary>True when retention.ms and retention.bytes apply: only then may whole segments be dropped.</summary>
     public bool DropsSegmentsByRetention => CleanupPolicy.HasFlag(CleanupPolicy.Delete);
 
-    /// <summary>Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were stored.</summary>
+    /// <summary>
+    /// Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were
+    /// stored.
+    /// </summary>
     internal static TopicSettings Resolve(Func<string, string> value, bool isInternal)
     {
         return new TopicSettings
@@ -161,13 +166,17 @@ public sealed record TopicSettings
             DeleteRetentionMs = Long(TopicConfigs.DeleteRetentionMs),
             MinCompactionLagMs = Long(TopicConfigs.MinCompactionLagMs),
             MaxCompactionLagMs = Long(TopicConfigs.MaxCompactionLagMs),
-            MinCleanableDirtyRatio = double.Parse(value(TopicConfigs.MinCleanableDirtyRatio), CultureInfo.InvariantCulture),
+            MinCleanableDirtyRatio = double.Parse(
+                value(TopicConfigs.MinCleanableDirtyRatio),
+                CultureInfo.InvariantCulture
+            ),
             FlushMessages = Long(TopicConfigs.FlushMessages),
             FlushMs = Long(TopicConfigs.FlushMs),
             // Coordinator state is always fsynced, regardless of the default for ordinary topics (ADR 0006).
-            Durability = !isInternal && value(TopicConfigs.RaftLogDurability) == TopicConfigs.QuorumMemory
-                ? TopicDurability.QuorumMemory
-                : TopicDurability.QuorumFsync,
+            Durability =
+                !isInternal && value(TopicConfigs.RaftLogDurability) == TopicConfigs.QuorumMemory
+                    ? TopicDurability.QuorumMemory
+                    : TopicDurability.QuorumFsync,
         };
 
         long Long(string name) => long.Parse(value(name), CultureInfo.InvariantCulture);

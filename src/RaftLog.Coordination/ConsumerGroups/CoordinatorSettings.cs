@@ -29,11 +29,14 @@ public sealed record CoordinatorSettings
     /// <summary>The settings for consumer groups (KIP-848).</summary>
     public ConsumerGroupSettings Consumer { get; init; } = new();
 
-    /// <summary>The largest record that can be stored, key and value, in bytes: <c>max.message.bytes</c> of the topic.</summary>
+    /// <summary>
+    /// The largest record that can be stored, key and value, in bytes: <c>max.message.bytes</c> of the topic.
+    /// </summary>
     public int RecordBytesMax { get; init; } = 1_048_588;
 
     /// <summary>
-    /// The time after which a new member with a pending JoinGroup is removed, assuming that its client has abandoned the request (KP-57).
+    /// The time after which a new member with a pending JoinGroup is removed, assuming that its client has abandoned
+    /// the request (KP-57).
     /// </summary>
     public int NewMemberJoinTimeoutMs { get; init; } = 300_000;
 

@@ -7,8 +7,9 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The version-prefixed subscriptions and assignments that classic consumers exchange through the coordinator. The group protocol treats them as
-/// opaque bytes. The coordinator parses them to assign partitions and to retain the offsets of subscribed topics.
+/// The version-prefixed subscriptions and assignments that classic consumers exchange through the coordinator. The
+/// group protocol treats them as opaque bytes. The coordinator parses them to assign partitions and to retain the
+/// offsets of subscribed topics.
 /// </summary>
 public static class EmbeddedConsumerProtocol
 {
@@ -16,7 +17,8 @@ public static class EmbeddedConsumerProtocol
     public const string ProtocolType = "consumer";
 
     /// <summary>
-    /// A request's element limit does not cover these messages, because they are embedded as bytes. A larger message is treated as malformed.
+    /// A request's element limit does not cover these messages, because they are embedded as bytes. A larger message is
+    /// treated as malformed.
     /// </summary>
     private const int ElementsMax = 250_000;
 
@@ -26,7 +28,8 @@ public static class EmbeddedConsumerProtocol
         var topics = new HashSet<string>(StringComparer.Ordinal);
         foreach (var member in members)
         {
-            if (ReadSubscription(member.MetadataFor(protocol)) is not { } subscription) return null;
+            if (ReadSubscription(member.MetadataFor(protocol)) is not { } subscription)
+                return null;
             topics.UnionWith(subscription.Topics);
         }
 
@@ -34,7 +37,8 @@ public static class EmbeddedConsumerProtocol
     }
 
     /// <summary>Parses a subscription. Returns null if it is malformed.</summary>
-    internal static ConsumerProtocolSubscription? ReadSubscription(ReadOnlyMemory<byte> metadata) => Read<ConsumerProtocolSubscription>(metadata);
+    internal static ConsumerProtocolSubscription? ReadSubscription(ReadOnlyMemory<byte> metadata) =>
+        Read<ConsumerProtocolSubscription>(metadata);
 
     /// <summary>Parses an assignment; zero bytes mean an empty assignment. Returns null if it is malformed.</summary>
     public static ConsumerProtocolAssignment? ReadAssignment(ReadOnlyMemory<byte> assignment) =>
@@ -44,7 +48,11 @@ public static class EmbeddedConsumerProtocol
     internal static byte[] WriteAssignment(ConsumerProtocolAssignment assignment, ReadOnlyMemory<byte> metadata)
     {
         var requested = metadata.Length < sizeof(short) ? (short)0 : BinaryPrimitives.ReadInt16BigEndian(metadata.Span);
-        var version = Math.Clamp(requested, ConsumerProtocolAssignment.Versions.Lowest, ConsumerProtocolAssignment.Versions.Highest);
+        var version = Math.Clamp(
+            requested,
+            ConsumerProtocolAssignment.Versions.Lowest,
+            ConsumerProtocolAssignment.Versions.Highest
+        );
         var output = new ArrayBufferWriter<byte>(sizeof(short) + assignment.ComputeSize(version));
         var writer = new KafkaWriter(output);
         writer.WriteInt16(version);
@@ -53,11 +61,14 @@ public static class EmbeddedConsumerProtocol
         return output.WrittenSpan.ToArray();
     }
 
-    private static T? Read<T>(ReadOnlyMemory<byte> bytes) where T : class, IWireMessage<T>
+    private static T? Read<T>(ReadOnlyMemory<byte> bytes)
+        where T : class, IWireMessage<T>
     {
-        if (bytes.Length < sizeof(short)) return null;
+        if (bytes.Length < sizeof(short))
+            return null;
         var version = BinaryPrimitives.ReadInt16BigEndian(bytes.Span);
-        if (version < T.Versions.Lowest) return null;
+        if (version < T.Versions.Lowest)
+            return null;
         try
         {
             // Later versions only append fields.

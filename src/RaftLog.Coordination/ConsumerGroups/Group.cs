@@ -6,8 +6,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The base class of classic and consumer groups: validation of offset commits and deletions, offset expiry, and persistence. The protocols are
-/// implemented in the Classic and Consumer folders.
+/// The base class of classic and consumer groups: validation of offset commits and deletions, offset expiry, and
+/// persistence. The protocols are implemented in the Classic and Consumer folders.
 /// </summary>
 /// <param name="id">The group id.</param>
 public abstract class Group(string id)
@@ -34,7 +34,10 @@ public abstract class Group(string id)
     internal abstract bool IsRebalancing { get; }
 
     /// <summary>Validates an offset commit. The topics' ids must already be resolved.</summary>
-    internal abstract ErrorCode CheckOffsetCommit(in OffsetCommitter committer, IReadOnlyList<OffsetCommitRequest.Topic> topics);
+    internal abstract ErrorCode CheckOffsetCommit(
+        in OffsetCommitter committer,
+        IReadOnlyList<OffsetCommitRequest.Topic> topics
+    );
 
     /// <summary>Validates an offset fetch. Classic groups have no member epochs and accept every fetch.</summary>
     internal abstract ErrorCode CheckOffsetFetch(string? memberId, int memberEpoch);
@@ -48,7 +51,9 @@ public abstract class Group(string id)
     /// <summary>True if any member subscribes to the topic, in which case its offsets are retained.</summary>
     internal abstract bool IsSubscribedTo(string topic);
 
-    /// <summary>The start of an offset's retention period, in Unix ms; null while the group's offsets cannot expire.</summary>
+    /// <summary>
+    /// The start of an offset's retention period, in Unix ms; null while the group's offsets cannot expire.
+    /// </summary>
     internal abstract long? RetentionStartMs(CommittedOffset committed);
 
     /// <summary>Appends the tombstones that delete the group, but not its offsets.</summary>

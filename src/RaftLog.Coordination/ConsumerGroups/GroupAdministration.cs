@@ -11,7 +11,10 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
     private const string Dead = "Dead";
 
     internal void DecideDescribe(in GroupCaller caller, string groupId) =>
-        context.Decision.Respond(caller.Handle, context.FindClassic(groupId) is { } group ? Describe(group) : NotFound(groupId));
+        context.Decision.Respond(
+            caller.Handle,
+            context.FindClassic(groupId) is { } group ? Describe(group) : NotFound(groupId)
+        );
 
     internal void DecideList(in GroupCaller caller)
     {
@@ -34,12 +37,17 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         if (error == ErrorCode.None)
         {
             var deletedOffsets = offsets.DeleteAllOffsets(groupId);
-            if (deletedOffsets > 0) context.Observer.OffsetsRemoved(groupId, deletedOffsets);
+            if (deletedOffsets > 0)
+                context.Observer.OffsetsRemoved(groupId, deletedOffsets);
             group!.AppendTombstones(context.Decision); // non-null on success
-            if (group is ClassicGroup classic) rebalances.StopTimers(classic);
+            if (group is ClassicGroup classic)
+                rebalances.StopTimers(classic);
         }
 
-        context.Decision.Respond(caller.Handle, new DeleteGroupsResponse.DeletableGroupResult { GroupId = groupId, ErrorCode = error });
+        context.Decision.Respond(
+            caller.Handle,
+            new DeleteGroupsResponse.DeletableGroupResult { GroupId = groupId, ErrorCode = error }
+        );
     }
 
     internal void DecideSample(in GroupCaller caller, Func<string, bool> isWanted, bool withOffsets)
@@ -47,7 +55,16 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         List<GroupSample> samples = [];
         foreach (var (id, group) in context.Groups)
         {
-            if (isWanted(id)) samples.Add(new GroupSample(id, group.Type, group.StateName, group.MembersCount, withOffsets ? offsets.Sample(id) : []));
+            if (isWanted(id))
+                samples.Add(
+                    new GroupSample(
+                        id,
+                        group.Type,
+                        group.StateName,
+                        group.MembersCount,
+                        withOffsets ? offsets.Sample(id) : []
+                    )
+                );
         }
 
         context.Decision.SkipCommitWait();
@@ -79,11 +96,14 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         };
     }
 
-    private DescribeGroupsResponse.DescribedGroup NotFound(string groupId) => new()
-    {
-        GroupId = groupId,
-        GroupState = Dead,
-        ErrorCode = ErrorCode.GroupIdNotFound,
-        ErrorMessage = context.TryFind(groupId, out _) ? $"Group {groupId} is not a classic group." : $"Group {groupId} not found.",
-    };
+    private DescribeGroupsResponse.DescribedGroup NotFound(string groupId) =>
+        new()
+        {
+            GroupId = groupId,
+            GroupState = Dead,
+            ErrorCode = ErrorCode.GroupIdNotFound,
+            ErrorMessage = context.TryFind(groupId, out _)
+                ? $"Group {groupId} is not a classic group."
+                : $"Group {groupId} not found.",
+        };
 }

@@ -36,7 +36,8 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
     /// <summary>Generates a unique member id. The prefix is the instance id or the client id.</summary>
     internal string NewMemberId(string prefix) => $"{prefix}-{newId():D}";
 
-    internal bool TryFind(string groupId, [NotNullWhen(true)] out Group? group) => Groups.TryGetValue(groupId, out group);
+    internal bool TryFind(string groupId, [NotNullWhen(true)] out Group? group) =>
+        Groups.TryGetValue(groupId, out group);
 
     /// <summary>Returns the group if it exists and is a classic group; otherwise null.</summary>
     internal ClassicGroup? FindClassic(string groupId) => Groups.GetValueOrDefault(groupId) as ClassicGroup;

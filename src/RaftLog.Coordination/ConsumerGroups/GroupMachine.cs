@@ -8,19 +8,22 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The group coordinator state machine for one <c>__consumer_offsets</c> partition (ADR 0009). Turns requests and timers into records and responses,
-/// and replays records. Pure: time and new ids are passed in. Not thread-safe; its host is the only caller.
+/// The group coordinator state machine for one <c>__consumer_offsets</c> partition (ADR 0009). Turns requests and
+/// timers into records and responses, and replays records. Pure: time and new ids are passed in. Not thread-safe; its
+/// host is the only caller.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Durable state comes from records: committed offsets, each classic group's last stored generation, and all consumer group state.
-/// Only <see cref="Replay"/> and the related methods change it. The exception is consumer group records: the steps of one decision build on
-/// each other, so these records are applied as they are generated, and the host's replay of them changes nothing.
-/// Rebalance progress, pending requests and timers are in-memory state, which decisions change and a failover loses.
+/// Durable state comes from records: committed offsets, each classic group's last stored generation, and all consumer
+/// group state. Only <see cref="Replay"/> and the related methods change it. The exception is consumer group records:
+/// the steps of one decision build on each other, so these records are applied as they are generated, and the host's
+/// replay of them changes nothing. Rebalance progress, pending requests and timers are in-memory state, which decisions
+/// change and a failover loses.
 /// </para>
 /// <para>
-/// Lifecycle: replay the whole partition, call <see cref="BeginLeading"/>, then make decisions. Append and replay each decision's records
-/// before the next decision. When leadership ends, call <see cref="DrainPendingRequests"/> and discard the instance.
+/// Lifecycle: replay the whole partition, call <see cref="BeginLeading"/>, then make decisions. Append and replay each
+/// decision's records before the next decision. When leadership ends, call <see cref="DrainPendingRequests"/> and
+/// discard the instance.
 /// </para>
 /// </remarks>
 public sealed class GroupMachine
@@ -58,8 +61,8 @@ public sealed class GroupMachine
     }
 
     /// <summary>
-    /// The current topics, used for assignment and to detect offsets of a deleted topic with the same name. May change between decisions; the next
-    /// heartbeat picks up the change.
+    /// The current topics, used for assignment and to detect offsets of a deleted topic with the same name. May change
+    /// between decisions; the next heartbeat picks up the change.
     /// </summary>
     public TopicView Topics
     {
@@ -73,7 +76,9 @@ public sealed class GroupMachine
     /// <summary>The number of stored offsets.</summary>
     public int OffsetsCount => _context.Offsets.Count;
 
-    /// <summary>When to call <see cref="DecideNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.</summary>
+    /// <summary>
+    /// When to call <see cref="DecideNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.
+    /// </summary>
     public long? NextTimerMs => _toExpire.Count > 0 ? long.MinValue : _context.Timers.NextMs;
 
     /// <summary>True while any group is rebalancing. Does not visit groups that were stable at the last call.</summary>
@@ -81,7 +86,8 @@ public sealed class GroupMachine
     {
         foreach (var groupId in _context.Rebalancing)
         {
-            if (_context.TryFind(groupId, out var group) && group.IsRebalancing) return true;
+            if (_context.TryFind(groupId, out var group) && group.IsRebalancing)
+                return true;
             _context.Rebalancing.Remove(groupId);
         }
 
@@ -95,17 +101,23 @@ public sealed class GroupMachine
         {
             case OffsetRecord offset:
                 _context.Offsets.Replay(offset);
-                if (offset.Committed is not null) EnsureGroupExists(offset.GroupId);
+                if (offset.Committed is not null)
+                    EnsureGroupExists(offset.GroupId);
                 break;
             case ClassicGroupRecord { Stored: { } stored } group:
                 ClassicOf(group.GroupId).Replay(stored);
                 break;
             case ClassicGroupRecord group:
                 // Ignore the tombstone if the group has been upgraded to a consumer group.
-                if (_context.FindClassic(group.GroupId) is not null) RemoveGroup(group.GroupId);
+                if (_context.FindClassic(group.GroupId) is not null)
+                    RemoveGroup(group.GroupId);
                 break;
-            case ConsumerGroupRecord or ConsumerMemberRecord or TargetEpochRecord or TargetAssignmentRecord or CurrentAssignmentRecord
-                or ResolvedPatternRecord:
+            case ConsumerGroupRecord
+            or ConsumerMemberRecord
+            or TargetEpochRecord
+            or TargetAssignmentRecord
+            or CurrentAssignmentRecord
+            or ResolvedPatternRecord:
                 ReplayConsumer(record);
                 break;
             default:
@@ -113,46 +125,70 @@ public sealed class GroupMachine
         }
     }
 
-    /// <summary>Replays a record of a transactional batch. It takes effect when <see cref="ReplayTransactionEnd"/> commits the transaction.</summary>
+    /// <summary>
+    /// Replays a record of a transactional batch. It takes effect when <see cref="ReplayTransactionEnd"/> commits the
+    /// transaction.
+    /// </summary>
     public void ReplayInTransaction(GroupRecord record, long producerId)
     {
         // Transactions commit offsets and nothing else.
-        if (record is not OffsetRecord offset) return;
+        if (record is not OffsetRecord offset)
+            return;
         _context.Offsets.ReplayInTransaction(offset, producerId);
         EnsureGroupExists(offset.GroupId);
     }
 
     /// <summary>Replays the marker that ends a producer's transaction.</summary>
-    public void ReplayTransactionEnd(long producerId, bool isCommitted) => _context.Offsets.ReplayTransactionEnd(producerId, isCommitted);
+    public void ReplayTransactionEnd(long producerId, bool isCommitted) =>
+        _context.Offsets.ReplayTransactionEnd(producerId, isCommitted);
 
-    /// <summary>Restarts the members' session timers. Call after the log has been replayed and before the first decision.</summary>
+    /// <summary>
+    /// Restarts the members' session timers. Call after the log has been replayed and before the first decision.
+    /// </summary>
     public void BeginLeading(in DecisionTime now)
     {
         foreach (var group in _context.Groups.Values.OfType<ClassicGroup>())
         {
             group.Restore();
-            foreach (var member in group.Members) _rebalances.RestartSessionTimer(group, member, now);
-            if (group.Members.Count > Settings.MembersMax) _rebalances.Prepare(group, GroupRebalanceReason.OverCapacity, now);
+            foreach (var member in group.Members)
+                _rebalances.RestartSessionTimer(group, member, now);
+            if (group.Members.Count > Settings.MembersMax)
+                _rebalances.Prepare(group, GroupRebalanceReason.OverCapacity, now);
         }
 
         _consumers.BeginLeading(now);
-        _context.Rebalancing.UnionWith(_context.Groups.Values.Where(static group => group.IsRebalancing).Select(static group => group.Id));
+        _context.Rebalancing.UnionWith(
+            _context.Groups.Values.Where(static group => group.IsRebalancing).Select(static group => group.Id)
+        );
         _context.Timers.Set(RetentionTimer, now.UptimeMs + Settings.RetentionCheckMs);
     }
 
-    /// <summary>Handles ConsumerGroupHeartbeat (KIP-848). The client must already be authorized to describe the topics.</summary>
+    /// <summary>
+    /// Handles ConsumerGroupHeartbeat (KIP-848). The client must already be authorized to describe the topics.
+    /// </summary>
     /// <param name="caller">The request context.</param>
     /// <param name="request">The request.</param>
-    /// <param name="lookup">Null at first. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup and its result.</param>
+    /// <param name="lookup">
+    /// Null at first. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup and its
+    /// result.
+    /// </param>
     /// <param name="now">The time.</param>
-    public GroupDecision DecideConsumerHeartbeat(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in DecisionTime now)
+    public GroupDecision DecideConsumerHeartbeat(
+        in GroupCaller caller,
+        ConsumerGroupHeartbeatRequest request,
+        PatternLookup? lookup,
+        in DecisionTime now
+    )
     {
         var decision = _context.Decision.Begin();
         _consumers.Heartbeats.Decide(caller, request, lookup, now);
         return decision;
     }
 
-    /// <summary>Handles ConsumerGroupDescribe for one group. The response is a <see cref="ConsumerGroupDescribeResponse.DescribedGroup"/>.</summary>
+    /// <summary>
+    /// Handles ConsumerGroupDescribe for one group. The response is a
+    /// <see cref="ConsumerGroupDescribeResponse.DescribedGroup"/>.
+    /// </summary>
     public GroupDecision DecideConsumerDescribe(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
@@ -160,23 +196,31 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Handles JoinGroup. The response may come in a later decision, once the other members have joined.</summary>
+    /// <summary>
+    /// Handles JoinGroup. The response may come in a later decision, once the other members have joined.
+    /// </summary>
     /// <remarks>The request's metadata is retained, so it must not reference a reused buffer.</remarks>
     public GroupDecision DecideJoin(in GroupCaller caller, JoinGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_consumers.FindJoinable(request) is { } group) _consumers.ClassicMembers.DecideJoin(caller, group, request, now);
-        else _joins.Decide(caller, request, now);
+        if (_consumers.FindJoinable(request) is { } group)
+            _consumers.ClassicMembers.DecideJoin(caller, group, request, now);
+        else
+            _joins.Decide(caller, request, now);
         return decision;
     }
 
-    /// <summary>Handles SyncGroup. Followers get their responses once the group leader's assignment is stored.</summary>
+    /// <summary>
+    /// Handles SyncGroup. Followers get their responses once the group leader's assignment is stored.
+    /// </summary>
     /// <remarks>The request's assignments are retained, so they must not reference a reused buffer.</remarks>
     public GroupDecision DecideSync(in GroupCaller caller, SyncGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_context.FindConsumer(request.GroupId) is { } group) _consumers.ClassicMembers.DecideSync(caller, group, request, now);
-        else _members.DecideSync(caller, request, now);
+        if (_context.FindConsumer(request.GroupId) is { } group)
+            _consumers.ClassicMembers.DecideSync(caller, group, request, now);
+        else
+            _members.DecideSync(caller, request, now);
         return decision;
     }
 
@@ -184,8 +228,10 @@ public sealed class GroupMachine
     public GroupDecision DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_context.FindConsumer(request.GroupId) is { } group) _consumers.ClassicMembers.DecideHeartbeat(caller, group, request, now);
-        else _members.DecideHeartbeat(caller, request, now);
+        if (_context.FindConsumer(request.GroupId) is { } group)
+            _consumers.ClassicMembers.DecideHeartbeat(caller, group, request, now);
+        else
+            _members.DecideHeartbeat(caller, request, now);
         return decision;
     }
 
@@ -193,12 +239,16 @@ public sealed class GroupMachine
     public GroupDecision DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_context.FindConsumer(request.GroupId) is { } group) _consumers.ClassicMembers.DecideLeave(caller, group, request, now);
-        else _members.DecideLeave(caller, request, now);
+        if (_context.FindConsumer(request.GroupId) is { } group)
+            _consumers.ClassicMembers.DecideLeave(caller, group, request, now);
+        else
+            _members.DecideLeave(caller, request, now);
         return decision;
     }
 
-    /// <summary>Handles OffsetCommit. The topics must exist and have both name and id set, regardless of the request version.</summary>
+    /// <summary>
+    /// Handles OffsetCommit. The topics must exist and have both name and id set, regardless of the request version.
+    /// </summary>
     public GroupDecision DecideOffsetCommit(in GroupCaller caller, OffsetCommitRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
@@ -207,10 +257,14 @@ public sealed class GroupMachine
     }
 
     /// <summary>
-    /// Handles TxnOffsetCommit, using the request and response types of <see cref="DecideOffsetCommit"/>. Append its records in a transactional
-    /// batch, and replay them with <see cref="ReplayInTransaction"/>.
+    /// Handles TxnOffsetCommit, using the request and response types of <see cref="DecideOffsetCommit"/>. Append its
+    /// records in a transactional batch, and replay them with <see cref="ReplayInTransaction"/>.
     /// </summary>
-    public GroupDecision DecideTransactionalCommit(in GroupCaller caller, OffsetCommitRequest request, in DecisionTime now)
+    public GroupDecision DecideTransactionalCommit(
+        in GroupCaller caller,
+        OffsetCommitRequest request,
+        in DecisionTime now
+    )
     {
         var decision = _context.Decision.Begin();
         _offsets.DecideCommit(caller, request, isTransactional: true, now);
@@ -218,8 +272,8 @@ public sealed class GroupMachine
     }
 
     /// <summary>
-    /// Handles OffsetFetch for one group. The response is an <see cref="OffsetFetchResponse.Group"/>. Topic names must be set, regardless of the
-    /// request version.
+    /// Handles OffsetFetch for one group. The response is an <see cref="OffsetFetchResponse.Group"/>. Topic names must
+    /// be set, regardless of the request version.
     /// </summary>
     public GroupDecision DecideOffsetFetch(in GroupCaller caller, OffsetFetchRequest.Group request, bool requireStable)
     {
@@ -236,7 +290,9 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Handles DescribeGroups for one group. The response is a <see cref="DescribeGroupsResponse.DescribedGroup"/>.</summary>
+    /// <summary>
+    /// Handles DescribeGroups for one group. The response is a <see cref="DescribeGroupsResponse.DescribedGroup"/>.
+    /// </summary>
     public GroupDecision DecideDescribe(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
@@ -244,7 +300,9 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Handles ListGroups. The response is an unfiltered list of <see cref="ListGroupsResponse.ListedGroup"/>.</summary>
+    /// <summary>
+    /// Handles ListGroups. The response is an unfiltered list of <see cref="ListGroupsResponse.ListedGroup"/>.
+    /// </summary>
     public GroupDecision DecideList(in GroupCaller caller)
     {
         var decision = _context.Decision.Begin();
@@ -252,7 +310,9 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Handles DeleteGroups for one group. The response is a <see cref="DeleteGroupsResponse.DeletableGroupResult"/>.</summary>
+    /// <summary>
+    /// Handles DeleteGroups for one group. The response is a <see cref="DeleteGroupsResponse.DeletableGroupResult"/>.
+    /// </summary>
     public GroupDecision DecideDelete(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
@@ -260,10 +320,16 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Samples all groups for metrics. The response is a list of <see cref="GroupSample"/>, and may include uncommitted state.</summary>
-    public GroupDecision DecideSample(in GroupCaller caller) => DecideSample(caller, static _ => true, withOffsets: true);
+    /// <summary>
+    /// Samples all groups for metrics. The response is a list of <see cref="GroupSample"/>, and may include uncommitted
+    /// state.
+    /// </summary>
+    public GroupDecision DecideSample(in GroupCaller caller) =>
+        DecideSample(caller, static _ => true, withOffsets: true);
 
-    /// <summary>Samples the groups whose id passes the filter. Offsets are the expensive part, and are included only on request.</summary>
+    /// <summary>
+    /// Samples the groups whose id passes the filter. Offsets are the expensive part, and are included only on request.
+    /// </summary>
     public GroupDecision DecideSample(in GroupCaller caller, Func<string, bool> isWanted, bool withOffsets)
     {
         var decision = _context.Decision.Begin();
@@ -286,7 +352,8 @@ public sealed class GroupMachine
         var decision = _context.Decision.Begin();
         if (_toExpire.TryDequeue(out var groupId))
         {
-            if (now.IsDateTrusted && _context.TryFind(groupId, out var group)) _offsets.DecideExpiry(group, now);
+            if (now.IsDateTrusted && _context.TryFind(groupId, out var group))
+                _offsets.DecideExpiry(group, now);
         }
         else if (_context.Timers.TryTakeDue(now.UptimeMs, out var timer))
         {
@@ -296,12 +363,25 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Removes and returns all pending requests when leadership is lost. The caller must complete them.</summary>
-    public IReadOnlyList<IRequestHandle> DrainPendingRequests() => [.. _context.Groups.Values.SelectMany(static group => group.DrainPendingRequests())];
+    /// <summary>
+    /// Removes and returns all pending requests when leadership is lost. The caller must complete them.
+    /// </summary>
+    public IReadOnlyList<IRequestHandle> DrainPendingRequests() =>
+        [.. _context.Groups.Values.SelectMany(static group => group.DrainPendingRequests())];
 
-    /// <summary>The records that recreate the durable state, without open transactions. Tests use them to compare states.</summary>
-    internal IEnumerable<GroupRecord> StoredRecords() => _context.Groups.Values.SelectMany(group => group.Stored()
-        .Concat(_context.Offsets.Of(group.Id).Select(row => new OffsetRecord(group.Id, row.Topic, row.Partition, row.Stored.Committed))));
+    /// <summary>
+    /// The records that recreate the durable state, without open transactions. Tests use them to compare states.
+    /// </summary>
+    internal IEnumerable<GroupRecord> StoredRecords() =>
+        _context.Groups.Values.SelectMany(group =>
+            group
+                .Stored()
+                .Concat(
+                    _context
+                        .Offsets.Of(group.Id)
+                        .Select(row => new OffsetRecord(group.Id, row.Topic, row.Partition, row.Stored.Committed))
+                )
+        );
 
     /// <summary>A group, for tests.</summary>
     internal Group? Find(string groupId) => _context.Groups.GetValueOrDefault(groupId);
@@ -311,18 +391,26 @@ public sealed class GroupMachine
         if (timer.Kind == GroupTimerKind.Retention)
         {
             // Expire one group per decision, so that requests are not blocked by a full scan.
-            foreach (var id in _context.Groups.Keys) _toExpire.Enqueue(id);
+            foreach (var id in _context.Groups.Keys)
+                _toExpire.Enqueue(id);
             _context.Timers.Set(RetentionTimer, now.UptimeMs + Settings.RetentionCheckMs);
             return;
         }
 
-        if (timer.Kind is GroupTimerKind.ConsumerSession or GroupTimerKind.ConsumerRevocation or GroupTimerKind.ConsumerRejoin or GroupTimerKind.ConsumerSync)
+        if (
+            timer.Kind
+            is GroupTimerKind.ConsumerSession
+                or GroupTimerKind.ConsumerRevocation
+                or GroupTimerKind.ConsumerRejoin
+                or GroupTimerKind.ConsumerSync
+        )
         {
             _consumers.Departures.TimedOut(timer.Kind, timer.GroupId, timer.MemberId, now);
             return;
         }
 
-        if (_context.FindClassic(timer.GroupId) is not { } group) return;
+        if (_context.FindClassic(timer.GroupId) is not { } group)
+            return;
         switch (timer.Kind)
         {
             case GroupTimerKind.ClassicSession:
@@ -342,12 +430,14 @@ public sealed class GroupMachine
     /// <summary>Creates an empty classic group if none exists, so that every offset belongs to a group.</summary>
     private void EnsureGroupExists(string groupId)
     {
-        if (!_context.Groups.ContainsKey(groupId)) _context.Groups.Add(groupId, new ClassicGroup(groupId));
+        if (!_context.Groups.ContainsKey(groupId))
+            _context.Groups.Add(groupId, new ClassicGroup(groupId));
     }
 
     private ClassicGroup ClassicOf(string groupId)
     {
-        if (_context.FindClassic(groupId) is { } group) return group;
+        if (_context.FindClassic(groupId) is { } group)
+            return group;
         group = new ClassicGroup(groupId);
         _context.Groups[groupId] = group;
         return group;
@@ -357,19 +447,23 @@ public sealed class GroupMachine
     {
         if (_context.FindConsumer(record.GroupId) is not { } group)
         {
-            // A tombstone without a consumer group: the group was downgraded, or compaction removed its earlier records.
-            if (record.IsTombstone) return;
+            // A tombstone without a consumer group: the group was downgraded, or compaction removed its earlier
+            // records.
+            if (record.IsTombstone)
+                return;
             group = new ConsumerGroup(record.GroupId);
             _context.Groups[group.Id] = group;
         }
 
         group.Replay(record);
-        if (record is ConsumerGroupRecord { Stored: null } && group.MembersCount == 0) RemoveGroup(group.Id);
+        if (record is ConsumerGroupRecord { Stored: null } && group.MembersCount == 0)
+            RemoveGroup(group.Id);
     }
 
     private void RemoveGroup(string groupId)
     {
         _context.Groups.Remove(groupId);
-        if (_context.Offsets.Has(groupId)) EnsureGroupExists(groupId);
+        if (_context.Offsets.Has(groupId))
+            EnsureGroupExists(groupId);
     }
 }

@@ -6,7 +6,13 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <param name="StateName">The state's name in the Kafka protocol.</param>
 /// <param name="Members">The number of members.</param>
 /// <param name="Offsets">The committed offsets.</param>
-public sealed record GroupSample(string GroupId, GroupType Type, string StateName, int Members, IReadOnlyList<OffsetSample> Offsets);
+public sealed record GroupSample(
+    string GroupId,
+    GroupType Type,
+    string StateName,
+    int Members,
+    IReadOnlyList<OffsetSample> Offsets
+);
 
 /// <summary>A committed offset at the time of a scrape.</summary>
 public readonly record struct OffsetSample(string Topic, int Partition, long Position);

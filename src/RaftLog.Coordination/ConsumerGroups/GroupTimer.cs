@@ -21,7 +21,9 @@ internal enum GroupTimerKind : byte
     /// <summary>A classic member of a consumer group has not rejoined within its rebalance timeout.</summary>
     ConsumerRejoin,
 
-    /// <summary>A classic member of a consumer group has joined and not fetched its assignment within its rebalance timeout.</summary>
+    /// <summary>
+    /// A classic member of a consumer group has joined and not fetched its assignment within its rebalance timeout.
+    /// </summary>
     ConsumerSync,
 
     /// <summary>The periodic check for expired offsets in all groups.</summary>

@@ -6,10 +6,11 @@ namespace RaftLog.Coordination.ConsumerGroups;
 public static class GroupTypeNames
 {
     /// <summary>The name ListGroups uses.</summary>
-    public static string ProtocolName(this GroupType type) => type switch
-    {
-        GroupType.Classic => "classic",
-        GroupType.Consumer => "consumer",
-        _ => throw new InvariantBrokenException($"Unknown group type {type}."),
-    };
+    public static string ProtocolName(this GroupType type) =>
+        type switch
+        {
+            GroupType.Classic => "classic",
+            GroupType.Consumer => "consumer",
+            _ => throw new InvariantBrokenException($"Unknown group type {type}."),
+        };
 }

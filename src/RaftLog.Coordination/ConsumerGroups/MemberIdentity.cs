@@ -9,7 +9,9 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <param name="ClientHost">The client's address, in Kafka's format: <c>/10.0.0.7</c>.</param>
 public readonly record struct MemberIdentity(string GroupId, string ClientId, string ClientHost)
 {
-    internal static MemberIdentity Of(Group group, ClassicMember member) => new(group.Id, member.ClientId, member.ClientHost);
+    internal static MemberIdentity Of(Group group, ClassicMember member) =>
+        new(group.Id, member.ClientId, member.ClientHost);
 
-    internal static MemberIdentity Of(Group group, ConsumerMember member) => new(group.Id, member.Metadata.ClientId, member.Metadata.ClientHost);
+    internal static MemberIdentity Of(Group group, ConsumerMember member) =>
+        new(group.Id, member.Metadata.ClientId, member.Metadata.ClientHost);
 }

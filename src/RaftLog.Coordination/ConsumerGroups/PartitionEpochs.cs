@@ -1,7 +1,8 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// For each partition, the member epoch since which the member has owned it continuously (KIP-1251), if known. Immutable, compared by content.
+/// For each partition, the member epoch since which the member has owned it continuously (KIP-1251), if known.
+/// Immutable, compared by content.
 /// </summary>
 public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
 {
@@ -17,7 +18,8 @@ public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
     {
         ArgumentNullException.ThrowIfNull(epochs);
         var known = new SortedList<TopicIdPartition, int>();
-        foreach (var (partition, epoch) in epochs) known[partition] = epoch;
+        foreach (var (partition, epoch) in epochs)
+            known[partition] = epoch;
         return known.Count == 0 ? Unknown : new PartitionEpochs(known);
     }
 
@@ -26,7 +28,9 @@ public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
 
     /// <inheritdoc/>
     public bool Equals(PartitionEpochs? other) =>
-        other is not null && _epochs.Keys.SequenceEqual(other._epochs.Keys) && _epochs.Values.SequenceEqual(other._epochs.Values);
+        other is not null
+        && _epochs.Keys.SequenceEqual(other._epochs.Keys)
+        && _epochs.Values.SequenceEqual(other._epochs.Values);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as PartitionEpochs);
@@ -35,13 +39,16 @@ public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
     public override int GetHashCode() => _epochs.Count;
 
     /// <summary>
-    /// Returns the epochs after an assignment change. Gained partitions, and kept partitions with no known epoch, get <c>epoch</c>.
+    /// Returns the epochs after an assignment change. Gained partitions, and kept partitions with no known epoch, get
+    /// <c>epoch</c>.
     /// </summary>
     internal PartitionEpochs Next(PartitionSet kept, PartitionSet gained, int epoch)
     {
         var next = new SortedList<TopicIdPartition, int>(kept.Count + gained.Count);
-        foreach (var partition in kept.Partitions) next[partition] = Find(partition) ?? epoch;
-        foreach (var partition in gained.Partitions) next[partition] = epoch;
+        foreach (var partition in kept.Partitions)
+            next[partition] = Find(partition) ?? epoch;
+        foreach (var partition in gained.Partitions)
+            next[partition] = epoch;
         return next.Count == 0 ? Unknown : new PartitionEpochs(next);
     }
 }

@@ -62,11 +62,12 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     /// <summary>Groups the partitions by topic, as the wire format does.</summary>
     public IEnumerable<TopicPartitions> ByTopic()
     {
-        for (var i = 0; i < _sorted.Length;)
+        for (var i = 0; i < _sorted.Length; )
         {
             var topic = _sorted[i].TopicId;
             var partitions = new List<int>();
-            for (; i < _sorted.Length && _sorted[i].TopicId == topic; i++) partitions.Add(_sorted[i].Partition);
+            for (; i < _sorted.Length && _sorted[i].TopicId == topic; i++)
+                partitions.Add(_sorted[i].Partition);
             yield return new TopicPartitions(topic, partitions);
         }
     }
@@ -90,7 +91,8 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     public PartitionSet Union(PartitionSet other) => Merge(other, onlyHere: true, both: true, onlyThere: true);
 
     /// <inheritdoc/>
-    public bool Equals(PartitionSet? other) => other is not null && _sorted.AsSpan().SequenceEqual(other._sorted.AsSpan());
+    public bool Equals(PartitionSet? other) =>
+        other is not null && _sorted.AsSpan().SequenceEqual(other._sorted.AsSpan());
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as PartitionSet);
@@ -99,7 +101,8 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     public override int GetHashCode()
     {
         var hash = new HashCode();
-        foreach (var partition in _sorted) hash.Add(partition);
+        foreach (var partition in _sorted)
+            hash.Add(partition);
         return hash.ToHashCode();
     }
 
@@ -110,10 +113,20 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
         var (i, j) = (0, 0);
         while (i < _sorted.Length || j < other._sorted.Length)
         {
-            var order = i == _sorted.Length ? 1 : j == other._sorted.Length ? -1 : _sorted[i].CompareTo(other._sorted[j]);
-            if (order == 0 ? both : order < 0 ? onlyHere : onlyThere) merged.Add(order <= 0 ? _sorted[i] : other._sorted[j]);
-            if (order <= 0) i++;
-            if (order >= 0) j++;
+            var order =
+                i == _sorted.Length ? 1
+                : j == other._sorted.Length ? -1
+                : _sorted[i].CompareTo(other._sorted[j]);
+            if (
+                order == 0 ? both
+                : order < 0 ? onlyHere
+                : onlyThere
+            )
+                merged.Add(order <= 0 ? _sorted[i] : other._sorted[j]);
+            if (order <= 0)
+                i++;
+            if (order >= 0)
+                j++;
         }
 
         return merged.Count == 0 ? Empty : new PartitionSet(merged.ToImmutable());

@@ -3,8 +3,8 @@ using RaftLog.Coordination.Patterns;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The machine's response to a heartbeat whose regular expression has to be matched first. Nothing has changed yet. The host matches the expression
-/// outside the coordinator's pump, then submits the heartbeat again with this lookup.
+/// The machine's response to a heartbeat whose regular expression has to be matched first. Nothing has changed yet. The
+/// host matches the expression outside the coordinator's pump, then submits the heartbeat again with this lookup.
 /// </summary>
 /// <param name="Pattern">The member's expression.</param>
 /// <param name="Topics">The topics to match it against.</param>
@@ -13,6 +13,8 @@ public sealed record PatternLookup(string Pattern, TopicView Topics)
     /// <summary>The outcome; null when the host was too busy to match the expression.</summary>
     public PatternResult? Result { get; init; }
 
-    /// <summary>The names to match, in ordinal order. An expression never matches internal topics. Any thread.</summary>
+    /// <summary>
+    /// The names to match, in ordinal order. An expression never matches internal topics. Any thread.
+    /// </summary>
     public IEnumerable<string> Candidates => Topics.ExternalNames;
 }

@@ -5,8 +5,8 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The metadata that affects assignment: topic names, ids, partition counts and ACLs. Immutable. <c>Next</c> returns the same instance if none of
-/// these changed, so groups can detect changes by reference.
+/// The metadata that affects assignment: topic names, ids, partition counts and ACLs. Immutable. <c>Next</c> returns
+/// the same instance if none of these changed, so groups can detect changes by reference.
 /// </summary>
 public sealed class TopicView
 {
@@ -18,15 +18,19 @@ public sealed class TopicView
     public static TopicView Empty { get; } = new(MetadataImage.Empty);
 
     /// <summary>The names of all topics but the internal ones, in ordinal order.</summary>
-    internal IEnumerable<string> ExternalNames => _image.TopicsByName.Values.Where(static topic => !topic.IsInternal).Select(static topic => topic.Name);
+    internal IEnumerable<string> ExternalNames =>
+        _image.TopicsByName.Values.Where(static topic => !topic.IsInternal).Select(static topic => topic.Name);
 
     /// <summary>
-    /// Returns the view of an image. Returns this instance if the only changes are irrelevant to assignment (leaders, replicas, configs).
+    /// Returns the view of an image. Returns this instance if the only changes are irrelevant to assignment (leaders,
+    /// replicas, configs).
     /// </summary>
     public TopicView Next(MetadataImage image)
     {
         ArgumentNullException.ThrowIfNull(image);
-        var areSame = ReferenceEquals(image.TopicsByName, _image.TopicsByName) || AreEquivalent(image.TopicsByName, _image.TopicsByName);
+        var areSame =
+            ReferenceEquals(image.TopicsByName, _image.TopicsByName)
+            || AreEquivalent(image.TopicsByName, _image.TopicsByName);
         return areSame && ReferenceEquals(image.Acls, _image.Acls) ? this : new TopicView(image);
     }
 
@@ -36,16 +40,22 @@ public sealed class TopicView
     /// <summary>Finds a topic by id.</summary>
     internal bool TryGet(Guid id, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(id, out topic);
 
-    private static bool AreEquivalent(ImmutableSortedDictionary<string, TopicImage> a, ImmutableSortedDictionary<string, TopicImage> b)
+    private static bool AreEquivalent(
+        ImmutableSortedDictionary<string, TopicImage> a,
+        ImmutableSortedDictionary<string, TopicImage> b
+    )
     {
-        if (a.Count != b.Count) return false;
+        if (a.Count != b.Count)
+            return false;
         using var others = b.Values.GetEnumerator();
         foreach (var topic in a.Values)
         {
             others.MoveNext();
             var other = others.Current;
-            if (ReferenceEquals(topic, other)) continue;
-            if (topic.Id != other.Id || topic.Partitions.Length != other.Partitions.Length || topic.Name != other.Name) return false;
+            if (ReferenceEquals(topic, other))
+                continue;
+            if (topic.Id != other.Id || topic.Partitions.Length != other.Partitions.Length || topic.Name != other.Name)
+                return false;
         }
 
         return true;

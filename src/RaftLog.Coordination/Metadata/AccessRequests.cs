@@ -6,7 +6,8 @@ namespace RaftLog.Coordination.Metadata;
 /// <summary>The ACL filter of a DescribeAcls or DeleteAcls request.</summary>
 /// <param name="Resource">The resource type; <see cref="AclResource.Any"/> for all.</param>
 /// <param name="Pattern">
-/// The pattern type; <see cref="AclPattern.Any"/> for all, <see cref="AclPattern.Match"/> for every pattern that matches the name.
+/// The pattern type; <see cref="AclPattern.Any"/> for all, <see cref="AclPattern.Match"/> for every pattern that
+/// matches the name.
 /// </param>
 /// <param name="Name">The name; null for all.</param>
 /// <param name="Principal">The principal, matched exactly; null for all.</param>
@@ -14,16 +15,28 @@ namespace RaftLog.Coordination.Metadata;
 /// <param name="Operation">The operation, matched exactly; <see cref="AclOperation.Any"/> for all.</param>
 /// <param name="Permission">The permission; <see cref="AclPermission.Any"/> for both.</param>
 public sealed record StandardAclFilter(
-    AclResource Resource, AclPattern Pattern, string? Name, string? Principal, string? Host, AclOperation Operation, AclPermission Permission)
+    AclResource Resource,
+    AclPattern Pattern,
+    string? Name,
+    string? Principal,
+    string? Host,
+    AclOperation Operation,
+    AclPermission Permission
+)
 {
     /// <summary>Kafka's error message for an invalid filter; null if the filter is valid.</summary>
     public string? Problem
     {
         get
         {
-            var isPatternKnown = Resource is >= AclResource.Any and <= AclResource.User && Pattern is >= AclPattern.Any and <= AclPattern.Prefixed;
-            if (!isPatternKnown) return "Unknown patternFilter.";
-            var isEntryKnown = Operation is >= AclOperation.Any and <= AclOperation.TwoPhaseCommit && Permission is >= AclPermission.Any and <= AclPermission.Allow;
+            var isPatternKnown =
+                Resource is >= AclResource.Any and <= AclResource.User
+                && Pattern is >= AclPattern.Any and <= AclPattern.Prefixed;
+            if (!isPatternKnown)
+                return "Unknown patternFilter.";
+            var isEntryKnown =
+                Operation is >= AclOperation.Any and <= AclOperation.TwoPhaseCommit
+                && Permission is >= AclPermission.Any and <= AclPermission.Allow;
             return isEntryKnown ? null : "Unknown entryFilter.";
         }
     }
@@ -39,10 +52,15 @@ public sealed record StandardAclFilter(
 
     private bool IncludesName(StandardAcl rule)
     {
-        if (Pattern is not (AclPattern.Any or AclPattern.Match) && Pattern != rule.Pattern) return false;
-        if (Name is null || Name == rule.Name) return true;
-        if (Pattern != AclPattern.Match) return false;
-        return rule.Pattern == AclPattern.Prefixed ? Name.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == StandardAcl.AnyName;
+        if (Pattern is not (AclPattern.Any or AclPattern.Match) && Pattern != rule.Pattern)
+            return false;
+        if (Name is null || Name == rule.Name)
+            return true;
+        if (Pattern != AclPattern.Match)
+            return false;
+        return rule.Pattern == AclPattern.Prefixed
+            ? Name.StartsWith(rule.Name, StringComparison.Ordinal)
+            : rule.Name == StandardAcl.AnyName;
     }
 }
 
@@ -55,4 +73,8 @@ public sealed record AclCreateResult(ErrorCode Error = ErrorCode.None, string? M
 /// <param name="Deleted">The deleted ACLs.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why nothing was deleted.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
-public sealed record AclDeleteResult(ImmutableArray<StandardAcl> Deleted, ErrorCode Error = ErrorCode.None, string? Message = null);
+public sealed record AclDeleteResult(
+    ImmutableArray<StandardAcl> Deleted,
+    ErrorCode Error = ErrorCode.None,
+    string? Message = null
+);

@@ -4,7 +4,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>A broker's advertised endpoint for one listener.</summary>
-/// <param name="Listener">The listener name. A Metadata response lists the endpoints of the listener that received the request.</param>
+/// <param name="Listener">
+/// The listener name. A Metadata response lists the endpoints of the listener that received the request.
+/// </param>
 /// <param name="Host">The advertised host; never a wildcard address.</param>
 /// <param name="Port">The advertised port, 0-65535.</param>
 /// <param name="SecurityProtocol">Kafka's protocol name: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.</param>
@@ -38,7 +40,8 @@ public sealed record BrokerImage
     public string? Rack { get; init; }
 
     /// <summary>
-    /// True if the broker has missed heartbeats to the controller. Placement avoids it for new replicas and never makes it the preferred leader.
+    /// True if the broker has missed heartbeats to the controller. Placement avoids it for new replicas and never makes
+    /// it the preferred leader.
     /// </summary>
     public bool IsFenced { get; init; }
 
@@ -56,7 +59,8 @@ public sealed record BrokerImage
     {
         foreach (var endpoint in Endpoints)
         {
-            if (endpoint.Listener == listener) return endpoint;
+            if (endpoint.Listener == listener)
+                return endpoint;
         }
 
         return null;

@@ -54,8 +54,12 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
 {
     /// <summary>Describes a resource's configs.</summary>
     /// <param name="image">The committed metadata.</param>
-    /// <param name="resource">The resource. Types that have no configs in RaftLog are described as empty, because UIs query every type.</param>
-    /// <param name="names">The requested configs; null or empty for all. Unknown names are omitted, as in Kafka.</param>
+    /// <param name="resource">
+    /// The resource. Types that have no configs in RaftLog are described as empty, because UIs query every type.
+    /// </param>
+    /// <param name="names">
+    /// The requested configs; null or empty for all. Unknown names are omitted, as in Kafka.
+    /// </param>
     /// <param name="includeSynonyms">Whether each level's value is listed.</param>
     /// <param name="includeDocumentation">Whether the documentation is included.</param>
     public ConfigDescription Describe(
@@ -63,14 +67,18 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         ConfigResource resource,
         IReadOnlyCollection<string>? names,
         bool includeSynonyms,
-        bool includeDocumentation)
+        bool includeDocumentation
+    )
     {
         var wanted = names is null or { Count: 0 } ? null : new HashSet<string>(names, StringComparer.Ordinal);
         return resource.Type switch
         {
             ConfigResourceType.Topic => DescribeTopic(image, resource, wanted, includeSynonyms, includeDocumentation),
             ConfigResourceType.Broker => DescribeBroker(image, resource, wanted, includeSynonyms, includeDocumentation),
-            ConfigResourceType.BrokerLogger or ConfigResourceType.ClientMetrics or ConfigResourceType.Group => new() { Resource = resource },
+            ConfigResourceType.BrokerLogger or ConfigResourceType.ClientMetrics or ConfigResourceType.Group => new()
+            {
+                Resource = resource,
+            },
             _ => Failed(resource, ErrorCode.InvalidRequest, $"Unsupported resource type: {(sbyte)resource.Type}"),
         };
     }
@@ -80,9 +88,15 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         TopicEntries(image, topic, null, false, false);
 
     private ConfigDescription DescribeTopic(
-        MetadataImage image, ConfigResource resource, HashSet<string>? wanted, bool synonyms, bool documentation)
+        MetadataImage image,
+        ConfigResource resource,
+        HashSet<string>? wanted,
+        bool synonyms,
+        bool documentation
+    )
     {
-        if (TopicNames.Check(resource.Name) is { } wrong) return Failed(resource, ErrorCode.InvalidTopicException, wrong);
+        if (TopicNames.Check(resource.Name) is { } wrong)
+            return Failed(resource, ErrorCode.InvalidTopicException, wrong);
         if (!image.TryGetTopic(resource.Name, out var topic))
         {
             return Failed(resource, ErrorCode.UnknownTopicOrPartition, MetadataErrorMessages.UnknownTopicOrPartition);
@@ -92,12 +106,18 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
     }
 
     private ImmutableArray<DescribedConfig> TopicEntries(
-        MetadataImage image, TopicImage topic, HashSet<string>? wanted, bool synonyms, bool documentation)
+        MetadataImage image,
+        TopicImage topic,
+        HashSet<string>? wanted,
+        bool synonyms,
+        bool documentation
+    )
     {
         var entries = ImmutableArray.CreateBuilder<DescribedConfig>();
         foreach (var definition in TopicConfigs.Registry.Definitions)
         {
-            if (wanted is not null && !wanted.Contains(definition.Name)) continue;
+            if (wanted is not null && !wanted.Contains(definition.Name))
+                continue;
             var effective = lookup.TopicConfig(image, topic, definition);
             var candidates = synonyms ? lookup.TopicCandidates(image, topic, definition) : [];
             entries.Add(Entry(definition, effective, false, candidates, documentation));
@@ -107,12 +127,22 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
     }
 
     private ConfigDescription DescribeBroker(
-        MetadataImage image, ConfigResource resource, HashSet<string>? wanted, bool synonyms, bool documentation)
+        MetadataImage image,
+        ConfigResource resource,
+        HashSet<string>? wanted,
+        bool synonyms,
+        bool documentation
+    )
     {
-        if (resource.Name.Length == 0) return DescribeDefaultBroker(image, resource, wanted, synonyms, documentation);
+        if (resource.Name.Length == 0)
+            return DescribeDefaultBroker(image, resource, wanted, synonyms, documentation);
         if (!int.TryParse(resource.Name, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
         {
-            return Failed(resource, ErrorCode.InvalidRequest, $"Broker id must be an integer, but it is: {resource.Name}");
+            return Failed(
+                resource,
+                ErrorCode.InvalidRequest,
+                $"Broker id must be an integer, but it is: {resource.Name}"
+            );
         }
 
         if (id != lookup.Broker.Value)
@@ -120,13 +150,15 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
             return Failed(
                 resource,
                 ErrorCode.InvalidRequest,
-                $"Unexpected broker id, expected {lookup.Broker} or empty string, but received {resource.Name}");
+                $"Unexpected broker id, expected {lookup.Broker} or empty string, but received {resource.Name}"
+            );
         }
 
         var entries = ImmutableArray.CreateBuilder<DescribedConfig>();
         foreach (var definition in BrokerConfigs.Registry.Definitions)
         {
-            if (wanted is not null && !wanted.Contains(definition.Name)) continue;
+            if (wanted is not null && !wanted.Contains(definition.Name))
+                continue;
             var effective = lookup.BrokerConfig(image, definition);
             var candidates = synonyms ? lookup.BrokerCandidates(image, definition) : [];
             entries.Add(Entry(definition, effective, !definition.IsDynamic, candidates, documentation));
@@ -137,15 +169,24 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
 
     /// <summary>Describes the cluster-wide defaults. Lists only explicitly set configs, as Kafka does.</summary>
     private static ConfigDescription DescribeDefaultBroker(
-        MetadataImage image, ConfigResource resource, HashSet<string>? wanted, bool synonyms, bool documentation)
+        MetadataImage image,
+        ConfigResource resource,
+        HashSet<string>? wanted,
+        bool synonyms,
+        bool documentation
+    )
     {
         var entries = ImmutableArray.CreateBuilder<DescribedConfig>();
         foreach (var (name, value) in image.DefaultBrokerConfigs)
         {
-            if (wanted is not null && !wanted.Contains(name)) continue;
-            if (!BrokerConfigs.Registry.TryFind(name, out var definition)) continue;
+            if (wanted is not null && !wanted.Contains(name))
+                continue;
+            if (!BrokerConfigs.Registry.TryFind(name, out var definition))
+                continue;
             var effective = new EffectiveConfig(value, ConfigSource.DynamicDefaultBroker);
-            ImmutableArray<ConfigCandidate> candidates = synonyms ? [new(name, value, ConfigSource.DynamicDefaultBroker)] : [];
+            ImmutableArray<ConfigCandidate> candidates = synonyms
+                ? [new(name, value, ConfigSource.DynamicDefaultBroker)]
+                : [];
             entries.Add(Entry(definition, effective, false, candidates, documentation));
         }
 
@@ -157,7 +198,9 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         EffectiveConfig effective,
         bool isReadOnly,
         ImmutableArray<ConfigCandidate> synonyms,
-        bool documentation) => new()
+        bool documentation
+    ) =>
+        new()
         {
             Name = definition.Name,
             Value = definition.IsSensitive ? null : effective.Value,
@@ -165,10 +208,17 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
             IsReadOnly = isReadOnly,
             IsSensitive = definition.IsSensitive,
             Type = definition.Type,
-            Synonyms = definition.IsSensitive ? [.. synonyms.Select(static synonym => synonym with { Value = null })] : synonyms,
+            Synonyms = definition.IsSensitive
+                ? [.. synonyms.Select(static synonym => synonym with { Value = null })]
+                : synonyms,
             Documentation = documentation ? definition.Documentation : null,
         };
 
     private static ConfigDescription Failed(ConfigResource resource, ErrorCode error, string message) =>
-        new() { Resource = resource, Error = error, Message = message };
+        new()
+        {
+            Resource = resource,
+            Error = error,
+            Message = message,
+        };
 }

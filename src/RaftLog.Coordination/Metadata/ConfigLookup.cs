@@ -7,7 +7,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>A config value and its source. DescribeConfigs lists these as synonyms.</summary>
-/// <param name="Name">The config that supplies the value. For a topic config's default, this is a broker config.</param>
+/// <param name="Name">
+/// The config that supplies the value. For a topic config's default, this is a broker config.
+/// </param>
 /// <param name="Value">The text as it was set, in the unit of <paramref name="Name"/>.</param>
 /// <param name="Source">The config level that supplies the value.</param>
 public readonly record struct ConfigCandidate(string Name, string? Value, ConfigSource Source);
@@ -16,8 +18,8 @@ public readonly record struct ConfigCandidate(string Name, string? Value, Config
 public readonly record struct EffectiveConfig(string? Value, ConfigSource Source);
 
 /// <summary>
-/// Resolves configs as one broker sees them: topic override, dynamic for this broker, dynamic for all brokers, static, default.
-/// Thread-safe; it holds no state but a cache of typed views.
+/// Resolves configs as one broker sees them: topic override, dynamic for this broker, dynamic for all brokers, static,
+/// default. Thread-safe; it holds no state but a cache of typed views.
 /// </summary>
 /// <param name="broker">The broker whose dynamic and static configs apply.</param>
 /// <param name="statics">The broker's static configs.</param>
@@ -29,14 +31,22 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     public NodeId Broker => broker;
 
     /// <summary>Broker-specific defaults that replace the built-in defaults, by config name.</summary>
-    public IReadOnlyDictionary<string, string> BrokerDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> BrokerDefaults { get; init; } =
+        ImmutableDictionary<string, string>.Empty;
 
     /// <summary>The typed configs of a topic. Resolved once per topic image and set of broker configs.</summary>
     public TopicSettings TopicSettings(MetadataImage image, TopicImage topic)
     {
-        if (_topicSettings.TryGetValue(topic, out var cached) && cached.IsValidFor(image)) return cached.Settings;
-        var settings = Configs.TopicSettings.Resolve(name => TopicConfig(image, topic, TopicConfigs.Registry.Find(name)!).Value!, topic.IsInternal);
-        _topicSettings.AddOrUpdate(topic, new CachedTopicSettings(settings, image.BrokerConfigs, image.DefaultBrokerConfigs));
+        if (_topicSettings.TryGetValue(topic, out var cached) && cached.IsValidFor(image))
+            return cached.Settings;
+        var settings = Configs.TopicSettings.Resolve(
+            name => TopicConfig(image, topic, TopicConfigs.Registry.Find(name)!).Value!,
+            topic.IsInternal
+        );
+        _topicSettings.AddOrUpdate(
+            topic,
+            new CachedTopicSettings(settings, image.BrokerConfigs, image.DefaultBrokerConfigs)
+        );
         return settings;
     }
 
@@ -44,7 +54,9 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     public BrokerSettings BrokerSettings(MetadataImage image) =>
         Configs.BrokerSettings.Resolve(name => BrokerConfig(image, BrokerConfigs.Registry.Find(name)!).Value!);
 
-    /// <summary>Returns the effective value of a topic config. A null <paramref name="topic"/> means a topic without overrides.</summary>
+    /// <summary>
+    /// Returns the effective value of a topic config. A null <paramref name="topic"/> means a topic without overrides.
+    /// </summary>
     public EffectiveConfig TopicConfig(MetadataImage image, TopicImage? topic, ConfigDefinition definition)
     {
         if (topic is not null && topic.Configs.TryGetValue(definition.Name, out var set))
@@ -54,31 +66,45 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
 
         foreach (var synonym in definition.Synonyms.AsSpan())
         {
-            if (Set(image, synonym.BrokerName) is { } found) return new(Scale(found.Value, synonym.Multiplier), found.Source);
+            if (Set(image, synonym.BrokerName) is { } found)
+                return new(Scale(found.Value, synonym.Multiplier), found.Source);
         }
 
         return new(definition.Default, ConfigSource.Default);
     }
 
-    /// <summary>Returns the effective value of a broker config, falling back to its synonyms in coarser units.</summary>
+    /// <summary>
+    /// Returns the effective value of a broker config, falling back to its synonyms in coarser units.
+    /// </summary>
     public EffectiveConfig BrokerConfig(MetadataImage image, ConfigDefinition definition)
     {
         if (Set(image, definition.Name) is { } own)
         {
             var isTooLow = own.Source != ConfigSource.StaticBroker && definition.IsBelowDynamicMinimum(own.Value);
-            return new(isTooLow ? definition.DynamicMinimum!.Value.ToString(CultureInfo.InvariantCulture) : own.Value, own.Source); // isTooLow implies a minimum
+            // isTooLow implies a minimum
+            return new(
+                isTooLow ? definition.DynamicMinimum!.Value.ToString(CultureInfo.InvariantCulture) : own.Value,
+                own.Source
+            );
         }
 
         foreach (var synonym in definition.Synonyms.AsSpan())
         {
-            if (Set(image, synonym.BrokerName) is { } found) return new(Scale(found.Value, synonym.Multiplier), found.Source);
+            if (Set(image, synonym.BrokerName) is { } found)
+                return new(Scale(found.Value, synonym.Multiplier), found.Source);
         }
 
         return new(DefaultOf(definition), ConfigSource.Default);
     }
 
-    /// <summary>Returns a topic config's values at every level, most specific first. The first is the effective value.</summary>
-    public ImmutableArray<ConfigCandidate> TopicCandidates(MetadataImage image, TopicImage? topic, ConfigDefinition definition)
+    /// <summary>
+    /// Returns a topic config's values at every level, most specific first. The first is the effective value.
+    /// </summary>
+    public ImmutableArray<ConfigCandidate> TopicCandidates(
+        MetadataImage image,
+        TopicImage? topic,
+        ConfigDefinition definition
+    )
     {
         var candidates = ImmutableArray.CreateBuilder<ConfigCandidate>();
         if (topic is not null && topic.Configs.TryGetValue(definition.Name, out var set))
@@ -88,7 +114,8 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
 
         AddBrokerCandidates(candidates, image, definition.Synonyms.Select(static synonym => synonym.BrokerName));
         var defaultName = definition.Synonyms.IsEmpty ? definition.Name : definition.Synonyms[0].BrokerName;
-        if (definition.Default is not null) candidates.Add(new(defaultName, definition.Default, ConfigSource.Default));
+        if (definition.Default is not null)
+            candidates.Add(new(defaultName, definition.Default, ConfigSource.Default));
         return candidates.ToImmutable();
     }
 
@@ -96,55 +123,75 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     public ImmutableArray<ConfigCandidate> BrokerCandidates(MetadataImage image, ConfigDefinition definition)
     {
         var candidates = ImmutableArray.CreateBuilder<ConfigCandidate>();
-        AddBrokerCandidates(candidates, image, definition.Synonyms.Select(static synonym => synonym.BrokerName).Prepend(definition.Name));
-        if (DefaultOf(definition) is { } value) candidates.Add(new(definition.Name, value, ConfigSource.Default));
+        AddBrokerCandidates(
+            candidates,
+            image,
+            definition.Synonyms.Select(static synonym => synonym.BrokerName).Prepend(definition.Name)
+        );
+        if (DefaultOf(definition) is { } value)
+            candidates.Add(new(definition.Name, value, ConfigSource.Default));
         return candidates.ToImmutable();
     }
 
-    private string? DefaultOf(ConfigDefinition definition) => BrokerDefaults.GetValueOrDefault(definition.Name) ?? definition.Default;
+    private string? DefaultOf(ConfigDefinition definition) =>
+        BrokerDefaults.GetValueOrDefault(definition.Name) ?? definition.Default;
 
     private static string Scale(string value, long multiplier)
     {
-        if (multiplier == 1) return value;
+        if (multiplier == 1)
+            return value;
         var scaled = (Int128)long.Parse(value, CultureInfo.InvariantCulture) * multiplier;
         // A negative value in minutes or hours means "no limit", which is -1 in milliseconds.
-        if (scaled < 0) return "-1";
-        return scaled > long.MaxValue ? long.MaxValue.ToString(CultureInfo.InvariantCulture) : scaled.ToString(CultureInfo.InvariantCulture);
+        if (scaled < 0)
+            return "-1";
+        return scaled > long.MaxValue
+            ? long.MaxValue.ToString(CultureInfo.InvariantCulture)
+            : scaled.ToString(CultureInfo.InvariantCulture);
     }
 
     private void AddBrokerCandidates(
-        ImmutableArray<ConfigCandidate>.Builder candidates, MetadataImage image, IEnumerable<string> names)
+        ImmutableArray<ConfigCandidate>.Builder candidates,
+        MetadataImage image,
+        IEnumerable<string> names
+    )
     {
         var list = names.ToArray();
         foreach (var name in list)
         {
-            if (image.FindBrokerConfig(broker, name) is { } own) candidates.Add(new(name, own, ConfigSource.DynamicBroker));
+            if (image.FindBrokerConfig(broker, name) is { } own)
+                candidates.Add(new(name, own, ConfigSource.DynamicBroker));
         }
 
         foreach (var name in list)
         {
-            if (image.DefaultBrokerConfigs.TryGetValue(name, out var all)) candidates.Add(new(name, all, ConfigSource.DynamicDefaultBroker));
+            if (image.DefaultBrokerConfigs.TryGetValue(name, out var all))
+                candidates.Add(new(name, all, ConfigSource.DynamicDefaultBroker));
         }
 
         foreach (var name in list)
         {
-            if (statics.Find(name) is { } value) candidates.Add(new(name, value, ConfigSource.StaticBroker));
+            if (statics.Find(name) is { } value)
+                candidates.Add(new(name, value, ConfigSource.StaticBroker));
         }
     }
 
     private (string Value, ConfigSource Source)? Set(MetadataImage image, string brokerName)
     {
-        if (image.FindBrokerConfig(broker, brokerName) is { } own) return (own.Trim(), ConfigSource.DynamicBroker);
-        if (image.DefaultBrokerConfigs.TryGetValue(brokerName, out var all)) return (all.Trim(), ConfigSource.DynamicDefaultBroker);
+        if (image.FindBrokerConfig(broker, brokerName) is { } own)
+            return (own.Trim(), ConfigSource.DynamicBroker);
+        if (image.DefaultBrokerConfigs.TryGetValue(brokerName, out var all))
+            return (all.Trim(), ConfigSource.DynamicDefaultBroker);
         return statics.Find(brokerName) is { } value ? (value, ConfigSource.StaticBroker) : null;
     }
 
     private sealed record CachedTopicSettings(
         TopicSettings Settings,
         ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>> BrokerConfigs,
-        ImmutableSortedDictionary<string, string> DefaultBrokerConfigs)
+        ImmutableSortedDictionary<string, string> DefaultBrokerConfigs
+    )
     {
         public bool IsValidFor(MetadataImage image) =>
-            ReferenceEquals(BrokerConfigs, image.BrokerConfigs) && ReferenceEquals(DefaultBrokerConfigs, image.DefaultBrokerConfigs);
+            ReferenceEquals(BrokerConfigs, image.BrokerConfigs)
+            && ReferenceEquals(DefaultBrokerConfigs, image.DefaultBrokerConfigs);
     }
 }

@@ -5,7 +5,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// An IncrementalAlterConfigs operation, numbered as on the wire. Other numbers are rejected with an error that includes the number.
+/// An IncrementalAlterConfigs operation, numbered as on the wire. Other numbers are rejected with an error that
+/// includes the number.
 /// </summary>
 public enum ConfigOperation : sbyte
 {
@@ -33,13 +34,23 @@ public readonly record struct ConfigAlteration(ConfigOperation Operation, string
 /// <param name="Alterations">The changes, each config once.</param>
 public sealed record ResourceAlterations(ConfigResource Resource, ImmutableArray<ConfigAlteration> Alterations);
 
-/// <summary>One resource of an AlterConfigs request, with its complete set of overrides. Omitted configs revert to their defaults.</summary>
+/// <summary>
+/// One resource of an AlterConfigs request, with its complete set of overrides. Omitted configs revert to their
+/// defaults.
+/// </summary>
 /// <param name="Resource">The resource.</param>
 /// <param name="Configs">The configs, each once.</param>
-public sealed record ResourceReplacement(ConfigResource Resource, ImmutableArray<KeyValuePair<string, string?>> Configs);
+public sealed record ResourceReplacement(
+    ConfigResource Resource,
+    ImmutableArray<KeyValuePair<string, string?>> Configs
+);
 
 /// <summary>The result of altering one resource's configs.</summary>
 /// <param name="Resource">The resource.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why the resource was left unchanged.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
-public sealed record AlterConfigsResult(ConfigResource Resource, ErrorCode Error = ErrorCode.None, string? Message = null);
+public sealed record AlterConfigsResult(
+    ConfigResource Resource,
+    ErrorCode Error = ErrorCode.None,
+    string? Message = null
+);

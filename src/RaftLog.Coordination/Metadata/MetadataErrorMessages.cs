@@ -1,7 +1,8 @@
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// Kafka's error messages, which clients display and tools match on. The offending value and its limit are appended where Kafka omits them.
+/// Kafka's error messages, which clients display and tools match on. The offending value and its limit are appended
+/// where Kafka omits them.
 /// </summary>
 internal static class MetadataErrorMessages
 {
@@ -14,7 +15,9 @@ internal static class MetadataErrorMessages
     public static string TooManyPartitions(long requested) =>
         $"Excessively large number of partitions per request. Requested {requested}; the maximum is {MetadataMachine.PartitionsPerRequestMax}.";
 
-    /// <summary>A warning in a successful response. Kafka has no equivalent; its clients display or ignore the text.</summary>
+    /// <summary>
+    /// A warning in a successful response. Kafka has no equivalent; its clients display or ignore the text.
+    /// </summary>
     public static string NoWitness(int replicas) =>
         $"The topic has {replicas} replicas, and no other broker is available to host its witnesses: a partition that loses {replicas / 2} of its replicas is offline until"
         + " one returns. The witnesses will be placed on the next broker that joins the cluster.";

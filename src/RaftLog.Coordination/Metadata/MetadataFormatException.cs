@@ -15,13 +15,15 @@ public enum MetadataFormatFailure
     /// <summary>A version of a known record that this release does not know.</summary>
     UnsupportedRecordVersion,
 
-    /// <summary>The checksum matches, but a record's fields are inconsistent with its layout or with each other.</summary>
+    /// <summary>
+    /// The checksum matches, but a record's fields are inconsistent with its layout or with each other.
+    /// </summary>
     MalformedRecord,
 }
 
 /// <summary>
-/// Encoded metadata cannot be read. Blast radius: this replica of the metadata group stops. Skipping unreadable records would make its image silently
-/// diverge from the other replicas.
+/// Encoded metadata cannot be read. Blast radius: this replica of the metadata group stops. Skipping unreadable records
+/// would make its image silently diverge from the other replicas.
 /// </summary>
 public sealed class MetadataFormatException : Exception
 {

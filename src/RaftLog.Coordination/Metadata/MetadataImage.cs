@@ -5,8 +5,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// The cluster's metadata at one index of the metadata log. Immutable, and cheap to update through structural sharing. A handler can use one image
-/// for a whole request while the next is being built.
+/// The cluster's metadata at one index of the metadata log. Immutable, and cheap to update through structural sharing.
+/// A handler can use one image for a whole request while the next is being built.
 /// </summary>
 /// <remarks>
 /// Invariants, maintained by record replay, which is the only code that creates images:
@@ -24,17 +24,17 @@ public sealed record MetadataImage
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     /// <summary>No quotas; compares names by ordinal.</summary>
-    public static ImmutableSortedDictionary<string, double> NoQuotas { get; } = ImmutableSortedDictionary.Create<string, double>(StringComparer.Ordinal);
+    public static ImmutableSortedDictionary<string, double> NoQuotas { get; } =
+        ImmutableSortedDictionary.Create<string, double>(StringComparer.Ordinal);
 
     /// <summary>The image before the first record.</summary>
     public static MetadataImage Empty { get; } = new();
 
-    private MetadataImage()
-    {
-    }
+    private MetadataImage() { }
 
     /// <summary>
-    /// The cluster's RaftLog format level, which gates the entry kinds, records and frames that may be written. 0 before bootstrap.
+    /// The cluster's RaftLog format level, which gates the entry kinds, records and frames that may be written. 0
+    /// before bootstrap.
     /// </summary>
     public int FormatLevel { get; internal init; }
 
@@ -42,32 +42,40 @@ public sealed record MetadataImage
     public ImmutableSortedDictionary<string, short> Features { get; internal init; } =
         ImmutableSortedDictionary.Create<string, short>(StringComparer.Ordinal);
 
-    /// <summary>The finalized features epoch of ApiVersions, incremented on every feature change. -1 before the first feature is finalized.</summary>
+    /// <summary>
+    /// The finalized features epoch of ApiVersions, incremented on every feature change. -1 before the first feature is
+    /// finalized.
+    /// </summary>
     public long FeaturesEpoch { get; internal init; } = -1;
 
     /// <summary>
-    /// The broker ids of the metadata group's desired voters, initially the seeds; empty until recorded. The group's Raft configuration determines
-    /// the actual voters.
+    /// The broker ids of the metadata group's desired voters, initially the seeds; empty until recorded. The group's
+    /// Raft configuration determines the actual voters.
     /// </summary>
     public ImmutableSortedSet<int> MetadataVoters { get; internal init; } = [];
 
     /// <summary>The registered brokers by id.</summary>
-    public ImmutableSortedDictionary<int, BrokerImage> Brokers { get; internal init; } = ImmutableSortedDictionary<int, BrokerImage>.Empty;
+    public ImmutableSortedDictionary<int, BrokerImage> Brokers { get; internal init; } =
+        ImmutableSortedDictionary<int, BrokerImage>.Empty;
 
     /// <summary>All topics in ordinal order of their names.</summary>
     public ImmutableSortedDictionary<string, TopicImage> TopicsByName { get; internal init; } =
         ImmutableSortedDictionary.Create<string, TopicImage>(StringComparer.Ordinal);
 
     /// <summary>The same topics by id.</summary>
-    public ImmutableDictionary<Guid, TopicImage> TopicsById { get; internal init; } = ImmutableDictionary<Guid, TopicImage>.Empty;
+    public ImmutableDictionary<Guid, TopicImage> TopicsById { get; internal init; } =
+        ImmutableDictionary<Guid, TopicImage>.Empty;
 
     /// <summary>Deleted topics whose deletion some registered broker has not confirmed yet.</summary>
     public ImmutableDictionary<Guid, DeletedTopicImage> DeletedTopics { get; internal init; } =
         ImmutableDictionary<Guid, DeletedTopicImage>.Empty;
 
     /// <summary>The per-broker dynamic configs, by broker id.</summary>
-    public ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>> BrokerConfigs { get; internal init; } =
-        ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>>.Empty;
+    public ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>> BrokerConfigs
+    {
+        get;
+        internal init;
+    } = ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>>.Empty;
 
     /// <summary>The configs set dynamically for all brokers.</summary>
     public ImmutableSortedDictionary<string, string> DefaultBrokerConfigs { get; internal init; } = NoConfigs;
@@ -76,12 +84,17 @@ public sealed record MetadataImage
     public ImmutableSortedDictionary<string, UserImage> Users { get; internal init; } =
         ImmutableSortedDictionary.Create<string, UserImage>(StringComparer.Ordinal);
 
-    /// <summary>The ACLs, sorted by <see cref="StandardAcl.Order"/>. Remains the same instance until an ACL changes.</summary>
+    /// <summary>
+    /// The ACLs, sorted by <see cref="StandardAcl.Order"/>. Remains the same instance until an ACL changes.
+    /// </summary>
     public ImmutableSortedSet<StandardAcl> Acls { get; internal init; } = ImmutableSortedSet.Create(StandardAcl.Order);
 
     /// <summary>The client quotas by entity, then by name (<see cref="QuotaKeys"/>).</summary>
-    public ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> Quotas { get; internal init; } =
-        ImmutableSortedDictionary.Create<QuotaEntity, ImmutableSortedDictionary<string, double>>(QuotaEntity.Order);
+    public ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> Quotas
+    {
+        get;
+        internal init;
+    } = ImmutableSortedDictionary.Create<QuotaEntity, ImmutableSortedDictionary<string, double>>(QuotaEntity.Order);
 
     /// <summary>The first producer id that no broker has been given yet.</summary>
     public long NextProducerId { get; internal init; }
@@ -91,16 +104,19 @@ public sealed record MetadataImage
         ImmutableDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal);
 
     /// <summary>Finds a topic by name.</summary>
-    public bool TryGetTopic(string name, [NotNullWhen(true)] out TopicImage? topic) => TopicsByName.TryGetValue(name, out topic);
+    public bool TryGetTopic(string name, [NotNullWhen(true)] out TopicImage? topic) =>
+        TopicsByName.TryGetValue(name, out topic);
 
     /// <summary>Finds a topic by id.</summary>
-    public bool TryGetTopic(Guid id, [NotNullWhen(true)] out TopicImage? topic) => TopicsById.TryGetValue(id, out topic);
+    public bool TryGetTopic(Guid id, [NotNullWhen(true)] out TopicImage? topic) =>
+        TopicsById.TryGetValue(id, out topic);
 
     /// <summary>Finds the current Raft group for a topic name and partition.</summary>
     public bool TryGetGroup(TopicPartition name, out RaftGroupId group)
     {
         group = default;
-        if (!TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length) return false;
+        if (!TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length)
+            return false;
         group = topic.GroupOf(name.Partition);
         return true;
     }
@@ -108,29 +124,35 @@ public sealed record MetadataImage
     /// <summary>Finds a partition by its group.</summary>
     public bool TryGetPartition(RaftGroupId group, [NotNullWhen(true)] out PartitionImage? partition)
     {
-        partition = TopicsById.TryGetValue(group.TopicId, out var topic) && (uint)group.Partition < (uint)topic.Partitions.Length
-            ? topic.Partitions[group.Partition]
-            : null;
+        partition =
+            TopicsById.TryGetValue(group.TopicId, out var topic)
+            && (uint)group.Partition < (uint)topic.Partitions.Length
+                ? topic.Partitions[group.Partition]
+                : null;
         return partition is not null;
     }
 
     /// <summary>Finds a registered broker.</summary>
-    public bool TryGetBroker(NodeId id, [NotNullWhen(true)] out BrokerImage? broker) => Brokers.TryGetValue(id.Value, out broker);
+    public bool TryGetBroker(NodeId id, [NotNullWhen(true)] out BrokerImage? broker) =>
+        Brokers.TryGetValue(id.Value, out broker);
 
     /// <summary>
-    /// True if the replica's broker is registered, unfenced and still has the same data directory. With a new directory, the broker has lost the
-    /// replica.
+    /// True if the replica's broker is registered, unfenced and still has the same data directory. With a new
+    /// directory, the broker has lost the replica.
     /// </summary>
     public bool IsReplicaLive(ReplicaIdentity replica) =>
-        TryGetBroker(replica.Node, out var broker) && !broker.IsFenced
+        TryGetBroker(replica.Node, out var broker)
+        && !broker.IsFenced
         && replica.NodeUuid == (replica.IsWitness ? WitnessId.Of(broker.NodeUuid) : broker.NodeUuid);
 
     /// <summary>
-    /// A topic whose name differs from <paramref name="name"/> only by dots and underscores; null when there is none. Topics of
-    /// exactly that name do not count.
+    /// A topic whose name differs from <paramref name="name"/> only by dots and underscores; null when there is none.
+    /// Topics of exactly that name do not count.
     /// </summary>
     public string? FindCollision(string name) =>
-        NamesByNormalizedName.TryGetValue(TopicNames.Normalize(name), out var names) ? names.FirstOrDefault(other => other != name) : null;
+        NamesByNormalizedName.TryGetValue(TopicNames.Normalize(name), out var names)
+            ? names.FirstOrDefault(other => other != name)
+            : null;
 
     /// <summary>A config set dynamically for one broker, or null.</summary>
     public string? FindBrokerConfig(NodeId broker, string name) =>

@@ -9,7 +9,8 @@ using RaftLog.Records;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// Serializes metadata records, for metadata log entries and snapshots. A payload is a list of records that take effect atomically.
+/// Serializes metadata records, for metadata log entries and snapshots. A payload is a list of records that take effect
+/// atomically.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -19,8 +20,8 @@ namespace RaftLog.Coordination.Metadata;
 ///  |   1    | uvarint |           uvarint uvarint  uvarint                        | uint32be |
 ///  +--------+---------+-----------------------------------------------------------+----------+
 /// </code>
-/// The checksum covers everything before it. Bodies are laid out in <see cref="Wire"/>. A type, version or field this release
-/// does not know is an error, never skipped.
+/// The checksum covers everything before it. Bodies are laid out in <see cref="Wire"/>. A type, version or field this
+/// release does not know is an error, never skipped.
 /// </remarks>
 public static class MetadataRecordCodec
 {
@@ -57,10 +58,12 @@ public static class MetadataRecordCodec
     /// <exception cref="MetadataFormatException">The payload is corrupt, or was written by a later release.</exception>
     public static ImmutableArray<MetadataRecord> Read(ReadOnlyMemory<byte> payload)
     {
-        if (payload.Length < 2 + ChecksumBytes) throw MetadataFormatException.Corrupt("it is too short");
+        if (payload.Length < 2 + ChecksumBytes)
+            throw MetadataFormatException.Corrupt("it is too short");
         var content = payload[..^ChecksumBytes];
         var stated = BinaryPrimitives.ReadUInt32BigEndian(payload.Span[^ChecksumBytes..]);
-        if (stated != Crc32C.Compute(content.Span)) throw MetadataFormatException.Corrupt("its checksum does not match");
+        if (stated != Crc32C.Compute(content.Span))
+            throw MetadataFormatException.Corrupt("its checksum does not match");
         try
         {
             return ReadContent(content);
@@ -68,7 +71,10 @@ public static class MetadataRecordCodec
         catch (MalformedMessageException malformed)
         {
             throw new MetadataFormatException(
-                MetadataFormatFailure.MalformedRecord, $"A metadata record is malformed: {malformed.Message}", malformed);
+                MetadataFormatFailure.MalformedRecord,
+                $"A metadata record is malformed: {malformed.Message}",
+                malformed
+            );
         }
     }
 
@@ -78,25 +84,29 @@ public static class MetadataRecordCodec
         {
             throw new MetadataFormatException(
                 MetadataFormatFailure.UnsupportedEnvelope,
-                $"Metadata is in envelope version {content.Span[0]}; this release reads {EnvelopeVersion}.");
+                $"Metadata is in envelope version {content.Span[0]}; this release reads {EnvelopeVersion}."
+            );
         }
 
         var reader = new KafkaReader(content[1..]);
         var count = reader.ReadUnsignedVarint();
-        if (count > reader.Remaining / RecordBytesMin) throw MetadataFormatException.Inconsistent("the record count is too large for the payload");
+        if (count > reader.Remaining / RecordBytesMin)
+            throw MetadataFormatException.Inconsistent("the record count is too large for the payload");
         var records = ImmutableArray.CreateBuilder<MetadataRecord>((int)count);
         for (var i = 0; i < count; i++)
         {
             var type = reader.ReadUnsignedVarint();
             var version = reader.ReadUnsignedVarint();
             var length = reader.ReadUnsignedVarint();
-            if (length > reader.Remaining) throw MetadataFormatException.Inconsistent("a record length exceeds the remaining payload");
+            if (length > reader.Remaining)
+                throw MetadataFormatException.Inconsistent("a record length exceeds the remaining payload");
             var start = 1 + reader.Position;
             reader.Skip((int)length);
             records.Add(ReadRecord(type, version, content.Slice(start, (int)length)));
         }
 
-        if (reader.Remaining != 0) throw MetadataFormatException.Inconsistent("trailing bytes after the last record");
+        if (reader.Remaining != 0)
+            throw MetadataFormatException.Inconsistent("trailing bytes after the last record");
         return records.MoveToImmutable();
     }
 
@@ -105,14 +115,17 @@ public static class MetadataRecordCodec
         if (!RecordMapping.IsKnown(type))
         {
             throw new MetadataFormatException(
-                MetadataFormatFailure.UnknownRecordType, $"Metadata record type {type} is not known to this release.");
+                MetadataFormatFailure.UnknownRecordType,
+                $"Metadata record type {type} is not known to this release."
+            );
         }
 
         if (version > RecordMapping.WrittenVersion)
         {
             throw new MetadataFormatException(
                 MetadataFormatFailure.UnsupportedRecordVersion,
-                $"Version {version} of metadata record {(MetadataRecordType)type} is not known to this release.");
+                $"Version {version} of metadata record {(MetadataRecordType)type} is not known to this release."
+            );
         }
 
         // The input is trusted and checksummed. The memory budget only prevents a bug from exhausting memory.

@@ -5,8 +5,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// Applies records to images; the only code that creates images. Every record from a decision can be applied. A record that is inconsistent with the
-/// image means that replicas have diverged, and stops this replica.
+/// Applies records to images; the only code that creates images. Every record from a decision can be applied. A record
+/// that is inconsistent with the image means that replicas have diverged, and stops this replica.
 /// </summary>
 internal static class MetadataReplay
 {
@@ -41,7 +41,8 @@ internal static class MetadataReplay
         };
     }
 
-    public static MetadataImage Apply(MetadataImage image, IEnumerable<MetadataRecord> records) => records.Aggregate(image, Apply);
+    public static MetadataImage Apply(MetadataImage image, IEnumerable<MetadataRecord> records) =>
+        records.Aggregate(image, Apply);
 
     private static MetadataImage SetFormatLevel(MetadataImage image, FormatLevelRecord record)
     {
@@ -54,7 +55,10 @@ internal static class MetadataReplay
         Invariant.Check(record.Epoch >= image.FeaturesEpoch);
         return image with
         {
-            Features = record.Level == 0 ? image.Features.Remove(record.Name) : image.Features.SetItem(record.Name, record.Level),
+            Features =
+                record.Level == 0
+                    ? image.Features.Remove(record.Name)
+                    : image.Features.SetItem(record.Name, record.Level),
             FeaturesEpoch = record.Epoch,
         };
     }
@@ -97,7 +101,9 @@ internal static class MetadataReplay
         Invariant.Check(image.TopicsById.ContainsKey(record.TopicId));
         var topic = image.TopicsById[record.TopicId];
         Invariant.Check(topic.Partitions.Length == record.FirstPartition);
-        var added = record.Partitions.Select((voters, index) => new PartitionImage(record.FirstPartition + index, voters));
+        var added = record.Partitions.Select(
+            (voters, index) => new PartitionImage(record.FirstPartition + index, voters)
+        );
         return Put(image, topic with { Partitions = topic.Partitions.AddRange(added) });
     }
 
@@ -110,19 +116,27 @@ internal static class MetadataReplay
             TopicsById = image.TopicsById.Remove(record.TopicId),
             NamesByNormalizedName = WithoutName(image.NamesByNormalizedName, record.Name),
         };
-        return Retain(without, new DeletedTopicImage
-        {
-            Id = record.TopicId,
-            Name = record.Name,
-            AwaitedBrokers = [.. image.Brokers.Keys],
-        });
+        return Retain(
+            without,
+            new DeletedTopicImage
+            {
+                Id = record.TopicId,
+                Name = record.Name,
+                AwaitedBrokers = [.. image.Brokers.Keys],
+            }
+        );
     }
 
     /// <summary>Tracks a deleted topic, unless no broker has to confirm the deletion.</summary>
     private static MetadataImage Retain(MetadataImage image, DeletedTopicImage topic)
     {
         Invariant.Check(!image.TopicsById.ContainsKey(topic.Id) && !image.DeletedTopics.ContainsKey(topic.Id));
-        return topic.AwaitedBrokers.IsEmpty ? image : image with { DeletedTopics = image.DeletedTopics.Add(topic.Id, topic) };
+        return topic.AwaitedBrokers.IsEmpty
+            ? image
+            : image with
+            {
+                DeletedTopics = image.DeletedTopics.Add(topic.Id, topic),
+            };
     }
 
     private static MetadataImage Confirm(MetadataImage image, NodeId node, IEnumerable<Guid> topicIds)
@@ -130,12 +144,18 @@ internal static class MetadataReplay
         var deleted = image.DeletedTopics;
         foreach (var id in topicIds)
         {
-            if (!deleted.TryGetValue(id, out var topic)) continue;
+            if (!deleted.TryGetValue(id, out var topic))
+                continue;
             var awaited = topic.AwaitedBrokers.Remove(node.Value);
-            deleted = awaited.IsEmpty ? deleted.Remove(id) : deleted.SetItem(id, topic with { AwaitedBrokers = awaited });
+            deleted = awaited.IsEmpty
+                ? deleted.Remove(id)
+                : deleted.SetItem(id, topic with { AwaitedBrokers = awaited });
         }
 
-        return image with { DeletedTopics = deleted };
+        return image with
+        {
+            DeletedTopics = deleted,
+        };
     }
 
     private static MetadataImage SetTopicConfigs(MetadataImage image, SetTopicConfigsRecord record)
@@ -179,7 +199,10 @@ internal static class MetadataReplay
     {
         Invariant.Check(image.Users.TryGetValue(record.User, out var user) && user.Find(record.Mechanism) is not null);
         var left = image.Users[record.User].With(record.Mechanism, null);
-        return image with { Users = left.Credentials.Any() ? image.Users.SetItem(record.User, left) : image.Users.Remove(record.User) };
+        return image with
+        {
+            Users = left.Credentials.Any() ? image.Users.SetItem(record.User, left) : image.Users.Remove(record.User),
+        };
     }
 
     private static MetadataImage Add(MetadataImage image, AddAclRecord record)
@@ -199,51 +222,67 @@ internal static class MetadataReplay
         var quotas = image.Quotas.GetValueOrDefault(record.Entity, MetadataImage.NoQuotas).ToBuilder();
         foreach (var (name, value) in record.Changes)
         {
-            if (value is { } rate) quotas[name] = rate;
-            else Invariant.Check(quotas.Remove(name));
+            if (value is { } rate)
+                quotas[name] = rate;
+            else
+                Invariant.Check(quotas.Remove(name));
         }
 
         return image with
         {
-            Quotas = quotas.Count == 0 ? image.Quotas.Remove(record.Entity) : image.Quotas.SetItem(record.Entity, quotas.ToImmutable()),
+            Quotas =
+                quotas.Count == 0
+                    ? image.Quotas.Remove(record.Entity)
+                    : image.Quotas.SetItem(record.Entity, quotas.ToImmutable()),
         };
     }
 
     /// <summary>Replaces a topic, or adds it.</summary>
-    internal static MetadataImage Put(MetadataImage image, TopicImage topic) => image with
-    {
-        TopicsByName = image.TopicsByName.SetItem(topic.Name, topic),
-        TopicsById = image.TopicsById.SetItem(topic.Id, topic),
-    };
+    internal static MetadataImage Put(MetadataImage image, TopicImage topic) =>
+        image with
+        {
+            TopicsByName = image.TopicsByName.SetItem(topic.Name, topic),
+            TopicsById = image.TopicsById.SetItem(topic.Id, topic),
+        };
 
     private static ImmutableSortedDictionary<string, string> WithChanges(
-        ImmutableSortedDictionary<string, string> configs, ImmutableArray<ConfigChange> changes)
+        ImmutableSortedDictionary<string, string> configs,
+        ImmutableArray<ConfigChange> changes
+    )
     {
         var builder = configs.ToBuilder();
         foreach (var (name, value) in changes)
         {
-            if (value is null) builder.Remove(name);
-            else builder[name] = value;
+            if (value is null)
+                builder.Remove(name);
+            else
+                builder[name] = value;
         }
 
         return builder.ToImmutable();
     }
 
     private static ImmutableDictionary<string, ImmutableSortedSet<string>> WithName(
-        ImmutableDictionary<string, ImmutableSortedSet<string>> names, string name)
+        ImmutableDictionary<string, ImmutableSortedSet<string>> names,
+        string name
+    )
     {
         var normalized = TopicNames.Normalize(name);
         // Only names with a dot or an underscore can collide, so only those are indexed.
-        if (!normalized.Contains('_')) return names;
+        if (!normalized.Contains('_'))
+            return names;
         var others = names.GetValueOrDefault(normalized, ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
         return names.SetItem(normalized, others.Add(name));
     }
 
     private static ImmutableDictionary<string, ImmutableSortedSet<string>> WithoutName(
-        ImmutableDictionary<string, ImmutableSortedSet<string>> names, string name)
+        ImmutableDictionary<string, ImmutableSortedSet<string>> names,
+        string name
+    )
     {
         var normalized = TopicNames.Normalize(name);
-        if (!names.TryGetValue(normalized, out var others)) return names;
+        if (!names.TryGetValue(normalized, out var others))
+            return names;
         var left = others.Remove(name);
         return left.IsEmpty ? names.Remove(normalized) : names.SetItem(normalized, left);
     }

@@ -5,8 +5,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// A snapshot is a minimal list of records that rebuilds the image from scratch. Snapshots and the log thus share one format and reader, and an
-/// unknown record stops an old broker in either.
+/// A snapshot is a minimal list of records that rebuilds the image from scratch. Snapshots and the log thus share one
+/// format and reader, and an unknown record stops an old broker in either.
 /// </summary>
 internal static class MetadataSnapshot
 {
@@ -14,30 +14,41 @@ internal static class MetadataSnapshot
     public static List<MetadataRecord> RecordsOf(MetadataImage image)
     {
         var records = new List<MetadataRecord>();
-        if (image.FormatLevel > 0) records.Add(new FormatLevelRecord(image.FormatLevel));
-        foreach (var (name, level) in image.Features) records.Add(new FeatureLevelRecord(name, level, image.FeaturesEpoch));
+        if (image.FormatLevel > 0)
+            records.Add(new FormatLevelRecord(image.FormatLevel));
+        foreach (var (name, level) in image.Features)
+            records.Add(new FeatureLevelRecord(name, level, image.FeaturesEpoch));
         // Preserve the epoch even if every feature has been disabled.
-        if (image.Features.IsEmpty && image.FeaturesEpoch >= 0) records.Add(new FeatureLevelRecord("", 0, image.FeaturesEpoch));
-        if (!image.MetadataVoters.IsEmpty) records.Add(new MetadataVotersRecord(image.MetadataVoters));
-        foreach (var broker in image.Brokers.Values) records.Add(new RegisterBrokerRecord(broker));
+        if (image.Features.IsEmpty && image.FeaturesEpoch >= 0)
+            records.Add(new FeatureLevelRecord("", 0, image.FeaturesEpoch));
+        if (!image.MetadataVoters.IsEmpty)
+            records.Add(new MetadataVotersRecord(image.MetadataVoters));
+        foreach (var broker in image.Brokers.Values)
+            records.Add(new RegisterBrokerRecord(broker));
         foreach (var user in image.Users.Values)
         {
-            records.AddRange(user.Credentials.Select(row => new SetScramCredentialRecord(user.Name, row.Mechanism, row.Credential)));
+            records.AddRange(
+                user.Credentials.Select(row => new SetScramCredentialRecord(user.Name, row.Mechanism, row.Credential))
+            );
         }
 
         records.AddRange(image.Acls.Select(static rule => new AddAclRecord(rule)));
         foreach (var (entity, quotas) in image.Quotas)
         {
-            records.Add(new SetQuotasRecord(entity, [.. quotas.Select(static quota => new QuotaChange(quota.Key, quota.Value))]));
+            records.Add(
+                new SetQuotasRecord(entity, [.. quotas.Select(static quota => new QuotaChange(quota.Key, quota.Value))])
+            );
         }
 
         AddConfigs(records, NodeId.None, image.DefaultBrokerConfigs);
-        foreach (var (node, configs) in image.BrokerConfigs) AddConfigs(records, new NodeId(node), configs);
+        foreach (var (node, configs) in image.BrokerConfigs)
+            AddConfigs(records, new NodeId(node), configs);
         foreach (var topic in image.TopicsByName.Values)
         {
             var partitions = topic.Partitions.Select(static partition => partition.InitialVoters);
             records.Add(new CreateTopicRecord(topic.Name, topic.Id, topic.IsInternal, [.. partitions]));
-            if (!topic.Configs.IsEmpty) records.Add(new SetTopicConfigsRecord(topic.Id, Changes(topic.Configs)));
+            if (!topic.Configs.IsEmpty)
+                records.Add(new SetTopicConfigsRecord(topic.Id, Changes(topic.Configs)));
             AddPartitions(records, topic);
         }
 
@@ -46,7 +57,8 @@ internal static class MetadataSnapshot
             records.Add(new RetainDeletedTopicRecord(topic));
         }
 
-        if (image.NextProducerId > 0) records.Add(new AllocateProducerIdsRecord(NodeId.None, image.NextProducerId));
+        if (image.NextProducerId > 0)
+            records.Add(new AllocateProducerIdsRecord(NodeId.None, image.NextProducerId));
         return records;
     }
 
@@ -56,32 +68,51 @@ internal static class MetadataSnapshot
         var moved = topic.Partitions.Where(static p => !p.Assignment.SequenceEqual(p.InitialVoters)).ToList();
         if (moved.Count > 0)
         {
-            records.Add(new SetTargetsRecord([.. moved.Select(p => new PartitionTarget(topic.GroupOf(p.Index), p.Assignment))]));
-            records.Add(new ClearTargetsRecord([.. moved.Select(p => new EndedReassignment(topic.GroupOf(p.Index), IsReached: true))]));
+            records.Add(
+                new SetTargetsRecord([.. moved.Select(p => new PartitionTarget(topic.GroupOf(p.Index), p.Assignment))])
+            );
+            records.Add(
+                new ClearTargetsRecord([
+                    .. moved.Select(p => new EndedReassignment(topic.GroupOf(p.Index), IsReached: true)),
+                ])
+            );
         }
 
         var moving = topic.Partitions.Where(static p => p.HasTarget).ToList();
         if (moving.Count > 0)
         {
-            records.Add(new SetTargetsRecord([.. moving.Select(p => new PartitionTarget(topic.GroupOf(p.Index), p.Target))]));
+            records.Add(
+                new SetTargetsRecord([.. moving.Select(p => new PartitionTarget(topic.GroupOf(p.Index), p.Target))])
+            );
         }
 
         var survived = topic.Partitions.Where(static p => p.Survivor is not null).ToList();
         if (survived.Count > 0)
         {
-            records.Add(new SurvivorsRecord([.. survived.Select(p => new SurvivorRow(topic.GroupOf(p.Index), p.Survivor!))]));
+            records.Add(
+                new SurvivorsRecord([.. survived.Select(p => new SurvivorRow(topic.GroupOf(p.Index), p.Survivor!))])
+            );
         }
 
         var reported = topic.Partitions.Where(static p => p.State.IsReported).ToList();
         if (reported.Count > 0)
         {
-            records.Add(new PartitionStatesRecord([.. reported.Select(p => new PartitionStateRow(topic.GroupOf(p.Index), p.State))]));
+            records.Add(
+                new PartitionStatesRecord([
+                    .. reported.Select(p => new PartitionStateRow(topic.GroupOf(p.Index), p.State)),
+                ])
+            );
         }
     }
 
-    private static void AddConfigs(List<MetadataRecord> records, NodeId node, ImmutableSortedDictionary<string, string> configs)
+    private static void AddConfigs(
+        List<MetadataRecord> records,
+        NodeId node,
+        ImmutableSortedDictionary<string, string> configs
+    )
     {
-        if (!configs.IsEmpty) records.Add(new SetBrokerConfigsRecord(node, Changes(configs)));
+        if (!configs.IsEmpty)
+            records.Add(new SetBrokerConfigsRecord(node, Changes(configs)));
     }
 
     private static ImmutableArray<ConfigChange> Changes(ImmutableSortedDictionary<string, string> configs) =>

@@ -4,46 +4,81 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>Applies partition state and reassignment records to an image. Part of <see cref="MetadataReplay"/>.</summary>
+/// <summary>
+/// Applies partition state and reassignment records to an image. Part of <see cref="MetadataReplay"/>.
+/// </summary>
 internal static class PartitionReplay
 {
     public static MetadataImage Apply(MetadataImage image, PartitionStatesRecord record) =>
-        Change(image, record.Rows, static row => row.Group, static (partition, row) =>
-        {
-            var (before, after) = (partition.State, row.State);
-            // Two leaders in one epoch would redirect clients back and forth indefinitely (KP-15).
-            Invariant.Check(after.LeaderEpoch > before.LeaderEpoch || (after.LeaderEpoch == before.LeaderEpoch && after.Leader == before.Leader));
-            return partition with { State = after };
-        });
+        Change(
+            image,
+            record.Rows,
+            static row => row.Group,
+            static (partition, row) =>
+            {
+                var (before, after) = (partition.State, row.State);
+                // Two leaders in one epoch would redirect clients back and forth indefinitely (KP-15).
+                Invariant.Check(
+                    after.LeaderEpoch > before.LeaderEpoch
+                        || (after.LeaderEpoch == before.LeaderEpoch && after.Leader == before.Leader)
+                );
+                return partition with { State = after };
+            }
+        );
 
     public static MetadataImage Apply(MetadataImage image, SetTargetsRecord record) =>
-        Change(image, record.Rows, static row => row.Group, static (partition, row) =>
-        {
-            Invariant.Check(!row.Target.IsEmpty);
-            return partition with { Target = row.Target };
-        });
+        Change(
+            image,
+            record.Rows,
+            static row => row.Group,
+            static (partition, row) =>
+            {
+                Invariant.Check(!row.Target.IsEmpty);
+                return partition with { Target = row.Target };
+            }
+        );
 
     public static MetadataImage Apply(MetadataImage image, ClearTargetsRecord record) =>
-        Change(image, record.Rows, static row => row.Group, static (partition, row) =>
-        {
-            Invariant.Check(partition.HasTarget);
-            return row.IsReached ? partition with { Assignment = partition.Target, Target = [] } : partition with { Target = [] };
-        });
+        Change(
+            image,
+            record.Rows,
+            static row => row.Group,
+            static (partition, row) =>
+            {
+                Invariant.Check(partition.HasTarget);
+                return row.IsReached
+                    ? partition with
+                    {
+                        Assignment = partition.Target,
+                        Target = [],
+                    }
+                    : partition with
+                    {
+                        Target = [],
+                    };
+            }
+        );
 
     public static MetadataImage Apply(MetadataImage image, SurvivorsRecord record) =>
-        Change(image, record.Rows, static row => row.Group, static (partition, row) =>
-        {
-            // Diverged logs with the same epoch would be indistinguishable.
-            Invariant.Check(partition.Survivor is null || row.Survivor.Epoch > partition.Survivor.Epoch);
-            return partition with { Survivor = row.Survivor };
-        });
+        Change(
+            image,
+            record.Rows,
+            static row => row.Group,
+            static (partition, row) =>
+            {
+                // Diverged logs with the same epoch would be indistinguishable.
+                Invariant.Check(partition.Survivor is null || row.Survivor.Epoch > partition.Survivor.Epoch);
+                return partition with { Survivor = row.Survivor };
+            }
+        );
 
     /// <summary>Changes partitions, copying each topic's list once.</summary>
     private static MetadataImage Change<TRow>(
         MetadataImage image,
         ImmutableArray<TRow> rows,
         Func<TRow, RaftGroupId> groupOf,
-        Func<PartitionImage, TRow, PartitionImage> change)
+        Func<PartitionImage, TRow, PartitionImage> change
+    )
     {
         foreach (var ofTopic in rows.GroupBy(row => groupOf(row).TopicId))
         {

@@ -8,7 +8,9 @@ namespace RaftLog.Coordination.Metadata;
 /// <param name="Group">The partition.</param>
 /// <param name="LeaderEpoch">The leader's term.</param>
 /// <param name="InSync">The ISR, including the leader.</param>
-/// <param name="Voters">The voters in the latest committed configuration, including the incoming voters of a joint configuration.</param>
+/// <param name="Voters">
+/// The voters in the latest committed configuration, including the incoming voters of a joint configuration.
+/// </param>
 /// <param name="Learners">The non-voting replicas.</param>
 /// <param name="ConfigurationIndex">The log index of that configuration.</param>
 /// <param name="Number">The report's sequence number within the term; at least 1.</param>
@@ -19,12 +21,15 @@ public sealed record PartitionReportRow(
     ImmutableArray<ReplicaIdentity> Voters,
     ImmutableArray<ReplicaIdentity> Learners,
     LogIndex ConfigurationIndex,
-    long Number);
+    long Number
+);
 
 /// <summary>One partition of an AlterPartitionReassignments request.</summary>
 /// <param name="Topic">The topic's name.</param>
 /// <param name="Partition">The partition index.</param>
-/// <param name="Replicas">The target brokers, preferred leader first; null to cancel the reassignment in progress.</param>
+/// <param name="Replicas">
+/// The target brokers, preferred leader first; null to cancel the reassignment in progress.
+/// </param>
 public readonly record struct PartitionReassignment(string Topic, int Partition, ImmutableArray<int>? Replicas);
 
 /// <summary>The result for one partition of an AlterPartitionReassignments request.</summary>
@@ -32,7 +37,12 @@ public readonly record struct PartitionReassignment(string Topic, int Partition,
 /// <param name="Partition">The partition index.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why nothing changed.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
-public sealed record ReassignmentResult(string Topic, int Partition, ErrorCode Error = ErrorCode.None, string? Message = null);
+public sealed record ReassignmentResult(
+    string Topic,
+    int Partition,
+    ErrorCode Error = ErrorCode.None,
+    string? Message = null
+);
 
 /// <summary>The ElectLeaders election type, numbered as on the wire.</summary>
 public enum ElectionType : sbyte
@@ -40,7 +50,9 @@ public enum ElectionType : sbyte
     /// <summary>Elects the preferred leader, if it is in the ISR.</summary>
     Preferred = 0,
 
-    /// <summary>Elects the replica with the best surviving log after the majority is permanently lost (ADR 0013).</summary>
+    /// <summary>
+    /// Elects the replica with the best surviving log after the majority is permanently lost (ADR 0013).
+    /// </summary>
     Unclean = 1,
 }
 
@@ -57,10 +69,12 @@ public sealed record ElectionResult(
     ErrorCode Error = ErrorCode.None,
     string? Message = null,
     LeadershipTransfer? Transfer = null,
-    PartitionSurvivor? Survivor = null);
+    PartitionSurvivor? Survivor = null
+);
 
 /// <summary>
-/// A request for a partition leader to transfer leadership. Not persisted: only the leader can start the transfer, and Raft determines the outcome.
+/// A request for a partition leader to transfer leadership. Not persisted: only the leader can start the transfer, and
+/// Raft determines the outcome.
 /// </summary>
 /// <param name="Group">The partition.</param>
 /// <param name="From">The current leader, which receives the request.</param>

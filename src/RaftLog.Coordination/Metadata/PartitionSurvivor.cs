@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// The replica that a partition recovered from after permanently losing its majority (ADR 0013). Other replicas' logs from before
-/// <paramref name="Epoch"/> no longer belong to the partition.
+/// The replica that a partition recovered from after permanently losing its majority (ADR 0013). Other replicas' logs
+/// from before <paramref name="Epoch"/> no longer belong to the partition.
 /// </summary>
 /// <param name="Replica">The replica whose log was kept.</param>
 /// <param name="Epoch">The term in which it becomes the sole voter; higher than every known term.</param>

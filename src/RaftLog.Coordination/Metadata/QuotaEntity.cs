@@ -11,7 +11,9 @@ public readonly record struct QuotaName(string? Value)
 /// <summary>A client quota entity: a user, a client id, both, or an IP address.</summary>
 /// <param name="User">The user name, without the principal type; null if not part of the entity.</param>
 /// <param name="ClientId">The client id; null if not part of the entity.</param>
-/// <param name="Address">The client IP address; null if not part of the entity. Cannot be combined with a user or client id.</param>
+/// <param name="Address">
+/// The client IP address; null if not part of the entity. Cannot be combined with a user or client id.
+/// </param>
 public sealed record QuotaEntity(QuotaName? User, QuotaName? ClientId, QuotaName? Address)
 {
     /// <summary>A deterministic ordering of entities.</summary>
@@ -23,12 +25,14 @@ public sealed record QuotaEntity(QuotaName? User, QuotaName? ClientId, QuotaName
     private static int Compare(QuotaEntity one, QuotaEntity other)
     {
         var order = Compare(one.User, other.User);
-        if (order == 0) order = Compare(one.ClientId, other.ClientId);
+        if (order == 0)
+            order = Compare(one.ClientId, other.ClientId);
         return order != 0 ? order : Compare(one.Address, other.Address);
     }
 
     /// <summary>An absent component sorts first, then the default, then names.</summary>
-    private static int Compare(QuotaName? one, QuotaName? other) => one is null || other is null
-        ? (one is null ? 0 : 1) - (other is null ? 0 : 1)
-        : string.CompareOrdinal(one.Value.Value, other.Value.Value);
+    private static int Compare(QuotaName? one, QuotaName? other) =>
+        one is null || other is null
+            ? (one is null ? 0 : 1) - (other is null ? 0 : 1)
+            : string.CompareOrdinal(one.Value.Value, other.Value.Value);
 }

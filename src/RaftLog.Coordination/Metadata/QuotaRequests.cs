@@ -12,4 +12,8 @@ public sealed record QuotaAlteration(QuotaEntity Entity, IReadOnlyList<QuotaChan
 /// <param name="Entity">The entity.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why none of its quotas was changed.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
-public sealed record QuotaAlterationResult(QuotaEntity Entity, ErrorCode Error = ErrorCode.None, string? Message = null);
+public sealed record QuotaAlterationResult(
+    QuotaEntity Entity,
+    ErrorCode Error = ErrorCode.None,
+    string? Message = null
+);

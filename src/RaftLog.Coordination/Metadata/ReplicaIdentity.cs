@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// A broker's identity as a Raft member: its broker id and data directory uuid. A wiped directory gets a new uuid, so the broker is never mistaken
-/// for the voter it used to be (ADR 0008).
+/// A broker's identity as a Raft member: its broker id and data directory uuid. A wiped directory gets a new uuid, so
+/// the broker is never mistaken for the voter it used to be (ADR 0008).
 /// </summary>
 /// <param name="Node">The broker id.</param>
 /// <param name="NodeUuid">The uuid its data directory was created with; never zero.</param>

@@ -15,7 +15,8 @@ public static class ReplicaLists
         var count = 0;
         foreach (var replica in replicas)
         {
-            if (!replica.IsWitness) count++;
+            if (!replica.IsWitness)
+                count++;
         }
 
         return count;
@@ -26,7 +27,8 @@ public static class ReplicaLists
     {
         foreach (var replica in replicas)
         {
-            if (replica.IsWitness) return replica;
+            if (replica.IsWitness)
+                return replica;
         }
 
         return null;

@@ -11,21 +11,28 @@ public sealed record ReplicaLog(RaftGroupId Group, ReplicaIdentity Replica)
     /// <summary>True if the replica is the leader, so the partition needs no election.</summary>
     public bool IsLeader { get; init; }
 
-    /// <summary>True if the replica's files cannot be read or written. Its log positions are then meaningless.</summary>
+    /// <summary>
+    /// True if the replica's files cannot be read or written. Its log positions are then meaningless.
+    /// </summary>
     public bool IsCorrupt { get; init; }
 
     /// <summary>
-    /// True if the replica is closed until the survivor of an earlier unclean election becomes leader. A closed replica does not vote.
+    /// True if the replica is closed until the survivor of an earlier unclean election becomes leader. A closed replica
+    /// does not vote.
     /// </summary>
     public bool IsClosed { get; init; }
 
-    /// <summary>True if the replica may have lost entries it acknowledged (ADR 0006). Its remaining entries are valid.</summary>
+    /// <summary>
+    /// True if the replica may have lost entries it acknowledged (ADR 0006). Its remaining entries are valid.
+    /// </summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>True while the replica is refilling a lost log. It holds a prefix of its leader's log.</summary>
     public bool IsRefilling { get; init; }
 
-    /// <summary>True if the log lacks a membership change that the metadata has, so the replica does not campaign.</summary>
+    /// <summary>
+    /// True if the log lacks a membership change that the metadata has, so the replica does not campaign.
+    /// </summary>
     public bool HasMissedConfiguration { get; init; }
 
     /// <summary>The highest term the replica has seen.</summary>

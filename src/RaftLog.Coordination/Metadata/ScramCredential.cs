@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>The SCRAM mechanisms, numbered as in Kafka's protocol. Other numbers are rejected with UNSUPPORTED_SASL_MECHANISM.</summary>
+/// <summary>
+/// The SCRAM mechanisms, numbered as in Kafka's protocol. Other numbers are rejected with UNSUPPORTED_SASL_MECHANISM.
+/// </summary>
 public enum ScramMechanism : sbyte
 {
     /// <summary>SCRAM-SHA-256</summary>
@@ -13,14 +15,19 @@ public enum ScramMechanism : sbyte
 }
 
 /// <summary>
-/// A stored SCRAM credential (RFC 5802 §3). It does not reveal the password, but allows offline dictionary attacks and impersonating the broker, so
-/// <c>ToString</c> omits the salt and keys.
+/// A stored SCRAM credential (RFC 5802 §3). It does not reveal the password, but allows offline dictionary attacks and
+/// impersonating the broker, so <c>ToString</c> omits the salt and keys.
 /// </summary>
 /// <param name="Iterations">The hash iteration count.</param>
 /// <param name="Salt">The salt.</param>
 /// <param name="StoredKey">The hash of the client's key.</param>
 /// <param name="ServerKey">The key with which the broker authenticates to the client.</param>
-public sealed record ScramCredential(int Iterations, ImmutableArray<byte> Salt, ImmutableArray<byte> StoredKey, ImmutableArray<byte> ServerKey)
+public sealed record ScramCredential(
+    int Iterations,
+    ImmutableArray<byte> Salt,
+    ImmutableArray<byte> StoredKey,
+    ImmutableArray<byte> ServerKey
+)
 {
     /// <summary>The fewest iterations that a credential may have; the same for both mechanisms.</summary>
     public const int IterationsMin = 4096;

@@ -28,7 +28,9 @@ public sealed record TopicImage
     public RaftGroupId GroupOf(int partition) => new(Id, partition);
 }
 
-/// <summary>A deleted topic that stays in the image until every broker has learned that it may delete its replicas.</summary>
+/// <summary>
+/// A deleted topic that stays in the image until every broker has learned that it may delete its replicas.
+/// </summary>
 public sealed record DeletedTopicImage
 {
     /// <summary>The topic id, which is never reused.</summary>

@@ -32,20 +32,23 @@ public static class TopicNames
             "." => "'.' is not allowed",
             ".." => "'..' is not allowed",
             { Length: > LengthMax } => $"the length of '{name}' is longer than the max allowed length {LengthMax}",
-            _ when !name.All(IsLegal) => $"'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'",
+            _ when !name.All(IsLegal) =>
+                $"'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'",
             _ => null,
         };
         return wrong is null ? null : $"Topic name is invalid: {wrong}";
     }
 
     /// <summary>
-    /// True if the id is valid for a new topic: it is not zero or the metadata group's id, and its text does not start with a dash, which
-    /// command-line tools would parse as an option.
+    /// True if the id is valid for a new topic: it is not zero or the metadata group's id, and its text does not start
+    /// with a dash, which command-line tools would parse as an option.
     /// </summary>
     public static bool IsUsableId(Guid id) =>
         id != Guid.Empty && id != RaftGroupId.ClusterMetadata.TopicId && id.ToKafkaString()[0] != '-';
 
-    /// <summary>Normalizes a name for collision checks. Names that differ only by <c>.</c> and <c>_</c> collide in metric names.</summary>
+    /// <summary>
+    /// Normalizes a name for collision checks. Names that differ only by <c>.</c> and <c>_</c> collide in metric names.
+    /// </summary>
     internal static string Normalize(string name) => name.Replace('.', '_');
 
     private static bool IsLegal(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-';

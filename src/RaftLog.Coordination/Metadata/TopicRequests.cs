@@ -15,15 +15,17 @@ public sealed record NewTopic
     public required string Name { get; init; }
 
     /// <summary>
-    /// The new topic's random id, which must satisfy <see cref="TopicNames.IsUsableId"/>. The caller generates it, because this project is
-    /// deterministic.
+    /// The new topic's random id, which must satisfy <see cref="TopicNames.IsUsableId"/>. The caller generates it,
+    /// because this project is deterministic.
     /// </summary>
     public required Guid Id { get; init; }
 
     /// <summary>The partition count; -1 for the broker default, or when <see cref="Assignments"/> are given.</summary>
     public int Partitions { get; init; } = -1;
 
-    /// <summary>The replication factor; -1 for the broker default, or when <see cref="Assignments"/> are given.</summary>
+    /// <summary>
+    /// The replication factor; -1 for the broker default, or when <see cref="Assignments"/> are given.
+    /// </summary>
     public short ReplicationFactor { get; init; } = -1;
 
     /// <summary>The replicas of each partition; empty for automatic placement.</summary>
@@ -63,7 +65,10 @@ public sealed record CreateTopicResult
 /// <param name="Id">The id, or zero.</param>
 public readonly record struct TopicToDelete(string? Name, Guid Id)
 {
-    /// <summary>Hashes every byte of the id with a random seed. A client can choose ids for which <see cref="Guid.GetHashCode"/> collides.</summary>
+    /// <summary>
+    /// Hashes every byte of the id with a random seed. A client can choose ids for which <see cref="Guid.GetHashCode"/>
+    /// collides.
+    /// </summary>
     public override int GetHashCode()
     {
         Span<char> text = stackalloc char[32];

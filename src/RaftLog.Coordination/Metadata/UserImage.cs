@@ -15,8 +15,10 @@ public sealed record UserImage(string Name)
     {
         get
         {
-            if (Sha256 is not null) yield return (ScramMechanism.Sha256, Sha256);
-            if (Sha512 is not null) yield return (ScramMechanism.Sha512, Sha512);
+            if (Sha256 is not null)
+                yield return (ScramMechanism.Sha256, Sha256);
+            if (Sha512 is not null)
+                yield return (ScramMechanism.Sha512, Sha512);
         }
     }
 

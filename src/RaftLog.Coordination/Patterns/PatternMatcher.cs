@@ -1,7 +1,12 @@
 namespace RaftLog.Coordination.Patterns;
 
-/// <summary>Matches whole names by simulating a Thompson NFA, within a budget of steps for all names together. Not thread-safe.</summary>
-/// <remarks>.NET's non-backtracking engine caches DFA states, which takes hundreds of megabytes for some short patterns. This matcher allocates nothing per name.</remarks>
+/// <summary>
+/// Matches whole names by simulating a Thompson NFA, within a budget of steps for all names together. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// .NET's non-backtracking engine caches DFA states, which takes hundreds of megabytes for some short patterns. This
+/// matcher allocates nothing per name.
+/// </remarks>
 internal sealed class PatternMatcher(PatternState[] states, long stepsMax)
 {
     private readonly long[] _reachedInRound = new long[states.Length];
@@ -16,10 +21,12 @@ internal sealed class PatternMatcher(PatternState[] states, long stepsMax)
         _next.Push(0);
         for (var position = 0; _next.Count > 0; position++)
         {
-            if (_steps > stepsMax) return null;
+            if (_steps > stepsMax)
+                return null;
             (_current, _next) = (_next, _current);
             Advance(name, position);
-            if (position == name.Length) return _reachedInRound[^1] == _round;
+            if (position == name.Length)
+                return _reachedInRound[^1] == _round;
         }
 
         return false;
@@ -28,36 +35,43 @@ internal sealed class PatternMatcher(PatternState[] states, long stepsMax)
     private static bool IsWord(string name, int position) =>
         (uint)position < (uint)name.Length && (char.IsAsciiLetterOrDigit(name[position]) || name[position] == '_');
 
-    private static bool Holds(PatternStateKind assertion, string name, int position) => assertion switch
-    {
-        PatternStateKind.TextStart => position == 0,
-        PatternStateKind.TextEnd => position == name.Length,
-        PatternStateKind.LineStart => position == 0 || name[position - 1] == '\n',
-        PatternStateKind.LineEnd => position == name.Length || name[position] == '\n',
-        PatternStateKind.WordBoundary => IsWord(name, position - 1) != IsWord(name, position),
-        PatternStateKind.NoWordBoundary => IsWord(name, position - 1) == IsWord(name, position),
-        _ => false,
-    };
+    private static bool Holds(PatternStateKind assertion, string name, int position) =>
+        assertion switch
+        {
+            PatternStateKind.TextStart => position == 0,
+            PatternStateKind.TextEnd => position == name.Length,
+            PatternStateKind.LineStart => position == 0 || name[position - 1] == '\n',
+            PatternStateKind.LineEnd => position == name.Length || name[position] == '\n',
+            PatternStateKind.WordBoundary => IsWord(name, position - 1) != IsWord(name, position),
+            PatternStateKind.NoWordBoundary => IsWord(name, position - 1) == IsWord(name, position),
+            _ => false,
+        };
 
-    /// <summary>Visits each state that is reachable at a position once, and collects the states of the next position.</summary>
+    /// <summary>
+    /// Visits each state that is reachable at a position once, and collects the states of the next position.
+    /// </summary>
     private void Advance(string name, int position)
     {
         _round++;
         while (_current.TryPop(out var index))
         {
-            if (_reachedInRound[index] == _round) continue;
+            if (_reachedInRound[index] == _round)
+                continue;
             _reachedInRound[index] = _round;
             _steps++;
             var (kind, distance, characters) = states[index];
             if (characters is not null)
             {
                 _steps += characters.Cost;
-                if (position < name.Length && characters.Contains(name[position])) _next.Push(index + 1);
+                if (position < name.Length && characters.Contains(name[position]))
+                    _next.Push(index + 1);
                 continue;
             }
 
-            if (kind is PatternStateKind.Jump or PatternStateKind.Fork) _current.Push(index + distance);
-            if (kind == PatternStateKind.Fork || Holds(kind, name, position)) _current.Push(index + 1);
+            if (kind is PatternStateKind.Jump or PatternStateKind.Fork)
+                _current.Push(index + distance);
+            if (kind == PatternStateKind.Fork || Holds(kind, name, position))
+                _current.Push(index + 1);
         }
     }
 }

@@ -8,18 +8,28 @@ namespace RaftLog.Coordination.Patterns;
 /// <param name="IsOverBudget">True when the problem is the number of steps.</param>
 public sealed record PatternResult(ImmutableArray<string> Names, string? Problem = null, bool IsOverBudget = false)
 {
-    /// <summary>Compiles an expression in RE2's syntax and matches it. A step is one visit of an NFA state, or one comparison with a range of characters.</summary>
+    /// <summary>
+    /// Compiles an expression in RE2's syntax and matches it. A step is one visit of an NFA state, or one comparison
+    /// with a range of characters.
+    /// </summary>
     public static PatternResult Of(string pattern, IEnumerable<string> names, long stepsMax)
     {
         ArgumentNullException.ThrowIfNull(pattern);
         ArgumentNullException.ThrowIfNull(names);
-        if (!PatternCompiler.TryCompile(pattern, out var states, out var problem)) return new([], problem);
+        if (!PatternCompiler.TryCompile(pattern, out var states, out var problem))
+            return new([], problem);
         var matcher = new PatternMatcher(states, stepsMax);
         var found = ImmutableArray.CreateBuilder<string>();
         foreach (var name in names)
         {
-            if (matcher.Matches(name) is not { } isMatch) return new([], $"matching takes more than {stepsMax} steps; use a simpler expression", IsOverBudget: true);
-            if (isMatch) found.Add(name);
+            if (matcher.Matches(name) is not { } isMatch)
+                return new(
+                    [],
+                    $"matching takes more than {stepsMax} steps; use a simpler expression",
+                    IsOverBudget: true
+                );
+            if (isMatch)
+                found.Add(name);
         }
 
         return new(found.ToImmutable());

@@ -1,6 +1,8 @@
 namespace RaftLog.Coordination.Patterns;
 
-/// <summary>The action of a <see cref="PatternState"/>. The kinds starting at <see cref="TextStart"/> are zero-width assertions.</summary>
+/// <summary>
+/// The action of a <see cref="PatternState"/>. The kinds starting at <see cref="TextStart"/> are zero-width assertions.
+/// </summary>
 internal enum PatternStateKind
 {
     Character,

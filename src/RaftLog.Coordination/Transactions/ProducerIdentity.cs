@@ -6,7 +6,9 @@ public readonly record struct ProducerIdentity(long Id, short Epoch)
     /// <summary>The sentinel for no producer id.</summary>
     public const long NoId = -1;
 
-    /// <summary>The highest epoch given to a producer. The next epoch is reserved for the marker that fences it (KP-46).</summary>
+    /// <summary>
+    /// The highest epoch given to a producer. The next epoch is reserved for the marker that fences it (KP-46).
+    /// </summary>
     public const short EpochMax = short.MaxValue - 1;
 
     /// <summary>The identity of a producer that has no id yet.</summary>

@@ -7,19 +7,31 @@ namespace RaftLog.Coordination.Transactions;
 public sealed record StoredTransaction
 {
     /// <summary>Sorted by topic and partition, so that equal states serialize identically.</summary>
-    internal static ImmutableSortedSet<TopicPartition> NoPartitions { get; } = ImmutableSortedSet.Create<TopicPartition>(Comparer<TopicPartition>.Create(
-        static (a, b) => string.CompareOrdinal(a.Topic, b.Topic) is var order and not 0 ? order : a.Partition.CompareTo(b.Partition)));
+    internal static ImmutableSortedSet<TopicPartition> NoPartitions { get; } =
+        ImmutableSortedSet.Create<TopicPartition>(
+            Comparer<TopicPartition>.Create(
+                static (a, b) =>
+                    string.CompareOrdinal(a.Topic, b.Topic) is var order and not 0
+                        ? order
+                        : a.Partition.CompareTo(b.Partition)
+            )
+        );
 
-    /// <summary>The current producer id and epoch. While the transaction is completing, these are the id and epoch of its markers.</summary>
+    /// <summary>
+    /// The current producer id and epoch. While the transaction is completing, these are the id and epoch of its
+    /// markers.
+    /// </summary>
     public required ProducerIdentity Producer { get; init; }
 
     /// <summary>
-    /// The producer id before the last change of <see cref="Producer"/>, kept while the producer may be unaware of the change. Unset once the
-    /// producer uses its new identity, or when a new producer instance has fenced the old one.
+    /// The producer id before the last change of <see cref="Producer"/>, kept while the producer may be unaware of the
+    /// change. Unset once the producer uses its new identity, or when a new producer instance has fenced the old one.
     /// </summary>
     public long PreviousProducerId { get; init; } = ProducerIdentity.NoId;
 
-    /// <summary>The new producer id after epoch exhaustion. Set while the final markers of the old id are being written.</summary>
+    /// <summary>
+    /// The new producer id after epoch exhaustion. Set while the final markers of the old id are being written.
+    /// </summary>
     public long NextProducerId { get; init; } = ProducerIdentity.NoId;
 
     /// <summary>The transaction timeout.</summary>
@@ -38,7 +50,8 @@ public sealed record StoredTransaction
     public long UpdatedMs { get; init; }
 
     /// <summary>
-    /// True if ending the last transaction bumped the epoch above that of its batches, either under protocol v2 (KIP-890) or to fence the producer.
+    /// True if ending the last transaction bumped the epoch above that of its batches, either under protocol v2
+    /// (KIP-890) or to fence the producer.
     /// </summary>
     public bool BumpedEpoch { get; init; }
 
@@ -55,10 +68,12 @@ public sealed record StoredTransaction
     /// <summary>The producer id and epoch for the next transaction.</summary>
     internal ProducerIdentity Owner => NextProducerId == ProducerIdentity.NoId ? Producer : new(NextProducerId, 0);
 
-    internal bool IsOwnedBy(ProducerIdentity producer) => producer == Owner && producer.Epoch <= ProducerIdentity.EpochMax;
+    internal bool IsOwnedBy(ProducerIdentity producer) =>
+        producer == Owner && producer.Epoch <= ProducerIdentity.EpochMax;
 
     /// <summary>
-    /// True if the current producer is using its previous id and epoch, because a response was lost or its transaction timed out (KIP-360).
+    /// True if the current producer is using its previous id and epoch, because a response was lost or its transaction
+    /// timed out (KIP-360).
     /// </summary>
     internal bool WasOwnedBy(ProducerIdentity producer) =>
         producer.Id != ProducerIdentity.NoId

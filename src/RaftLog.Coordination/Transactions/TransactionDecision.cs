@@ -1,6 +1,9 @@
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>The result of a request or timer. Responses and markers are sent once these records and all earlier records are committed.</summary>
+/// <summary>
+/// The result of a request or timer. Responses and markers are sent once these records and all earlier records are
+/// committed.
+/// </summary>
 /// <remarks>The state machine reuses one instance, which is valid only until the next decision.</remarks>
 public sealed class TransactionDecision
 {
@@ -9,16 +12,20 @@ public sealed class TransactionDecision
     private readonly List<MarkerWriteRequest> _markers = [];
 
     /// <summary>
-    /// The records to append, in order. The state machine has already replayed them, because each step of a decision builds on the previous one.
+    /// The records to append, in order. The state machine has already replayed them, because each step of a decision
+    /// builds on the previous one.
     /// </summary>
     public IReadOnlyList<TransactionRecord> Records => _records;
 
     /// <summary>
-    /// A <see cref="TransactionResponse"/> for the current request, unless it must wait, and for each waiting request that has now completed.
+    /// A <see cref="TransactionResponse"/> for the current request, unless it must wait, and for each waiting request
+    /// that has now completed.
     /// </summary>
     public IReadOnlyList<CoordinatorResponse> Responses => _responses;
 
-    /// <summary>The markers to write. Report each with <see cref="TransactionMachine.DecideMarkersWritten"/> when it is done.</summary>
+    /// <summary>
+    /// The markers to write. Report each with <see cref="TransactionMachine.DecideMarkersWritten"/> when it is done.
+    /// </summary>
     public IReadOnlyList<MarkerWriteRequest> Markers => _markers;
 
     internal void Begin()
@@ -30,7 +37,8 @@ public sealed class TransactionDecision
 
     internal void Append(in TransactionRecord record) => _records.Add(record);
 
-    internal void Respond(IRequestHandle handle, TransactionResponse response) => _responses.Add(new CoordinatorResponse(handle, response));
+    internal void Respond(IRequestHandle handle, TransactionResponse response) =>
+        _responses.Add(new CoordinatorResponse(handle, response));
 
     internal void RequestMarkers(MarkerWriteRequest request) => _markers.Add(request);
 }

@@ -2,10 +2,14 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>The filters of a ListTransactions request (KIP-664, 994). The handler applies the pattern filter of KIP-1152.</summary>
+/// <summary>
+/// The filters of a ListTransactions request (KIP-664, 994). The handler applies the pattern filter of KIP-1152.
+/// </summary>
 public sealed class TransactionFilter(ListTransactionsRequest request)
 {
-    /// <summary>Kafka has two states that <see cref="TransactionStatus"/> lacks, and tools may filter on them.</summary>
+    /// <summary>
+    /// Kafka has two states that <see cref="TransactionStatus"/> lacks, and tools may filter on them.
+    /// </summary>
     private static readonly string[] KnownStates = [.. Enum.GetNames<TransactionStatus>(), "Dead", "PrepareEpochFence"];
 
     private readonly HashSet<string> _states = [.. request.StateFilters];
@@ -18,7 +22,8 @@ public sealed class TransactionFilter(ListTransactionsRequest request)
     public IEnumerable<string> UnknownStates => _states.Except(KnownStates);
 
     /// <summary>
-    /// True if the transaction passes the filters. As in Kafka, the duration is measured from the latest start, even if that transaction has ended.
+    /// True if the transaction passes the filters. As in Kafka, the duration is measured from the latest start, even if
+    /// that transaction has ended.
     /// </summary>
     public bool Matches(StoredTransaction stored, long nowMs)
     {

@@ -6,20 +6,24 @@ using RaftLog.Records;
 namespace RaftLog.Coordination.Transactions;
 
 /// <summary>
-/// The transaction coordinator state machine for one <c>__transaction_state</c> partition and one leader term (ADR 0009, ADR 0021).
-/// <see cref="TransactionRules"/> defines the transitions. This class adds the in-memory state that a failover loses: timers, and requests waiting
-/// for markers.
+/// The transaction coordinator state machine for one <c>__transaction_state</c> partition and one leader term (ADR
+/// 0009, ADR 0021). <see cref="TransactionRules"/> defines the transitions. This class adds the in-memory state that a
+/// failover loses: timers, and requests waiting for markers.
 /// </summary>
-/// <remarks>Not thread-safe. Replay the partition and call <see cref="BeginLeading"/> before making decisions.</remarks>
+/// <remarks>
+/// Not thread-safe. Replay the partition and call <see cref="BeginLeading"/> before making decisions.
+/// </remarks>
 public sealed class TransactionMachine
 {
     /// <summary>
-    /// The maximum time a request waits for the previous transaction's markers. It then fails with CONCURRENT_TRANSACTIONS, and the client retries.
+    /// The maximum time a request waits for the previous transaction's markers. It then fails with
+    /// CONCURRENT_TRANSACTIONS, and the client retries.
     /// </summary>
     public const int WaitMsMax = 2000;
 
     /// <summary>
-    /// The maximum number of ids expired per decision. Expiry resumes after <see cref="ExpiryDelayMs"/>, so that it does not starve producers.
+    /// The maximum number of ids expired per decision. Expiry resumes after <see cref="ExpiryDelayMs"/>, so that it
+    /// does not starve producers.
     /// </summary>
     private const int ExpiriesMax = 1000;
 
@@ -31,7 +35,8 @@ public sealed class TransactionMachine
     private readonly Dictionary<string, StoredTransaction> _open = new(StringComparer.Ordinal);
     private readonly TransactionDecision _decision = new();
 
-    // Timers are rescheduled, never cancelled, so the heap holds one element per producer instead of one per transaction.
+    // Timers are rescheduled, never cancelled, so the heap holds one element per producer instead of one per
+    // transaction.
     private readonly Timers<TransactionTimer> _timers = new();
     private Term _coordinatorEpoch;
 
@@ -49,7 +54,8 @@ public sealed class TransactionMachine
     public int Count => _entries.Count;
 
     /// <summary>The ids and their states, in no particular order.</summary>
-    public IEnumerable<(string TransactionalId, StoredTransaction Stored)> All => _entries.Select(static pair => (pair.Key, pair.Value.Stored));
+    public IEnumerable<(string TransactionalId, StoredTransaction Stored)> All =>
+        _entries.Select(static pair => (pair.Key, pair.Value.Stored));
 
     /// <summary>The transactions that are ongoing or lack markers.</summary>
     public IReadOnlyCollection<StoredTransaction> Open => _open.Values;
@@ -64,12 +70,17 @@ public sealed class TransactionMachine
     public void Replay(in TransactionRecord record)
     {
         var (id, stored) = record;
-        if (stored is null) _entries.Remove(id);
-        else if (_entries.TryGetValue(id, out var entry)) entry.Stored = stored;
-        else _entries.Add(id, new Entry(stored));
+        if (stored is null)
+            _entries.Remove(id);
+        else if (_entries.TryGetValue(id, out var entry))
+            entry.Stored = stored;
+        else
+            _entries.Add(id, new Entry(stored));
 
-        if (stored is { IsOpen: true }) _open[id] = stored;
-        else _open.Remove(id);
+        if (stored is { IsOpen: true })
+            _open[id] = stored;
+        else
+            _open.Remove(id);
     }
 
     /// <summary>Resumes the transactions that previous coordinators left open.</summary>
@@ -82,14 +93,18 @@ public sealed class TransactionMachine
         _timers.Set(ExpiryTimer, now.UptimeMs + Settings.ExpiryCheckMs);
         foreach (var (id, stored) in _open)
         {
-            if (stored.IsCompleting) RequestMarkerWrites(id, TransactionEndCause.Inherited);
-            else SetTimeout(id, stored, now);
+            if (stored.IsCompleting)
+                RequestMarkerWrites(id, TransactionEndCause.Inherited);
+            else
+                SetTimeout(id, stored, now);
         }
 
         return _decision;
     }
 
-    /// <summary>Handles a request. If the previous transaction must complete first, the response comes in a later decision.</summary>
+    /// <summary>
+    /// Handles a request. If the previous transaction must complete first, the response comes in a later decision.
+    /// </summary>
     public TransactionDecision Decide(IRequestHandle handle, TransactionRequest request, in DecisionTime now)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -98,7 +113,10 @@ public sealed class TransactionMachine
         return _decision;
     }
 
-    /// <summary>Completes a transaction whose partitions all have committed their marker, and serves the requests that waited for it.</summary>
+    /// <summary>
+    /// Completes a transaction whose partitions all have committed their marker, and serves the requests that waited
+    /// for it.
+    /// </summary>
     public TransactionDecision DecideMarkersWritten(MarkerWriteRequest order, in DecisionTime now)
     {
         ArgumentNullException.ThrowIfNull(order);
@@ -106,7 +124,8 @@ public sealed class TransactionMachine
         var entry = _entries[order.TransactionalId];
         Invariant.Check(entry.Stored == order.Transaction);
         Write(order.TransactionalId, TransactionRules.Complete(entry.Stored), now);
-        foreach (var (handle, request) in entry.DrainPendingRequests()) Process(handle, request, now);
+        foreach (var (handle, request) in entry.DrainPendingRequests())
+            Process(handle, request, now);
         return _decision;
     }
 
@@ -114,7 +133,8 @@ public sealed class TransactionMachine
     public TransactionDecision DecideNextTimer(in DecisionTime now)
     {
         _decision.Begin();
-        if (!_timers.TryTakeDue(now.UptimeMs, out var due)) return _decision;
+        if (!_timers.TryTakeDue(now.UptimeMs, out var due))
+            return _decision;
         var (kind, id) = due;
         switch (kind)
         {
@@ -123,7 +143,8 @@ public sealed class TransactionMachine
                 RequestMarkerWrites(id, TransactionEndCause.TimedOut);
                 break;
             case TransactionTimerKind.Wait when _entries.TryGetValue(id, out var entry):
-                foreach (var (handle, _) in entry.DrainPendingRequests()) _decision.Respond(handle, TransactionResponse.Rejected(ErrorCode.ConcurrentTransactions));
+                foreach (var (handle, _) in entry.DrainPendingRequests())
+                    _decision.Respond(handle, TransactionResponse.Rejected(ErrorCode.ConcurrentTransactions));
                 break;
             case TransactionTimerKind.Expiry:
                 ExpireUnusedIds(now);
@@ -134,7 +155,13 @@ public sealed class TransactionMachine
     }
 
     /// <summary>Removes and returns all waiting requests when leadership ends.</summary>
-    public IReadOnlyList<IRequestHandle> DrainPendingRequests() => [.. _entries.Values.SelectMany(static entry => entry.DrainPendingRequests(), static (_, waiting) => waiting.Ticket)];
+    public IReadOnlyList<IRequestHandle> DrainPendingRequests() =>
+        [
+            .. _entries.Values.SelectMany(
+                static entry => entry.DrainPendingRequests(),
+                static (_, waiting) => waiting.Ticket
+            ),
+        ];
 
     private void Process(IRequestHandle handle, TransactionRequest request, in DecisionTime now)
     {
@@ -144,49 +171,74 @@ public sealed class TransactionMachine
         if (step.Next is { } next)
         {
             Write(id, next, now);
-            if (next.Status == TransactionStatus.Ongoing && before?.Status != TransactionStatus.Ongoing) SetTimeout(id, next, now);
+            if (next.Status == TransactionStatus.Ongoing && before?.Status != TransactionStatus.Ongoing)
+                SetTimeout(id, next, now);
         }
 
-        if (step.Cause is { } cause) RequestMarkerWrites(id, cause);
-        if (step.Response is { } response) _decision.Respond(handle, response);
-        else if (_entries[id].EnqueuePending(handle, request)) _timers.Set(new TransactionTimer(TransactionTimerKind.Wait, id), now.UptimeMs + WaitMsMax);
+        if (step.Cause is { } cause)
+            RequestMarkerWrites(id, cause);
+        if (step.Response is { } response)
+            _decision.Respond(handle, response);
+        else if (_entries[id].EnqueuePending(handle, request))
+            _timers.Set(new TransactionTimer(TransactionTimerKind.Wait, id), now.UptimeMs + WaitMsMax);
     }
 
-    private TransactionStep StepOf(StoredTransaction? stored, TransactionRequest request, long nowMs) => request switch
-    {
-        _ when !TransactionRecordCodec.IsUsableId(request.TransactionalId) => TransactionStep.Reject(ErrorCode.InvalidRequest),
-        InitProducer init => TransactionRules.Init(stored, init, Settings),
-        _ when stored is null => TransactionStep.Reject(ErrorCode.InvalidProducerIdMapping),
-        JoinTransaction join => TransactionRules.Join(stored, join, nowMs),
-        EndTransaction { IsProtocolV2: true } end => TransactionRules.EndByProtocolV2(stored, end, nowMs),
-        EndTransaction end => TransactionRules.EndByProtocolV1(stored, end),
-        _ => throw new InvariantBrokenException($"No rule for {request}."),
-    };
+    private TransactionStep StepOf(StoredTransaction? stored, TransactionRequest request, long nowMs) =>
+        request switch
+        {
+            _ when !TransactionRecordCodec.IsUsableId(request.TransactionalId) => TransactionStep.Reject(
+                ErrorCode.InvalidRequest
+            ),
+            InitProducer init => TransactionRules.Init(stored, init, Settings),
+            _ when stored is null => TransactionStep.Reject(ErrorCode.InvalidProducerIdMapping),
+            JoinTransaction join => TransactionRules.Join(stored, join, nowMs),
+            EndTransaction { IsProtocolV2: true } end => TransactionRules.EndByProtocolV2(stored, end, nowMs),
+            EndTransaction end => TransactionRules.EndByProtocolV1(stored, end),
+            _ => throw new InvariantBrokenException($"No rule for {request}."),
+        };
 
     private void Write(string id, StoredTransaction? stored, in DecisionTime now)
     {
-        var record = new TransactionRecord(id, stored is null ? null : stored with { UpdatedMs = TransactionRules.TimeOf(Find(id), stored, now.UnixMs) });
+        var record = new TransactionRecord(
+            id,
+            stored is null ? null : stored with { UpdatedMs = TransactionRules.TimeOf(Find(id), stored, now.UnixMs) }
+        );
         _decision.Append(record);
         Replay(record);
     }
 
-    /// <summary>The start time may come from another broker's clock, so the remaining time is clamped to at most one full timeout.</summary>
+    /// <summary>
+    /// The start time may come from another broker's clock, so the remaining time is clamped to at most one full
+    /// timeout.
+    /// </summary>
     private void SetTimeout(string id, StoredTransaction ongoing, in DecisionTime now) =>
-        _timers.Set(new TransactionTimer(TransactionTimerKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
+        _timers.Set(
+            new TransactionTimer(TransactionTimerKind.Timeout, id),
+            now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs)
+        );
 
     private void RequestMarkerWrites(string id, TransactionEndCause cause)
     {
         var stored = _entries[id].Stored;
         var type = stored.IsCommitted ? ControlRecordType.Commit : ControlRecordType.Abort;
-        var marker = new TransactionMarker(type, stored.Producer.Id, stored.Producer.Epoch, _coordinatorEpoch.Value, stored.UpdatedMs);
+        var marker = new TransactionMarker(
+            type,
+            stored.Producer.Id,
+            stored.Producer.Epoch,
+            _coordinatorEpoch.Value,
+            stored.UpdatedMs
+        );
         _decision.RequestMarkers(new MarkerWriteRequest(id, stored, marker, cause));
     }
 
     private void ExpireUnusedIds(in DecisionTime now)
     {
         var horizonMs = now.IsDateTrusted ? now.UnixMs - Settings.IdExpirationMs : long.MinValue;
-        var unused = All.Where(row => !row.Stored.IsOpen && row.Stored.UpdatedMs <= horizonMs).Take(ExpiriesMax).ToList();
-        foreach (var (id, _) in unused) Write(id, null, now);
+        var unused = All.Where(row => !row.Stored.IsOpen && row.Stored.UpdatedMs <= horizonMs)
+            .Take(ExpiriesMax)
+            .ToList();
+        foreach (var (id, _) in unused)
+            Write(id, null, now);
         _timers.Set(ExpiryTimer, now.UptimeMs + (unused.Count == ExpiriesMax ? ExpiryDelayMs : Settings.ExpiryCheckMs));
     }
 

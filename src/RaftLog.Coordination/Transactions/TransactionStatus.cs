@@ -1,7 +1,8 @@
 namespace RaftLog.Coordination.Transactions;
 
 /// <summary>
-/// The state of a transactional id's latest transaction. The names, which clients see, and the numbers, which are stored, match Kafka's (KP-45).
+/// The state of a transactional id's latest transaction. The names, which clients see, and the numbers, which are
+/// stored, match Kafka's (KP-45).
 /// </summary>
 /// <remarks>
 /// <code>

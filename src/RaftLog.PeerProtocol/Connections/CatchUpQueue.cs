@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
+using RaftLog.PeerProtocol.Wire;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// A FIFO queue of appends to one peer whose entries must be read from disk. While a group has an append queued, all its later appends are queued
-/// too. Otherwise they would overtake on the urgent lane and be rejected. The group is released once the peer has received its last queued append.
+/// A FIFO queue of appends to one peer whose entries must be read from disk. While a group has an append queued, all
+/// its later appends are queued too. Otherwise they would overtake on the urgent lane and be rejected. The group is
+/// released once the peer has received its last queued append.
 /// </summary>
 internal sealed class CatchUpQueue(PeerLink link, TransportContext context, CatchUpReader reader)
 {
@@ -25,8 +26,10 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     /// <summary>True while the group's appends must go through this queue.</summary>
     internal bool ContainsGroup(RaftGroupId group)
     {
-        if (Volatile.Read(ref _groupCount) == 0) return false;
-        lock (_gate) return _groups.ContainsKey(group);
+        if (Volatile.Read(ref _groupCount) == 0)
+            return false;
+        lock (_gate)
+            return _groups.ContainsKey(group);
     }
 
     /// <summary>Queues a range. Returns false if the queue is full or stopped.</summary>
@@ -34,7 +37,8 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     {
         lock (_gate)
         {
-            if (_isStopped || _ranges.Count >= RangesMax) return false;
+            if (_isStopped || _ranges.Count >= RangesMax)
+                return false;
             if (!_groups.TryGetValue(group, out var state))
             {
                 _groups.Add(group, state = new Group());
@@ -54,8 +58,10 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     {
         lock (_gate)
         {
-            if (_isScheduled || _isStopped || (_ranges.Count == 0 && _unfinished is null)) return;
-            if (link.Bulk.RaftConnection is not { } connection || !connection.Sender.HasDataCapacity) return;
+            if (_isScheduled || _isStopped || (_ranges.Count == 0 && _unfinished is null))
+                return;
+            if (link.Bulk.RaftConnection is not { } connection || !connection.Sender.HasDataCapacity)
+                return;
             _isScheduled = true;
         }
 
@@ -71,23 +77,27 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
             lock (_gate)
             {
                 _unfinished = rest;
-                if (rest is null) Finish(range.Group);
+                if (rest is null)
+                    Finish(range.Group);
             }
         }
 
-        lock (_gate) _isScheduled = false;
+        lock (_gate)
+            _isScheduled = false;
         Schedule();
     }
 
     /// <summary>Handles a pong, which confirms that the peer has received everything sent before that fence.</summary>
     internal void OnPong(ulong number)
     {
-        if (Volatile.Read(ref _groupCount) == 0) return;
+        if (Volatile.Read(ref _groupCount) == 0)
+            return;
         lock (_gate)
         {
             foreach (var (group, state) in _groups)
             {
-                if (state.Pending == 0 && state.Fence <= number) _groups.Remove(group);
+                if (state.Pending == 0 && state.Fence <= number)
+                    _groups.Remove(group);
             }
 
             Volatile.Write(ref _groupCount, _groups.Count);
@@ -107,12 +117,14 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
             Volatile.Write(ref _groupCount, 0);
         }
 
-        if (dropped > 0) link.CountDropped(dropped);
+        if (dropped > 0)
+            link.CountDropped(dropped);
     }
 
     internal void Stop()
     {
-        lock (_gate) _isStopped = true;
+        lock (_gate)
+            _isStopped = true;
         Clear();
     }
 
@@ -131,7 +143,9 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         }
     }
 
-    /// <summary>Sends one chunk of a range. Returns the remainder, or null if the range is finished or dropped.</summary>
+    /// <summary>
+    /// Sends one chunk of a range. Returns the remainder, or null if the range is finished or dropped.
+    /// </summary>
     private CatchUpRange? Read(CatchUpRange range)
     {
         var message = range.Message;
@@ -143,7 +157,8 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
 
         _entries.Clear();
         var isEmpty = message.LastIndex <= message.PrevIndex;
-        if (!isEmpty && !TryReadEntries(range)) return null;
+        if (!isEmpty && !TryReadEntries(range))
+            return null;
         var last = isEmpty ? message.LastIndex : _entries[^1].LastIndex;
         var lastTerm = isEmpty ? message.PrevTerm : _entries[^1].Term;
         if (!connection.Sender.TryAppend(range.Group, message with { LastIndex = last }, _entries))
@@ -152,7 +167,12 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
             return null;
         }
 
-        return last < message.LastIndex ? range with { Message = message with { PrevIndex = last, PrevTerm = lastTerm } } : null;
+        return last < message.LastIndex
+            ? range with
+            {
+                Message = message with { PrevIndex = last, PrevTerm = lastTerm },
+            }
+            : null;
     }
 
     private bool TryReadEntries(CatchUpRange range)
@@ -160,7 +180,16 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         var message = range.Message;
         try
         {
-            if (range.Source.TryRead(message.Term, message.PrevIndex + 1, message.LastIndex, context.Options.AppendBytesMax, _entries) && _entries.Count > 0)
+            if (
+                range.Source.TryRead(
+                    message.Term,
+                    message.PrevIndex + 1,
+                    message.LastIndex,
+                    context.Options.AppendBytesMax,
+                    _entries
+                )
+                && _entries.Count > 0
+            )
                 return true;
         }
 #pragma warning disable CA1031 // The reader thread serves all groups, so one group's exception must not stop it.
@@ -177,7 +206,8 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
 
     private void Finish(RaftGroupId group)
     {
-        if (!_groups.TryGetValue(group, out var state) || --state.Pending > 0) return;
+        if (!_groups.TryGetValue(group, out var state) || --state.Pending > 0)
+            return;
         if (link.Bulk.RaftConnection is { } connection)
         {
             state.Fence = connection.SendFence();
@@ -210,7 +240,9 @@ internal sealed class CatchUpReader : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Schedules the read of one chunk. Each queue is scheduled at most once, so peers are served round-robin.</summary>
+    /// <summary>
+    /// Schedules the read of one chunk. Each queue is scheduled at most once, so peers are served round-robin.
+    /// </summary>
     internal void Add(CatchUpQueue queue)
     {
         try
@@ -233,6 +265,7 @@ internal sealed class CatchUpReader : IDisposable
 
     private void Run()
     {
-        foreach (var queue in _due.GetConsumingEnumerable()) queue.ReadNext();
+        foreach (var queue in _due.GetConsumingEnumerable())
+            queue.ReadNext();
     }
 }

@@ -17,6 +17,7 @@ internal sealed class FrameBufferPool(MemoryPool<byte> blocks)
     internal void Return(FrameBuffer buffer)
     {
         buffer.Reset();
-        if (_idle.Count < IdleMax) _idle.Enqueue(buffer);
+        if (_idle.Count < IdleMax)
+            _idle.Enqueue(buffer);
     }
 }

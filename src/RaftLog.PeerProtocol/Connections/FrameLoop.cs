@@ -9,7 +9,12 @@ internal static class FrameLoop
     /// <summary>Runs until the other end closes between two frames.</summary>
     /// <exception cref="PeerProtocolException">The peer sent an invalid frame.</exception>
     /// <exception cref="IOException">The connection broke, or ended within a frame.</exception>
-    internal static async Task RunAsync(PipeReader input, FrameReceiver frames, Liveness liveness, PeerCounters counters)
+    internal static async Task RunAsync(
+        PipeReader input,
+        FrameReceiver frames,
+        Liveness liveness,
+        PeerCounters counters
+    )
     {
         var turn = new ThreadTimeSlice();
         try
@@ -17,7 +22,8 @@ internal static class FrameLoop
             while (true)
             {
                 var result = await input.ReadAsync();
-                if (result.IsCanceled) throw new IOException("the connection was closed by this broker");
+                if (result.IsCanceled)
+                    throw new IOException("the connection was closed by this broker");
                 liveness.RecordActivity();
                 var buffer = result.Buffer;
                 var arrived = buffer.Length;
@@ -31,7 +37,8 @@ internal static class FrameLoop
                     continue;
                 }
 
-                if (isTruncated) throw new IOException("the connection was closed in the middle of a frame");
+                if (isTruncated)
+                    throw new IOException("the connection was closed in the middle of a frame");
                 return;
             }
         }

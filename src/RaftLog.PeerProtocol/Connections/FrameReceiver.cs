@@ -1,14 +1,14 @@
 using System.Buffers;
 using RaftLog.Net;
+using RaftLog.PeerProtocol.Wire;
 using RaftLog.Primitives;
 using RaftLog.Records;
-using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Splits one connection's bytes into frames, decodes them and calls the sink. A large body is assembled and checksummed as it arrives, while its
-/// bytes are in the CPU cache. Not thread-safe.
+/// Splits one connection's bytes into frames, decodes them and calls the sink. A large body is assembled and
+/// checksummed as it arrives, while its bytes are in the CPU cache. Not thread-safe.
 /// </summary>
 internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int bodyBytesMax, PayloadPool pool)
 {
@@ -20,7 +20,10 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
     /// <summary>True while a frame is partially consumed.</summary>
     internal bool IsWithinFrame => _body is not null;
 
-    /// <summary>Consumes as much of <paramref name="buffer"/> as possible. The caller passes the remainder again when more data arrives.</summary>
+    /// <summary>
+    /// Consumes as much of <paramref name="buffer"/> as possible. The caller passes the remainder again when more data
+    /// arrives.
+    /// </summary>
     /// <exception cref="PeerProtocolException">A frame is invalid.</exception>
     internal void Take(ref ReadOnlySequence<byte> buffer)
     {
@@ -29,13 +32,19 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
             switch (FrameHeader.TryReadFrame(ref buffer, bodyBytesMax, out _header, out var body))
             {
                 case FrameReadStatus.NeedMoreData:
-                    if (_header.BodyBytes <= FrameCollector.CollectedBytesMin) return;
+                    if (_header.BodyBytes <= FrameCollector.CollectedBytesMin)
+                        return;
                     buffer = buffer.Slice(FrameHeader.Bytes);
                     _body = pool.Rent(_header.BodyBytes);
                     break;
-                case FrameReadStatus.BadHeader: throw new PeerProtocolException("a corrupt frame header (checksum mismatch)");
-                case FrameReadStatus.TooLong: throw new PeerProtocolException($"a frame of {_header.BodyBytes} bytes, above the limit of {bodyBytesMax}");
-                case FrameReadStatus.BadBody: throw BadBody();
+                case FrameReadStatus.BadHeader:
+                    throw new PeerProtocolException("a corrupt frame header (checksum mismatch)");
+                case FrameReadStatus.TooLong:
+                    throw new PeerProtocolException(
+                        $"a frame of {_header.BodyBytes} bytes, above the limit of {bodyBytesMax}"
+                    );
+                case FrameReadStatus.BadBody:
+                    throw BadBody();
                 case FrameReadStatus.Done:
                     Decode(body, whole: null);
                     break;
@@ -64,8 +73,10 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
         }
 
         buffer = buffer.Slice(piece.End);
-        if (_bodyBytes < body.Length) return false;
-        if (_bodyCrc != _header.BodyCrc) throw BadBody();
+        if (_bodyBytes < body.Length)
+            return false;
+        if (_bodyCrc != _header.BodyCrc)
+            throw BadBody();
         Decode(new ReadOnlySequence<byte>(body.Memory), body);
         Abandon();
         return true;
@@ -73,7 +84,8 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
 
     private void Decode(in ReadOnlySequence<byte> body, Payload? whole)
     {
-        if (!decoder.TryDecode(_header, body, sink, whole)) throw new PeerProtocolException($"a malformed frame of type {_header.Type}");
+        if (!decoder.TryDecode(_header, body, sink, whole))
+            throw new PeerProtocolException($"a malformed frame of type {_header.Type}");
     }
 
     private PeerProtocolException BadBody() => new($"a corrupt frame of type {_header.Type} (checksum mismatch)");

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using RaftLog.PeerProtocol.Wire;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
 
@@ -20,21 +20,31 @@ internal interface IFrameSenderOwner
 /// <param name="ControlBytesMax">The maximum queued bytes of control messages, such as votes and heartbeats.</param>
 /// <param name="DataBytesMax">The maximum queued bytes of entries, chunks and requests.</param>
 /// <param name="FrameBytesMax">The longest frame.</param>
-/// <param name="InFlightBytesMax">The maximum data bytes written but not yet read by the peer; see <see cref="InFlightWindow"/>.</param>
-internal readonly record struct SenderLimits(long ControlBytesMax, long DataBytesMax, int FrameBytesMax, long InFlightBytesMax = long.MaxValue);
+/// <param name="InFlightBytesMax">
+/// The maximum data bytes written but not yet read by the peer; see <see cref="InFlightWindow"/>.
+/// </param>
+internal readonly record struct SenderLimits(
+    long ControlBytesMax,
+    long DataBytesMax,
+    int FrameBytesMax,
+    long InFlightBytesMax = long.MaxValue
+);
 
 /// <summary>
-/// The sending half of a connection. It has a control queue and a data queue, and control messages always go first. Messages queued during a write
-/// are batched into the next write. Thread-safe; never blocks.
+/// The sending half of a connection. It has a control queue and a data queue, and control messages always go first.
+/// Messages queued during a write are batched into the next write. Thread-safe; never blocks.
 /// </summary>
 /// <remarks>
-/// A message is encoded when it is queued, so only bytes and payload references are retained. On an idle lane the calling thread writes inline, which
-/// saves a thread wake-up. On a busy lane that would cost one system call per message, so a thread-pool thread writes instead and batches the
-/// messages queued in the meantime.
+/// A message is encoded when it is queued, so only bytes and payload references are retained. On an idle lane the
+/// calling thread writes inline, which saves a thread wake-up. On a busy lane that would cost one system call per
+/// message, so a thread-pool thread writes instead and batches the messages queued in the meantime.
 /// </remarks>
 internal sealed class FrameSender : IThreadPoolWorkItem
 {
-    /// <summary>The approximate size of a frame of entries, and of the data in one write round. This bounds how long a vote can be delayed.</summary>
+    /// <summary>
+    /// The approximate size of a frame of entries, and of the data in one write round. This bounds how long a vote can
+    /// be delayed.
+    /// </summary>
     internal const int FrameBytesTarget = 256 * 1024;
 
     private const int BeatBytes = 24;
@@ -63,7 +73,13 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     private bool _wasHalfFull;
     private bool _roundHasBeats;
 
-    internal FrameSender(SenderLimits limits, FrameBufferPool buffers, IPeerOutput output, IFrameSenderOwner owner, PeerCounters counters)
+    internal FrameSender(
+        SenderLimits limits,
+        FrameBufferPool buffers,
+        IPeerOutput output,
+        IFrameSenderOwner owner,
+        PeerCounters counters
+    )
     {
         _limits = limits;
         _window = new InFlightWindow(limits.InFlightBytesMax);
@@ -78,7 +94,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     {
         get
         {
-            lock (_gate) return DataBytes + ControlBytes;
+            lock (_gate)
+                return DataBytes + ControlBytes;
         }
     }
 
@@ -87,7 +104,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     {
         get
         {
-            lock (_gate) return !_isClosed && DataBytes < _limits.DataBytesMax;
+            lock (_gate)
+                return !_isClosed && DataBytes < _limits.DataBytesMax;
         }
     }
 
@@ -105,10 +123,12 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         var mayWriteInline = message.Kind != RaftMessageKind.Heartbeat;
         lock (_gate)
         {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return Reject();
+            if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
+                return Reject();
             if (Beat.TryFrom(group, message, out var beat))
             {
-                if (!_beats.Add(beat)) Interlocked.Increment(ref _counters.Superseded);
+                if (!_beats.Add(beat))
+                    Interlocked.Increment(ref _counters.Superseded);
             }
             else
             {
@@ -121,17 +141,24 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline);
+        if (isFirst)
+            Write(mayWriteInline);
         return true;
     }
 
-    /// <summary>Queues an AppendEntries and takes ownership of the entries' payload references. Returns false if it was dropped.</summary>
+    /// <summary>
+    /// Queues an AppendEntries and takes ownership of the entries' payload references. Returns false if it was dropped.
+    /// </summary>
     internal bool TryAppend(RaftGroupId group, in RaftMessage message, List<LogEntry> entries)
     {
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed || DataBytes >= _limits.DataBytesMax || EntryCodec.EstimateBytes(entries) > _limits.FrameBytesMax - FrameBytesTarget)
+            if (
+                _isClosed
+                || DataBytes >= _limits.DataBytesMax
+                || EntryCodec.EstimateBytes(entries) > _limits.FrameBytesMax - FrameBytesTarget
+            )
             {
                 EntryCodec.Release(CollectionsMarshal.AsSpan(entries));
                 return Reject();
@@ -145,17 +172,21 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = _window.IsOpen && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: true);
+        if (isFirst)
+            Write(mayWriteInline: true);
         return true;
     }
 
-    /// <summary>Adds a message with a chunk, such as a snapshot chunk, to the data queue. Returns false if it was dropped.</summary>
+    /// <summary>
+    /// Adds a message with a chunk, such as a snapshot chunk, to the data queue. Returns false if it was dropped.
+    /// </summary>
     internal bool TrySendData(RaftGroupId group, in RaftMessage message)
     {
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed || DataBytes >= _limits.DataBytesMax) return Reject();
+            if (_isClosed || DataBytes >= _limits.DataBytesMax)
+                return Reject();
             var data = Data(FrameType.Messages);
             RaftMessageCodec.Write(data, group, message);
             data.Count++;
@@ -163,30 +194,40 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = _window.IsOpen && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: false);
+        if (isFirst)
+            Write(mayWriteInline: false);
         return true;
     }
 
-    /// <summary>Queues a request and takes ownership of its payload reference. Returns false if it was dropped.</summary>
-    internal bool TryCall(ulong id, byte kind, Payload request) => TrySendCall(id, kind, failed: false, request, isResponse: false);
+    /// <summary>
+    /// Queues a request and takes ownership of its payload reference. Returns false if it was dropped.
+    /// </summary>
+    internal bool TryCall(ulong id, byte kind, Payload request) =>
+        TrySendCall(id, kind, failed: false, request, isResponse: false);
 
     /// <summary>
-    /// Queues a response, ignoring the queue limit because in-progress requests are already bounded. Returns false if the connection is closed.
+    /// Queues a response, ignoring the queue limit because in-progress requests are already bounded. Returns false if
+    /// the connection is closed.
     /// </summary>
-    internal bool TryRespond(ulong id, bool failed, Payload response) => TrySendCall(id, kind: 0, failed, response, isResponse: true);
+    internal bool TryRespond(ulong id, bool failed, Payload response) =>
+        TrySendCall(id, kind: 0, failed, response, isResponse: true);
 
-    /// <summary>Queues a heartbeat. It replaces one that was not sent yet, because only the newest digest counts.</summary>
+    /// <summary>
+    /// Queues a heartbeat. It replaces one that was not sent yet, because only the newest digest counts.
+    /// </summary>
     internal bool TrySendHeartbeat(SleepDigest digest)
     {
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed) return false;
+            if (_isClosed)
+                return false;
             _digest = digest;
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: true);
+        if (isFirst)
+            Write(mayWriteInline: true);
         return true;
     }
 
@@ -195,24 +236,29 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return Reject();
+            if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
+                return Reject();
             FrameEncoder.WriteQuiesce(Control(), step, tie);
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: false);
+        if (isFirst)
+            Write(mayWriteInline: false);
         return true;
     }
 
     /// <summary>Sends a ping, to which the peer responds with a <see cref="FrameType.Pong"/>.</summary>
     /// <param name="number">The number that the pong echoes.</param>
-    /// <param name="behindData">True to send the ping after all queued data, so that the pong confirms receipt of that data.</param>
+    /// <param name="behindData">
+    /// True to send the ping after all queued data, so that the pong confirms receipt of that data.
+    /// </param>
     internal void SendPing(ulong number, bool behindData = false)
     {
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return;
+            if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
+                return;
             if (behindData)
             {
                 var data = _openData ?? (_data.Count > 0 ? _openData = _buffers.Rent() : null) ?? Control();
@@ -226,7 +272,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: !behindData);
+        if (isFirst)
+            Write(mayWriteInline: !behindData);
     }
 
     internal void SendPong(ulong number)
@@ -234,25 +281,31 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return;
+            if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
+                return;
             FrameEncoder.WritePong(Control(), number);
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: true);
+        if (isFirst)
+            Write(mayWriteInline: true);
     }
 
-    /// <summary>Handles a pong. Returns false if it does not belong to one of this sender's flow-control pings.</summary>
+    /// <summary>
+    /// Handles a pong. Returns false if it does not belong to one of this sender's flow-control pings.
+    /// </summary>
     internal bool TryTakePong(ulong number)
     {
         bool isFirst;
         lock (_gate)
         {
-            if (!_window.TryAcknowledge(number)) return false;
+            if (!_window.TryAcknowledge(number))
+                return false;
             isFirst = HasData && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: true);
+        if (isFirst)
+            Write(mayWriteInline: true);
         return true;
     }
 
@@ -261,12 +314,14 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed) return;
+            if (_isClosed)
+                return;
             FrameEncoder.WriteGoAway(Control());
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: false);
+        if (isFirst)
+            Write(mayWriteInline: false);
     }
 
     /// <summary>Drops the queued messages and rejects new ones.</summary>
@@ -294,17 +349,22 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
             // A call gets a separate frame, in order with the other queued data.
             var data = _openData ??= _buffers.Rent();
-            if (isResponse) FrameEncoder.WriteCallResponse(data, id, failed, bytes);
-            else FrameEncoder.WriteCallRequest(data, id, kind, bytes);
+            if (isResponse)
+                FrameEncoder.WriteCallResponse(data, id, failed, bytes);
+            else
+                FrameEncoder.WriteCallRequest(data, id, kind, bytes);
             Queued(data);
             isFirst = _window.IsOpen && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteInline: false);
+        if (isFirst)
+            Write(mayWriteInline: false);
         return true;
     }
 
-    /// <summary>Rejects a message and, unless the connection is closed, arranges an <c>OnCapacityAvailable</c> callback.</summary>
+    /// <summary>
+    /// Rejects a message and, unless the connection is closed, arranges an <c>OnCapacityAvailable</c> callback.
+    /// </summary>
     private bool Reject()
     {
         _wasHalfFull |= !_isClosed;
@@ -323,7 +383,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     private void Queued(FrameBuffer data)
     {
         _wasHalfFull |= DataBytes > _limits.DataBytesMax / 2;
-        if (data.Length < FrameBytesTarget) return;
+        if (data.Length < FrameBytesTarget)
+            return;
         FrameEncoder.CloseOpen(data);
         _data.Enqueue(data);
         _queuedBytes += data.Length;
@@ -333,19 +394,23 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     /// <summary>Returns true if the caller must start the write loop.</summary>
     private bool BeginWriting()
     {
-        if (_isWriting) return false;
+        if (_isWriting)
+            return false;
         _isWriting = true;
         return true;
     }
 
     private void Write(bool mayWriteInline)
     {
-        if (mayWriteInline && Stopwatch.GetTimestamp() - Volatile.Read(ref _lastWriteAt) > IdleTicks) _ = WriteRoundsAsync(once: true);
-        else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (mayWriteInline && Stopwatch.GetTimestamp() - Volatile.Read(ref _lastWriteAt) > IdleTicks)
+            _ = WriteRoundsAsync(once: true);
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     /// <summary>
-    /// Writes until the queues are empty. When run inline on a caller's thread, writes one round and leaves the rest to the thread pool.
+    /// Writes until the queues are empty. When run inline on a caller's thread, writes one round and leaves the rest to
+    /// the thread pool.
     /// </summary>
     private async Task WriteRoundsAsync(bool once)
     {
@@ -353,14 +418,16 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         {
             while (TryTakeRound(out var regainedCapacity))
             {
-                if (regainedCapacity) _owner.OnCapacityAvailable();
+                if (regainedCapacity)
+                    _owner.OnCapacityAvailable();
                 EncodeBeats();
                 var bytes = Gather();
                 await _output.WriteAsync(_segments);
                 _counters.AddSent(bytes);
                 ReleaseRound();
                 Volatile.Write(ref _lastWriteAt, Stopwatch.GetTimestamp());
-                if (!once || !HasMore()) continue;
+                if (!once || !HasMore())
+                    continue;
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                 return;
             }
@@ -383,7 +450,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
     private bool HasMore()
     {
-        lock (_gate) return !_isClosed && (_control is not null || _beats.Count > 0 || _digest is not null || HasData);
+        lock (_gate)
+            return !_isClosed && (_control is not null || _beats.Count > 0 || _digest is not null || HasData);
     }
 
     private bool TryTakeRound(out bool regainedCapacity)
@@ -399,10 +467,13 @@ internal sealed class FrameSender : IThreadPoolWorkItem
                 return false;
             }
 
-            if (hasControl) TakeControl();
-            if (hasData) TakeData();
+            if (hasControl)
+                TakeControl();
+            if (hasData)
+                TakeData();
             regainedCapacity = _wasHalfFull && DataBytes <= _limits.DataBytesMax / 2;
-            if (regainedCapacity) _wasHalfFull = false;
+            if (regainedCapacity)
+                _wasHalfFull = false;
             return true;
         }
     }
@@ -411,12 +482,14 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     {
         var control = Control();
         FrameEncoder.CloseOpen(control);
-        if (_digest is { } digest) FrameEncoder.WriteNodeHeartbeat(control, digest);
+        if (_digest is { } digest)
+            FrameEncoder.WriteNodeHeartbeat(control, digest);
         _digest = null;
         _round.Add(control);
         _control = null;
         _roundHasBeats = _beats.Count > 0;
-        if (_roundHasBeats) (_beats, _roundBeats) = (_roundBeats, _beats);
+        if (_roundHasBeats)
+            (_beats, _roundBeats) = (_roundBeats, _beats);
     }
 
     private void TakeData()
@@ -436,13 +509,17 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             _openData = null;
         }
 
-        if (_window.Write(bytes) is { } number) FrameEncoder.WritePing(_round[^1], number);
+        if (_window.Write(bytes) is { } number)
+            FrameEncoder.WritePing(_round[^1], number);
     }
 
-    /// <summary>Encodes the round's heartbeat rows. Runs outside the lock, because a thousand rows are slow to encode.</summary>
+    /// <summary>
+    /// Encodes the round's heartbeat rows. Runs outside the lock, because a thousand rows are slow to encode.
+    /// </summary>
     private void EncodeBeats()
     {
-        if (!_roundHasBeats) return;
+        if (!_roundHasBeats)
+            return;
         _roundHasBeats = false;
         _beatCodec.Write(_round[0], _roundBeats.Rows);
         _roundBeats.Clear();
@@ -465,16 +542,20 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
     private void ReleaseRound()
     {
-        foreach (var buffer in _round) _buffers.Return(buffer);
+        foreach (var buffer in _round)
+            _buffers.Return(buffer);
         _round.Clear();
         _segments.Clear();
     }
 
     private void ReleaseQueued()
     {
-        foreach (var buffer in _data) _buffers.Return(buffer);
-        if (_openData is not null) _buffers.Return(_openData);
-        if (_control is not null) _buffers.Return(_control);
+        foreach (var buffer in _data)
+            _buffers.Return(buffer);
+        if (_openData is not null)
+            _buffers.Return(_openData);
+        if (_control is not null)
+            _buffers.Return(_control);
         _data.Clear();
         _openData = _control = null;
         _queuedBytes = 0;

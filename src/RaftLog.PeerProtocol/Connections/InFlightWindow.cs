@@ -1,10 +1,13 @@
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Limits the entry bytes that a connection has written but the peer has not yet read. With a slow peer, the two kernels would buffer about 30 MB,
-/// and heartbeats would queue behind that data. Data over the limit waits in the sender instead, where heartbeats have priority.
+/// Limits the entry bytes that a connection has written but the peer has not yet read. With a slow peer, the two
+/// kernels would buffer about 30 MB, and heartbeats would queue behind that data. Data over the limit waits in the
+/// sender instead, where heartbeats have priority.
 /// </summary>
-/// <remarks>A ping periodically follows the entries. Its number encodes the total bytes written before it. Not thread-safe.</remarks>
+/// <remarks>
+/// A ping periodically follows the entries. Its number encodes the total bytes written before it. Not thread-safe.
+/// </remarks>
 /// <param name="bytesMax">The in-flight bytes at which writing pauses. A single write may overshoot this limit.</param>
 internal struct InFlightWindow(long bytesMax)
 {
@@ -23,7 +26,8 @@ internal struct InFlightWindow(long bytesMax)
     internal ulong? Write(long bytes)
     {
         _writtenBytes += bytes;
-        if (_writtenBytes - _pingedBytes < bytesMax / 4) return null;
+        if (_writtenBytes - _pingedBytes < bytesMax / 4)
+            return null;
         _pingedBytes = _writtenBytes;
         return FlowControlBit | (ulong)_writtenBytes;
     }
@@ -31,7 +35,8 @@ internal struct InFlightWindow(long bytesMax)
     /// <summary>Handles a pong. Returns false if it does not belong to a flow-control ping.</summary>
     internal bool TryAcknowledge(ulong number)
     {
-        if ((number & FlowControlBit) == 0) return false;
+        if ((number & FlowControlBit) == 0)
+            return false;
         _acknowledgedBytes = Math.Clamp((long)(number & ~FlowControlBit), _acknowledgedBytes, _writtenBytes);
         return true;
     }

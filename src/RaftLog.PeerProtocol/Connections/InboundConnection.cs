@@ -2,14 +2,16 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
-using RaftLog.Primitives;
-using RaftLog.Raft;
 using RaftLog.PeerProtocol.Handshake;
 using RaftLog.PeerProtocol.Wire;
+using RaftLog.Primitives;
+using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>A connection opened by a peer. Receives the peer's messages and requests, and sends pongs and responses.</summary>
+/// <summary>
+/// A connection opened by a peer. Receives the peer's messages and requests, and sends pongs and responses.
+/// </summary>
 internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDisposable
 {
     private readonly TransportContext _context;
@@ -24,7 +26,14 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     private string? _reason;
 
     internal InboundConnection(
-        TransportContext context, HandshakeResult handshake, ConnectionContext transport, PipeReader input, IPeerOutput output, Liveness liveness, PeerCounters counters)
+        TransportContext context,
+        HandshakeResult handshake,
+        ConnectionContext transport,
+        PipeReader input,
+        IPeerOutput output,
+        Liveness liveness,
+        PeerCounters counters
+    )
     {
         _context = context;
         Handshake = handshake;
@@ -34,7 +43,12 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         _counters = counters;
         var options = context.Options;
         _sender = new FrameSender(
-            new SenderLimits(options.ControlQueueBytesMax, options.BulkQueueBytesMax, options.FrameBytesMax), context.Buffers, output, this, counters);
+            new SenderLimits(options.ControlQueueBytesMax, options.BulkQueueBytesMax, options.FrameBytesMax),
+            context.Buffers,
+            output,
+            this,
+            counters
+        );
     }
 
     /// <summary>The result of the handshake.</summary>
@@ -50,14 +64,27 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         {
             var options = _context.Options;
             var decoder = new FrameDecoder(Peer.Node, options.SelfId, options.Payloads);
-            await FrameLoop.RunAsync(_input, new FrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads), _liveness, _counters);
+            await FrameLoop.RunAsync(
+                _input,
+                new FrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads),
+                _liveness,
+                _counters
+            );
         }
         catch (PeerProtocolException violation)
         {
             reason = $"the peer sent {violation.Message}";
             Log.ProtocolViolated(_context.Logger, Peer.Node, violation.Message);
         }
-        catch (Exception broken) when (broken is IOException or ConnectionAbortedException or ConnectionResetException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
+        catch (Exception broken)
+            when (broken
+                    is IOException
+                        or ConnectionAbortedException
+                        or ConnectionResetException
+                        or ObjectDisposedException
+                        or OperationCanceledException
+                        or InvalidOperationException
+            )
         {
             reason = _reason ?? broken.Message;
         }
@@ -77,19 +104,25 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     /// <summary>Call only after <see cref="RunAsync"/> has completed.</summary>
     public void Dispose() => _closed.Dispose();
 
-    /// <summary>Called once per ping interval. Closes the connection after a long silence, because a live peer would have sent pings.</summary>
+    /// <summary>
+    /// Called once per ping interval. Closes the connection after a long silence, because a live peer would have sent
+    /// pings.
+    /// </summary>
     internal void Tick()
     {
         if (_liveness.TickAndCheckTimeout(_context.Options.IdleTicksMax))
             Close($"read timeout: no data received for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
     }
 
-    /// <summary>Asks the peer to reconnect, and to close this connection once its pending requests have completed.</summary>
+    /// <summary>
+    /// Asks the peer to reconnect, and to close this connection once its pending requests have completed.
+    /// </summary>
     internal void Retire() => _sender.SendGoAway();
 
     internal void Close(string reason)
     {
-        if (Interlocked.Exchange(ref _isClosed, 1) == 1) return;
+        if (Interlocked.Exchange(ref _isClosed, 1) == 1)
+            return;
         _reason = reason;
         _sender.Close();
         _transport.Abort(new ConnectionAbortedException(reason));
@@ -116,13 +149,15 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
 
     void IFrameSink.OnNodeHeartbeat(SleepDigest digest)
     {
-        if (Handshake.IsCallsOnly) throw CallsOnly();
+        if (Handshake.IsCallsOnly)
+            throw CallsOnly();
         _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, digest);
     }
 
     void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie)
     {
-        if (Handshake.IsCallsOnly) throw CallsOnly();
+        if (Handshake.IsCallsOnly)
+            throw CallsOnly();
         _context.Receiver.QuiesceReceived(Peer.Node, Peer.Incarnation, step, tie);
     }
 
@@ -138,7 +173,11 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         if (Interlocked.Increment(ref _callsInProgress) > _context.Options.CallsInProgressMax)
         {
             Interlocked.Decrement(ref _callsInProgress);
-            Respond(id, failed: true, Encoding.UTF8.GetBytes($"Node {_context.Options.SelfId} has too many requests in progress."));
+            Respond(
+                id,
+                failed: true,
+                Encoding.UTF8.GetBytes($"Node {_context.Options.SelfId} has too many requests in progress.")
+            );
             return;
         }
 
@@ -150,9 +189,11 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     void IFrameSink.OnCallResponse(ulong id, bool failed, in ReadOnlySequence<byte> response) =>
         throw new PeerProtocolException("an unexpected response on an inbound connection");
 
-    void IFrameSink.OnGoAway() => throw new PeerProtocolException("an unexpected GoAway frame on an inbound connection");
+    void IFrameSink.OnGoAway() =>
+        throw new PeerProtocolException("an unexpected GoAway frame on an inbound connection");
 
-    private static PeerProtocolException CallsOnly() => new("a Raft message before both brokers had joined the cluster");
+    private static PeerProtocolException CallsOnly() =>
+        new("a Raft message before both brokers had joined the cluster");
 
     private async Task HandleAsync(ulong id, byte kind, Payload request)
     {
@@ -161,7 +202,13 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
             var response = await _context.CallHandler.HandleAsync(Peer, kind, request.Memory, _closed.Token);
             if (response.Length > IPeerCalls.BytesMax)
             {
-                Respond(id, failed: true, Encoding.UTF8.GetBytes($"The response of {response.Length} bytes exceeds the limit of {IPeerCalls.BytesMax}."));
+                Respond(
+                    id,
+                    failed: true,
+                    Encoding.UTF8.GetBytes(
+                        $"The response of {response.Length} bytes exceeds the limit of {IPeerCalls.BytesMax}."
+                    )
+                );
                 return;
             }
 
@@ -175,7 +222,8 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            if (failure is not PeerCallException) Log.CallFailed(_context.Logger, Peer.Node, kind, failure);
+            if (failure is not PeerCallException)
+                Log.CallFailed(_context.Logger, Peer.Node, kind, failure);
             Respond(id, failed: true, Encoding.UTF8.GetBytes(failure.Message));
         }
         finally

@@ -5,5 +5,6 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <param name="IsCertificateRejected">True if this broker rejected the peer's certificate.</param>
 internal sealed record LinkFailure(string Reason, bool IsCertificateRejected = false)
 {
-    internal static LinkFailure Of(Exception failure) => new(failure.Message, failure.GetBaseException() is PeerCertificateException);
+    internal static LinkFailure Of(Exception failure) =>
+        new(failure.Message, failure.GetBaseException() is PeerCertificateException);
 }

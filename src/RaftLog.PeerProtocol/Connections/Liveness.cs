@@ -1,21 +1,25 @@
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Tracks whether a connection's peer is alive. Silence is counted in this broker's ticks rather than by the clock, so that a broker that was paused
-/// does not consider all its peers dead. Thread-safe.
+/// Tracks whether a connection's peer is alive. Silence is counted in this broker's ticks rather than by the clock, so
+/// that a broker that was paused does not consider all its peers dead. Thread-safe.
 /// </summary>
 internal sealed class Liveness
 {
     private int _idleTicks;
 
     /// <summary>
-    /// Records a sign of life: bytes arrived, or a large write completed. Kernel buffers alone cannot absorb large writes for long.
+    /// Records a sign of life: bytes arrived, or a large write completed. Kernel buffers alone cannot absorb large
+    /// writes for long.
     /// </summary>
     internal void RecordActivity()
     {
-        if (Volatile.Read(ref _idleTicks) != 0) Volatile.Write(ref _idleTicks, 0);
+        if (Volatile.Read(ref _idleTicks) != 0)
+            Volatile.Write(ref _idleTicks, 0);
     }
 
-    /// <summary>Counts one ping interval. Returns true after more than <paramref name="ticksMax"/> consecutive silent intervals.</summary>
+    /// <summary>
+    /// Counts one ping interval. Returns true after more than <paramref name="ticksMax"/> consecutive silent intervals.
+    /// </summary>
     internal bool TickAndCheckTimeout(int ticksMax) => Interlocked.Increment(ref _idleTicks) > ticksMax;
 }

@@ -1,16 +1,16 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using RaftLog.Primitives;
-using RaftLog.Raft;
 using RaftLog.PeerProtocol.Handshake;
 using RaftLog.PeerProtocol.Wire;
+using RaftLog.Primitives;
+using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// A connection opened by this node. Sends messages and requests, and receives pongs and responses. It is never reopened; the
-/// <see cref="OutboundLane"/> creates a new connection instead.
+/// A connection opened by this node. Sends messages and requests, and receives pongs and responses. It is never
+/// reopened; the <see cref="OutboundLane"/> creates a new connection instead.
 /// </summary>
 internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 {
@@ -31,7 +31,15 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     private string? _reason;
 
     internal OutboundConnection(
-        TransportContext context, OutboundLane lane, HandshakeResult handshake, Socket socket, Stream stream, PipeReader input, IPeerOutput output, Liveness liveness)
+        TransportContext context,
+        OutboundLane lane,
+        HandshakeResult handshake,
+        Socket socket,
+        Stream stream,
+        PipeReader input,
+        IPeerOutput output,
+        Liveness liveness
+    )
     {
         _context = context;
         _lane = lane;
@@ -43,9 +51,15 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         _liveness = liveness;
         _counters = lane.Counters;
         var options = context.Options;
-        var limits = handshake.Lane == PeerLane.Urgent
-            ? new SenderLimits(options.ControlQueueBytesMax, options.AppendQueueBytesMax, options.FrameBytesMax, options.AppendsInFlightBytesMax)
-            : new SenderLimits(options.ControlQueueBytesMax, options.BulkQueueBytesMax, options.FrameBytesMax);
+        var limits =
+            handshake.Lane == PeerLane.Urgent
+                ? new SenderLimits(
+                    options.ControlQueueBytesMax,
+                    options.AppendQueueBytesMax,
+                    options.FrameBytesMax,
+                    options.AppendsInFlightBytesMax
+                )
+                : new SenderLimits(options.ControlQueueBytesMax, options.BulkQueueBytesMax, options.FrameBytesMax);
         Sender = new FrameSender(limits, context.Buffers, output, this, _counters);
     }
 
@@ -72,14 +86,20 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         {
             var options = _context.Options;
             var decoder = new FrameDecoder(Handshake.Peer.Node, options.SelfId, options.Payloads);
-            await FrameLoop.RunAsync(_input, new FrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads), _liveness, _counters);
+            await FrameLoop.RunAsync(
+                _input,
+                new FrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads),
+                _liveness,
+                _counters
+            );
         }
         catch (PeerProtocolException violation)
         {
             reason = $"the peer sent {violation.Message}";
             Log.ProtocolViolated(_context.Logger, Handshake.Peer.Node, violation.Message);
         }
-        catch (Exception broken) when (broken is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception broken)
+            when (broken is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
             reason = broken.Message;
         }
@@ -107,12 +127,14 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
             return;
         }
 
-        if (_isRetiring && Calls.TryEnd()) Close("replaced");
+        if (_isRetiring && Calls.TryEnd())
+            Close("replaced");
         Sender.SendPing(TimePing());
     }
 
     /// <summary>
-    /// Sends a ping after all queued data. The pong confirms receipt of that data and is passed to <see cref="OutboundLane.PongReceived"/>.
+    /// Sends a ping after all queued data. The pong confirms receipt of that data and is passed to
+    /// <see cref="OutboundLane.PongReceived"/>.
     /// </summary>
     internal ulong SendFence()
     {
@@ -121,18 +143,22 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         return number;
     }
 
-    /// <summary>Drains the connection: takes it out of use, and closes it once the pending responses have arrived.</summary>
+    /// <summary>
+    /// Drains the connection: takes it out of use, and closes it once the pending responses have arrived.
+    /// </summary>
     internal void Retire()
     {
         _isRetiring = true;
         _ended.TrySetResult();
-        if (Calls.TryEnd()) Close("replaced");
+        if (Calls.TryEnd())
+            Close("replaced");
     }
 
     /// <summary>Closes the connection and fails its pending requests.</summary>
     internal void Close(string reason)
     {
-        if (Interlocked.Exchange(ref _isClosed, 1) == 1) return;
+        if (Interlocked.Exchange(ref _isClosed, 1) == 1)
+            return;
         _reason = reason;
         Sender.Close();
         Calls.FailAll($"The connection to node {Handshake.Peer.Node} was lost before the response arrived: {reason}.");
@@ -148,7 +174,8 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     void IFrameSink.OnPong(ulong number)
     {
-        if (Sender.TryTakePong(number)) return;
+        if (Sender.TryTakePong(number))
+            return;
         if (number == Volatile.Read(ref _timedPing))
         {
             Volatile.Write(ref _counters.RoundTripTicks, _context.Options.Time.GetElapsedTime(_timedPingAt).Ticks);
@@ -162,7 +189,8 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     void IFrameSink.OnCallResponse(ulong id, bool failed, in ReadOnlySequence<byte> response)
     {
         Calls.Complete(id, failed, response);
-        if (_isRetiring && Calls.TryEnd()) Close("replaced");
+        if (_isRetiring && Calls.TryEnd())
+            Close("replaced");
     }
 
     void IFrameSink.OnGoAway() => Retire();
@@ -180,11 +208,15 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie) => throw Unexpected("a quiescence message");
 
-    void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) => throw Unexpected("a request");
+    void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) =>
+        throw Unexpected("a request");
 
-    private static PeerProtocolException Unexpected(string what) => new($"{what}, which is not allowed on an outbound connection");
+    private static PeerProtocolException Unexpected(string what) =>
+        new($"{what}, which is not allowed on an outbound connection");
 
-    /// <summary>Returns the next ping number, and times that ping's round trip unless another ping is being timed.</summary>
+    /// <summary>
+    /// Returns the next ping number, and times that ping's round trip unless another ping is being timed.
+    /// </summary>
     private ulong TimePing()
     {
         var number = NextPing();

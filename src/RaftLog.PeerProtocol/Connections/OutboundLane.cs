@@ -6,8 +6,8 @@ using RaftLog.Primitives;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Maintains one connection to a peer. If a stable connection is lost, the lane reconnects immediately. Further attempts use exponential backoff with
-/// jitter, capped below the election timeout.
+/// Maintains one connection to a peer. If a stable connection is lost, the lane reconnects immediately. Further
+/// attempts use exponential backoff with jitter, capped below the election timeout.
 /// </summary>
 internal sealed class OutboundLane : IAsyncDisposable
 {
@@ -39,32 +39,41 @@ internal sealed class OutboundLane : IAsyncDisposable
     /// <summary>The connection that accepts messages; null if none.</summary>
     internal OutboundConnection? Current => Volatile.Read(ref _current);
 
-    /// <summary>The connection for Raft messages; null if the lane is disconnected or its connection allows only RPCs.</summary>
+    /// <summary>
+    /// The connection for Raft messages; null if the lane is disconnected or its connection allows only RPCs.
+    /// </summary>
     internal OutboundConnection? RaftConnection => Current is { Handshake.IsCallsOnly: false } current ? current : null;
 
     /// <summary>
-    /// Completes when a handshake has passed the peer's rollback check of this broker's data directory, or a connection attempt has failed.
+    /// Completes when a handshake has passed the peer's rollback check of this broker's data directory, or a connection
+    /// attempt has failed.
     /// </summary>
     internal Task FirstAttempt => _firstAttempt.Task;
 
     internal void Start() => _loop = Task.Run(RunAsync);
 
     /// <summary>
-    /// Called when the peer has connected to this broker. Ends any reconnect backoff. Also closes a connection to an earlier incarnation of the peer:
-    /// that process is dead, even if TCP has not noticed.
+    /// Called when the peer has connected to this broker. Ends any reconnect backoff. Also closes a connection to an
+    /// earlier incarnation of the peer: that process is dead, even if TCP has not noticed.
     /// </summary>
     internal void OnPeerConnected(PeerIdentity peer)
     {
-        if (Current is { } current && current.Handshake.Peer.NodeUuid == peer.NodeUuid && current.Handshake.Peer.Incarnation != peer.Incarnation)
+        if (
+            Current is { } current
+            && current.Handshake.Peer.NodeUuid == peer.NodeUuid
+            && current.Handshake.Peer.Incarnation != peer.Incarnation
+        )
             current.Close("the peer restarted");
-        lock (_gate) _skipBackoff.TrySetResult();
+        lock (_gate)
+            _skipBackoff.TrySetResult();
     }
 
     /// <summary>Returns the current connection, or waits for the next connection attempt.</summary>
     /// <exception cref="PeerCallException">The next attempt failed.</exception>
     internal Task<OutboundConnection> GetAsync()
     {
-        lock (_gate) return _current is { } current ? Task.FromResult(current) : _next.Task;
+        lock (_gate)
+            return _current is { } current ? Task.FromResult(current) : _next.Task;
     }
 
     internal void Tick()
@@ -72,7 +81,8 @@ internal sealed class OutboundLane : IAsyncDisposable
         Current?.Tick();
         lock (_gate)
         {
-            foreach (var retired in _retiring) retired.Tick();
+            foreach (var retired in _retiring)
+                retired.Tick();
         }
     }
 
@@ -80,7 +90,8 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     internal void PongReceived(OutboundConnection connection, ulong number)
     {
-        if (Lane == PeerLane.Bulk && connection == Current) _link.CatchUp.OnPong(number);
+        if (Lane == PeerLane.Bulk && connection == Current)
+            _link.CatchUp.OnPong(number);
     }
 
     /// <summary>Closes the connections and waits for the reconnect loop to stop.</summary>
@@ -90,11 +101,13 @@ internal sealed class OutboundLane : IAsyncDisposable
         Current?.Close("closed by this broker");
         lock (_gate)
         {
-            foreach (var retired in _retiring.ToArray()) retired.Close("closed by this broker");
+            foreach (var retired in _retiring.ToArray())
+                retired.Close("closed by this broker");
         }
 
         await _loop;
-        lock (_gate) Fail(new PeerCallException($"Node {_link.Node} is no longer a peer."));
+        lock (_gate)
+            Fail(new PeerCallException($"Node {_link.Node} is no longer a peer."));
         _stop.Dispose();
     }
 
@@ -103,7 +116,12 @@ internal sealed class OutboundLane : IAsyncDisposable
         var next = new TaskCompletionSource<OutboundConnection>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Observe the exception, because a failed attempt may have no waiter.
-        _ = next.Task.ContinueWith(static task => task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        _ = next.Task.ContinueWith(
+            static task => task.Exception,
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted,
+            TaskScheduler.Default
+        );
         return next;
     }
 
@@ -120,10 +138,15 @@ internal sealed class OutboundLane : IAsyncDisposable
             {
                 var began = _context.Options.Time.GetTimestamp();
                 await ServeAsync(connection);
-                _failures = _context.Options.Time.GetElapsedTime(began) >= _context.Options.ReconnectDelayMax || connection.Reason is null ? 0 : _failures + 1;
+                _failures =
+                    _context.Options.Time.GetElapsedTime(began) >= _context.Options.ReconnectDelayMax
+                    || connection.Reason is null
+                        ? 0
+                        : _failures + 1;
             }
 
-            if (_failures > 0 && !_stop.IsCancellationRequested) await BackOffAsync();
+            if (_failures > 0 && !_stop.IsCancellationRequested)
+                await BackOffAsync();
         }
     }
 
@@ -142,10 +165,18 @@ internal sealed class OutboundLane : IAsyncDisposable
             // Back off further: a misconfiguration is not fixed within milliseconds.
             _failures += 8;
         }
-        catch (Exception failed) when (failed is IOException or SocketException or AuthenticationException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failed)
+            when (failed
+                    is IOException
+                        or SocketException
+                        or AuthenticationException
+                        or OperationCanceledException
+                        or ObjectDisposedException
+            )
         {
             failure = LinkFailure.Of(failed);
-            if (!_stop.IsCancellationRequested) Log.Unreachable(_context.Logger, _link.Node, _link.Address, failure.Reason);
+            if (!_stop.IsCancellationRequested)
+                Log.Unreachable(_context.Logger, _link.Node, _link.Address, failure.Reason);
         }
 #pragma warning disable CA1031 // The lane's exception boundary: it must keep reconnecting after any error.
         catch (Exception unexpected)
@@ -156,7 +187,8 @@ internal sealed class OutboundLane : IAsyncDisposable
         }
 
         _link.LastFailure = failure;
-        lock (_gate) Fail(new PeerCallException($"Node {_link.Node} at {_link.Address} cannot be reached: {failure.Reason}."));
+        lock (_gate)
+            Fail(new PeerCallException($"Node {_link.Node} at {_link.Address} cannot be reached: {failure.Reason}."));
         return null;
     }
 
@@ -178,38 +210,48 @@ internal sealed class OutboundLane : IAsyncDisposable
             _next = NewNext();
         }
 
-        if (_stop.IsCancellationRequested) connection.Close("closed by this broker");
+        if (_stop.IsCancellationRequested)
+            connection.Close("closed by this broker");
 
         // The handshake may have started just before this node joined its cluster.
-        if (connection.Handshake.IsBeforeCluster && _context.ClusterId is not null) connection.Retire();
+        if (connection.Handshake.IsBeforeCluster && _context.ClusterId is not null)
+            connection.Retire();
         _link.OnConnected(this, connection);
-        if (connection.Handshake.RememberedAge > 0) _ = HandleRollbackAsync(connection);
-        else _firstAttempt.TrySetResult();
+        if (connection.Handshake.RememberedAge > 0)
+            _ = HandleRollbackAsync(connection);
+        else
+            _firstAttempt.TrySetResult();
         await connection.Ended;
         lock (_gate)
         {
             Volatile.Write(ref _current, null);
-            if (!reading.IsCompleted) _retiring.Add(connection);
+            if (!reading.IsCompleted)
+                _retiring.Add(connection);
         }
 
         _link.OnDisconnected(this, connection);
         if (connection.Reason is { } reason)
         {
             _link.LastFailure = new LinkFailure(reason);
-            if (!_stop.IsCancellationRequested) Log.Lost(_context.Logger, _link.Node, _link.Address, reason);
+            if (!_stop.IsCancellationRequested)
+                Log.Lost(_context.Logger, _link.Node, _link.Address, reason);
         }
 
         _ = RemoveWhenDrainedAsync(connection, reading);
     }
 
     /// <summary>
-    /// Handles the peer's report that this broker's data directory was rolled back. Reconnects once it is safe to send Raft messages.
+    /// Handles the peer's report that this broker's data directory was rolled back. Reconnects once it is safe to send
+    /// Raft messages.
     /// </summary>
     private async Task HandleRollbackAsync(OutboundConnection connection)
     {
         try
         {
-            await _context.Options.Generations!.AdvancePastAsync(connection.Handshake.Peer, connection.Handshake.RememberedAge);
+            await _context.Options.Generations!.AdvancePastAsync(
+                connection.Handshake.Peer,
+                connection.Handshake.RememberedAge
+            );
             connection.Retire();
         }
 #pragma warning disable CA1031 // Any failure is safe here, because this connection carries no Raft messages.
@@ -223,12 +265,17 @@ internal sealed class OutboundLane : IAsyncDisposable
     private async Task RemoveWhenDrainedAsync(OutboundConnection connection, Task reading)
     {
         await reading;
-        lock (_gate) _retiring.Remove(connection);
+        lock (_gate)
+            _retiring.Remove(connection);
     }
 
     private async Task BackOffAsync()
     {
-        var delay = ExponentialBackoff.Delay(_context.Options.ReconnectDelayMin, _context.Options.ReconnectDelayMax, _failures);
+        var delay = ExponentialBackoff.Delay(
+            _context.Options.ReconnectDelayMin,
+            _context.Options.ReconnectDelayMax,
+            _failures
+        );
 
         // Up to 50% jitter, so that the brokers do not all reconnect to a restarted broker at once.
 #pragma warning disable CA5394 // Not a secret.
@@ -248,7 +295,9 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     private void LogRejection(HandshakeRejectedException rejected)
     {
-        if (rejected.IsFromPeer) Log.RefusedByPeer(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
-        else Log.PeerRefused(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
+        if (rejected.IsFromPeer)
+            Log.RefusedByPeer(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
+        else
+            Log.PeerRefused(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
     }
 }

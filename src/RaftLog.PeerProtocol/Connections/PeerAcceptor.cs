@@ -4,16 +4,22 @@ using System.Net.Security;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Net;
-using RaftLog.Primitives;
 using RaftLog.PeerProtocol.Handshake;
+using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Runs the TLS and peer handshakes on accepted connections, and tracks the established connections until they close.</summary>
+/// <summary>
+/// Runs the TLS and peer handshakes on accepted connections, and tracks the established connections until they close.
+/// </summary>
 /// <param name="context">The state shared by all connections.</param>
 /// <param name="onPeerConnected">Called when a peer completes a handshake, which shows that the peer is up.</param>
 /// <param name="countersOf">Returns a peer's counters.</param>
-internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity> onPeerConnected, Func<NodeId, PeerCounters> countersOf)
+internal sealed class PeerAcceptor(
+    TransportContext context,
+    Action<PeerIdentity> onPeerConnected,
+    Func<NodeId, PeerCounters> countersOf
+)
 {
     private readonly ConcurrentDictionary<InboundConnection, Task> _connections = [];
     private int _pending;
@@ -36,19 +42,36 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         try
         {
             var liveness = new Liveness();
-            var (input, output) = (transport.Transport.Input, (IPeerOutput)new PipeOutput(transport.Transport.Output, liveness));
+            var (input, output) = (
+                transport.Transport.Input,
+                (IPeerOutput)new PipeOutput(transport.Transport.Output, liveness)
+            );
             using var deadline = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Options.Time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, transport.ConnectionClosed);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(
+                deadline.Token,
+                transport.ConnectionClosed
+            );
             HandshakeResult? result;
             var isAdmitted = Interlocked.Increment(ref _pending) <= context.Options.PendingHandshakesMax;
             try
             {
-                if (isAdmitted && context.Options.ServerTls is { } tls && (context.Options.IsTlsRequired || await DetectTlsAsync(input, either.Token)))
+                if (
+                    isAdmitted
+                    && context.Options.ServerTls is { } tls
+                    && (context.Options.IsTlsRequired || await DetectTlsAsync(input, either.Token))
+                )
                 {
                     secured = new SslStream(new DuplexPipeStream(transport.Transport));
                     await secured.AuthenticateAsServerAsync(tls(), either.Token);
-                    input = securedInput = PipeReader.Create(secured, new StreamPipeReaderOptions(
-                        context.Blocks, bufferSize: SocketBlockPool.BlockBytes, minimumReadSize: 4096, leaveOpen: true));
+                    input = securedInput = PipeReader.Create(
+                        secured,
+                        new StreamPipeReaderOptions(
+                            context.Blocks,
+                            bufferSize: SocketBlockPool.BlockBytes,
+                            minimumReadSize: 4096,
+                            leaveOpen: true
+                        )
+                    );
                     output = new StreamOutput(secured, liveness);
                 }
 
@@ -59,19 +82,33 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
                 Interlocked.Decrement(ref _pending);
             }
 
-            if (result is not null) await ServeAsync(transport, result, input, output, liveness);
-            else await transport.Transport.Output.CompleteAsync();
+            if (result is not null)
+                await ServeAsync(transport, result, input, output, liveness);
+            else
+                await transport.Transport.Output.CompleteAsync();
         }
-        catch (Exception broken) when (broken is IOException or OperationCanceledException or AuthenticationException or ConnectionAbortedException or ConnectionResetException or ObjectDisposedException)
+        catch (Exception broken)
+            when (broken
+                    is IOException
+                        or OperationCanceledException
+                        or AuthenticationException
+                        or ConnectionAbortedException
+                        or ConnectionResetException
+                        or ObjectDisposedException
+            )
         {
-            var reason = broken is OperationCanceledException ? "the connection timed out or was closed" : broken.Message;
-            if (!_isStopped) Log.HandshakeBroken(context.Logger, transport.RemoteEndPoint, reason);
+            var reason =
+                broken is OperationCanceledException ? "the connection timed out or was closed" : broken.Message;
+            if (!_isStopped)
+                Log.HandshakeBroken(context.Logger, transport.RemoteEndPoint, reason);
             transport.Abort();
         }
         finally
         {
-            if (securedInput is not null) await securedInput.CompleteAsync();
-            if (secured is not null) await secured.DisposeAsync();
+            if (securedInput is not null)
+                await securedInput.CompleteAsync();
+            if (secured is not null)
+                await secured.DisposeAsync();
         }
     }
 
@@ -80,19 +117,22 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
     {
         foreach (var connection in _connections.Keys)
         {
-            if (connection.Handshake.IsCallsOnly) connection.Retire();
+            if (connection.Handshake.IsCallsOnly)
+                connection.Retire();
         }
     }
 
     internal void Tick()
     {
-        foreach (var connection in _connections.Keys) connection.Tick();
+        foreach (var connection in _connections.Keys)
+            connection.Tick();
     }
 
     internal async Task StopAsync()
     {
         _isStopped = true;
-        foreach (var connection in _connections.Keys) connection.Close("closed by this broker");
+        foreach (var connection in _connections.Keys)
+            connection.Close("closed by this broker");
         await Task.WhenAll(_connections.Values);
     }
 
@@ -105,20 +145,30 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         foreach (var connection in _connections.Keys)
         {
             var other = connection.Handshake.Peer;
-            if (other.NodeUuid == peer.NodeUuid && other.Incarnation != peer.Incarnation) connection.Close("the peer restarted");
+            if (other.NodeUuid == peer.NodeUuid && other.Incarnation != peer.Incarnation)
+                connection.Close("the peer restarted");
         }
     }
 
     /// <summary>Runs the handshake. Returns null on a rejection, which is logged and reported to the peer.</summary>
     private async Task<HandshakeResult?> HandshakeAsync(
-        ConnectionContext transport, PipeReader input, IPeerOutput output, bool isAdmitted, CancellationToken cancellationToken)
+        ConnectionContext transport,
+        PipeReader input,
+        IPeerOutput output,
+        bool isAdmitted,
+        CancellationToken cancellationToken
+    )
     {
         var handshake = context.NewHandshake();
         var stream = new HandshakeStream(input, output);
         try
         {
-            if (isAdmitted) return await handshake.AcceptAsync(stream, cancellationToken);
-            var busy = new HandshakeRejectedException(HandshakeRejectionCode.Busy, "too many handshakes are in progress: retry later");
+            if (isAdmitted)
+                return await handshake.AcceptAsync(stream, cancellationToken);
+            var busy = new HandshakeRejectedException(
+                HandshakeRejectionCode.Busy,
+                "too many handshakes are in progress: retry later"
+            );
             await handshake.RejectAsync(stream, busy, cancellationToken);
             throw busy;
         }
@@ -129,18 +179,34 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         }
     }
 
-    private async Task ServeAsync(ConnectionContext transport, HandshakeResult result, PipeReader input, IPeerOutput output, Liveness liveness)
+    private async Task ServeAsync(
+        ConnectionContext transport,
+        HandshakeResult result,
+        PipeReader input,
+        IPeerOutput output,
+        Liveness liveness
+    )
     {
         liveness.RecordActivity();
-        using var connection = new InboundConnection(context, result, transport, input, output, liveness, countersOf(result.Peer.Node));
+        using var connection = new InboundConnection(
+            context,
+            result,
+            transport,
+            input,
+            output,
+            liveness,
+            countersOf(result.Peer.Node)
+        );
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _connections[connection] = done.Task;
-        if (_isStopped) connection.Close("closed by this broker");
+        if (_isStopped)
+            connection.Close("closed by this broker");
         Log.Accepted(context.Logger, result.Peer.Node, $"{transport.RemoteEndPoint}", result.Lane, result.Version);
         try
         {
             // The handshake may have started just before this node joined its cluster.
-            if (result.IsBeforeCluster && context.ClusterId is not null) connection.Retire();
+            if (result.IsBeforeCluster && context.ClusterId is not null)
+                connection.Retire();
             CloseEarlierIncarnations(result.Peer);
             onPeerConnected(result.Peer);
             await connection.RunAsync();

@@ -3,8 +3,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using RaftLog.Net;
-using RaftLog.Primitives;
 using RaftLog.PeerProtocol.Handshake;
+using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Connections;
 
@@ -20,7 +20,12 @@ internal sealed class PeerDialler(TransportContext context)
     /// <summary>Connects to a peer, or throws.</summary>
     /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     /// <exception cref="IOException">The peer is unreachable, or the attempt timed out.</exception>
-    internal async Task<OutboundConnection> DialAsync(OutboundLane lane, PeerAddress address, NodeId peer, CancellationToken stopping)
+    internal async Task<OutboundConnection> DialAsync(
+        OutboundLane lane,
+        PeerAddress address,
+        NodeId peer,
+        CancellationToken stopping
+    )
     {
         try
         {
@@ -32,7 +37,13 @@ internal sealed class PeerDialler(TransportContext context)
         }
     }
 
-    private async Task<OutboundConnection> DialWithoutTlsAsync(OutboundLane lane, PeerAddress address, NodeId peer, NoTlsException noTls, CancellationToken stopping)
+    private async Task<OutboundConnection> DialWithoutTlsAsync(
+        OutboundLane lane,
+        PeerAddress address,
+        NodeId peer,
+        NoTlsException noTls,
+        CancellationToken stopping
+    )
     {
         try
         {
@@ -47,7 +58,12 @@ internal sealed class PeerDialler(TransportContext context)
     }
 
     private async Task<OutboundConnection> DialAsync(
-        OutboundLane lane, PeerAddress address, NodeId peer, Func<PeerAddress, SslClientAuthenticationOptions>? tls, CancellationToken stopping)
+        OutboundLane lane,
+        PeerAddress address,
+        NodeId peer,
+        Func<PeerAddress, SslClientAuthenticationOptions>? tls,
+        CancellationToken stopping
+    )
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         Stream? stream = null;
@@ -69,26 +85,47 @@ internal sealed class PeerDialler(TransportContext context)
                     output = new StreamOutput(secured, liveness);
                 }
 
-                var input = PipeReader.Create(stream, new StreamPipeReaderOptions(
-                    context.Blocks, bufferSize: SocketBlockPool.BlockBytes, minimumReadSize: 4096, leaveOpen: true, useZeroByteReads: true));
-                var result = await HandshakeAsync(new HandshakeStream(input, output), peer, lane.Lane, isSecured: tls is not null, either.Token);
+                var input = PipeReader.Create(
+                    stream,
+                    new StreamPipeReaderOptions(
+                        context.Blocks,
+                        bufferSize: SocketBlockPool.BlockBytes,
+                        minimumReadSize: 4096,
+                        leaveOpen: true,
+                        useZeroByteReads: true
+                    )
+                );
+                var result = await HandshakeAsync(
+                    new HandshakeStream(input, output),
+                    peer,
+                    lane.Lane,
+                    isSecured: tls is not null,
+                    either.Token
+                );
                 liveness.RecordActivity();
                 return new OutboundConnection(context, lane, result, socket, stream, input, output, liveness);
             }
             catch (OperationCanceledException) when (deadline.IsCancellationRequested)
             {
-                throw new IOException($"handshake timeout after {context.Options.HandshakeTimeout.TotalMilliseconds:F0} ms");
+                throw new IOException(
+                    $"handshake timeout after {context.Options.HandshakeTimeout.TotalMilliseconds:F0} ms"
+                );
             }
         }
         catch (Exception)
         {
-            if (stream is not null) await stream.DisposeAsync();
+            if (stream is not null)
+                await stream.DisposeAsync();
             socket.Dispose();
             throw;
         }
     }
 
-    private static async Task SecureAsync(SslStream stream, SslClientAuthenticationOptions options, CancellationToken cancellationToken)
+    private static async Task SecureAsync(
+        SslStream stream,
+        SslClientAuthenticationOptions options,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -100,7 +137,13 @@ internal sealed class PeerDialler(TransportContext context)
         }
     }
 
-    private async Task<HandshakeResult> HandshakeAsync(HandshakeStream stream, NodeId peer, PeerLane lane, bool isSecured, CancellationToken cancellationToken)
+    private async Task<HandshakeResult> HandshakeAsync(
+        HandshakeStream stream,
+        NodeId peer,
+        PeerLane lane,
+        bool isSecured,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -108,7 +151,8 @@ internal sealed class PeerDialler(TransportContext context)
         }
         catch (IOException e) when (isSecured)
         {
-            // With TLS 1.3, the peer validates the client certificate after this side's handshake has finished, and rejects it by disconnecting.
+            // With TLS 1.3, the peer validates the client certificate after this side's handshake has finished, and
+            // rejects it by disconnecting.
             throw new NoTlsException(e);
         }
     }
@@ -126,7 +170,8 @@ internal sealed class PeerDialler(TransportContext context)
             throw new IOException($"connect timeout after {context.Options.ConnectTimeout.TotalMilliseconds:F0} ms");
         }
 
-        if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(TcpLevel, TcpNotSentLowWater, BitConverter.GetBytes(NotSentBytesMax));
+        if (OperatingSystem.IsLinux())
+            socket.SetRawSocketOption(TcpLevel, TcpNotSentLowWater, BitConverter.GetBytes(NotSentBytesMax));
     }
 
     /// <summary>The peer was reachable, but TLS could not be established.</summary>

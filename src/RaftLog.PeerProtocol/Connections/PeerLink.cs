@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
+using RaftLog.PeerProtocol.Handshake;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>The outbound link to one peer: two lanes and the catch-up queue. Notifies the Raft groups when messages are lost.</summary>
+/// <summary>
+/// The outbound link to one peer: two lanes and the catch-up queue. Notifies the Raft groups when messages are lost.
+/// </summary>
 internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 {
     private readonly TransportContext _context;
@@ -59,25 +61,32 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                 SendAppend(group, message, source);
                 break;
             case RaftMessageKind.InstallSnapshot or RaftMessageKind.RepairResponse:
-                if (Bulk.RaftConnection is not { } bulk) CountDropped(1);
-                else if (!bulk.Sender.TrySendData(group, message)) OnDropped();
+                if (Bulk.RaftConnection is not { } bulk)
+                    CountDropped(1);
+                else if (!bulk.Sender.TrySendData(group, message))
+                    OnDropped();
                 break;
             default:
-                if (Urgent.RaftConnection is not { } urgent) CountDropped(1);
-                else if (!urgent.Sender.TrySend(group, message)) OnDropped();
+                if (Urgent.RaftConnection is not { } urgent)
+                    CountDropped(1);
+                else if (!urgent.Sender.TrySend(group, message))
+                    OnDropped();
                 break;
         }
     }
 
     internal void SendHeartbeat(SleepDigest digest)
     {
-        if (Urgent.RaftConnection is not { } urgent || !urgent.Sender.TrySendHeartbeat(digest)) CountDropped(1);
+        if (Urgent.RaftConnection is not { } urgent || !urgent.Sender.TrySendHeartbeat(digest))
+            CountDropped(1);
     }
 
     internal void SendQuiesce(QuiesceStep step, in SleepTie tie)
     {
-        if (Urgent.RaftConnection is not { } urgent) CountDropped(1);
-        else if (!urgent.Sender.TrySendQuiesce(step, tie)) OnDropped();
+        if (Urgent.RaftConnection is not { } urgent)
+            CountDropped(1);
+        else if (!urgent.Sender.TrySendQuiesce(step, tie))
+            OnDropped();
     }
 
     /// <summary>Sends an RPC to the peer; see <see cref="IPeerCalls.CallAsync"/>.</summary>
@@ -90,7 +99,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             while (true)
             {
                 var connection = await Bulk.GetAsync().WaitAsync(either.Token);
-                if (connection.Calls.TryAdd(out var id) is { } response) return await SendRequestAsync(connection, id, kind, request, response, either.Token);
+                if (connection.Calls.TryAdd(out var id) is { } response)
+                    return await SendRequestAsync(connection, id, kind, request, response, either.Token);
 
                 // The connection has just closed. Wait for the outcome of the next connection attempt.
                 await connection.Ended.WaitAsync(either.Token);
@@ -99,40 +109,53 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new PeerCallException($"Node {Node} did not respond within the timeout of {_context.Options.CallTimeout.TotalMilliseconds:F0} ms.");
+            throw new PeerCallException(
+                $"Node {Node} did not respond within the timeout of {_context.Options.CallTimeout.TotalMilliseconds:F0} ms."
+            );
         }
     }
 
-    /// <summary>Called when a lane connects. If messages were dropped, notifies the groups so that leaders probe and resend.</summary>
+    /// <summary>
+    /// Called when a lane connects. If messages were dropped, notifies the groups so that leaders probe and resend.
+    /// </summary>
     internal void OnConnected(OutboundLane lane, OutboundConnection connection)
     {
         _context.LanesChanged?.Invoke();
-        if (connection.Handshake.IsCallsOnly) return;
-        if (lane.Lane == PeerLane.Bulk) CatchUp.Schedule();
-        if (Interlocked.Exchange(ref _droppedWhileDown, 0) == 1) NotifyUnreachable();
+        if (connection.Handshake.IsCallsOnly)
+            return;
+        if (lane.Lane == PeerLane.Bulk)
+            CatchUp.Schedule();
+        if (Interlocked.Exchange(ref _droppedWhileDown, 0) == 1)
+            NotifyUnreachable();
     }
 
     /// <summary>Called when a lane disconnects. Its in-flight messages are lost.</summary>
     internal void OnDisconnected(OutboundLane lane, OutboundConnection connection)
     {
         _context.LanesChanged?.Invoke();
-        if (lane.Lane == PeerLane.Bulk) CatchUp.Clear();
+        if (lane.Lane == PeerLane.Bulk)
+            CatchUp.Clear();
         Volatile.Write(ref _isOverBudget, 0);
-        if (!connection.Handshake.IsCallsOnly) NotifyUnreachable();
+        if (!connection.Handshake.IsCallsOnly)
+            NotifyUnreachable();
     }
 
     /// <summary>Called when a lane's queue has room again. The next overflow then notifies the groups again.</summary>
     internal void OnCapacityAvailable(PeerLane lane)
     {
         Volatile.Write(ref _isOverBudget, 0);
-        if (lane == PeerLane.Bulk) CatchUp.Schedule();
+        if (lane == PeerLane.Bulk)
+            CatchUp.Schedule();
     }
 
-    /// <summary>Counts a message dropped because a queue is full. Notifies the groups only once until the queue has room again.</summary>
+    /// <summary>
+    /// Counts a message dropped because a queue is full. Notifies the groups only once until the queue has room again.
+    /// </summary>
     internal void OnDropped()
     {
         CountDropped(1);
-        if (Interlocked.Exchange(ref _isOverBudget, 1) == 0) NotifyUnreachable();
+        if (Interlocked.Exchange(ref _isOverBudget, 1) == 0)
+            NotifyUnreachable();
     }
 
     /// <summary>Counts dropped messages. The groups are notified when a lane next connects.</summary>
@@ -169,11 +192,19 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     void IThreadPoolWorkItem.Execute() => _context.Receiver.PeerUnreachable(Node);
 
-    /// <summary>Notifies the groups on the thread pool, because the caller may be a group's pump, which is not reentrant.</summary>
+    /// <summary>
+    /// Notifies the groups on the thread pool, because the caller may be a group's pump, which is not reentrant.
+    /// </summary>
     private void NotifyUnreachable() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     private static async Task<ReadOnlyMemory<byte>> SendRequestAsync(
-        OutboundConnection connection, ulong id, byte kind, Payload request, Task<ReadOnlyMemory<byte>> response, CancellationToken cancellationToken)
+        OutboundConnection connection,
+        ulong id,
+        byte kind,
+        Payload request,
+        Task<ReadOnlyMemory<byte>> response,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -197,21 +228,41 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
 
         var rest = message;
-        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source)) return;
-        if (Bulk.RaftConnection is null) CountDropped(1);
-        else if (!CatchUp.TryAdd(group, rest, source)) OnDropped();
+        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source))
+            return;
+        if (Bulk.RaftConnection is null)
+            CountDropped(1);
+        else if (!CatchUp.TryAdd(group, rest, source))
+            OnDropped();
     }
 
-    /// <summary>Sends the entries that are in memory. Returns false if <paramref name="rest"/> must be read from disk.</summary>
-    private bool TrySendFromMemory(OutboundConnection connection, RaftGroupId group, ref RaftMessage rest, IEntrySource source)
+    /// <summary>
+    /// Sends the entries that are in memory. Returns false if <paramref name="rest"/> must be read from disk.
+    /// </summary>
+    private bool TrySendFromMemory(
+        OutboundConnection connection,
+        RaftGroupId group,
+        ref RaftMessage rest,
+        IEntrySource source
+    )
     {
-        if (!_lists.TryTake(out var entries)) entries = [];
+        if (!_lists.TryTake(out var entries))
+            entries = [];
         try
         {
             while (rest.LastIndex > rest.PrevIndex)
             {
                 entries.Clear();
-                if (!source.TryReadFromMemory(rest.PrevIndex + 1, rest.LastIndex, _context.Options.AppendBytesMax, entries) || entries.Count == 0) return false;
+                if (
+                    !source.TryReadFromMemory(
+                        rest.PrevIndex + 1,
+                        rest.LastIndex,
+                        _context.Options.AppendBytesMax,
+                        entries
+                    )
+                    || entries.Count == 0
+                )
+                    return false;
                 var (last, lastTerm) = (entries[^1].LastIndex, entries[^1].Term);
                 if (!connection.Sender.TryAppend(group, rest with { LastIndex = last }, entries))
                 {
@@ -219,12 +270,14 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                     return true;
                 }
 
-                if (last >= rest.LastIndex) return true;
+                if (last >= rest.LastIndex)
+                    return true;
                 rest = rest with { PrevIndex = last, PrevTerm = lastTerm };
             }
 
             entries.Clear();
-            if (!connection.Sender.TryAppend(group, rest, entries)) OnDropped();
+            if (!connection.Sender.TryAppend(group, rest, entries))
+                OnDropped();
             return true;
         }
         finally

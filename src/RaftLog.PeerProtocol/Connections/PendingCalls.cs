@@ -16,7 +16,8 @@ internal sealed class PendingCalls
     {
         lock (_gate)
         {
-            if (_calls.Count > 0) return false;
+            if (_calls.Count > 0)
+                return false;
             _ended ??= "";
             return true;
         }
@@ -25,11 +26,14 @@ internal sealed class PendingCalls
     /// <summary>Registers a request. Returns null if the connection no longer accepts requests.</summary>
     internal Task<ReadOnlyMemory<byte>>? TryAdd(out ulong id)
     {
-        var completion = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var completion = new TaskCompletionSource<ReadOnlyMemory<byte>>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
         lock (_gate)
         {
             id = ++_lastId;
-            if (_ended is not null) return null;
+            if (_ended is not null)
+                return null;
             _calls.Add(id, completion);
         }
 
@@ -39,7 +43,8 @@ internal sealed class PendingCalls
     /// <summary>Unregisters a request. A late response is ignored.</summary>
     internal void Remove(ulong id)
     {
-        lock (_gate) _calls.Remove(id);
+        lock (_gate)
+            _calls.Remove(id);
     }
 
     /// <summary>Completes a request with its response.</summary>
@@ -48,11 +53,14 @@ internal sealed class PendingCalls
         TaskCompletionSource<ReadOnlyMemory<byte>>? completion;
         lock (_gate)
         {
-            if (!_calls.Remove(id, out completion)) return;
+            if (!_calls.Remove(id, out completion))
+                return;
         }
 
-        if (failed) completion.TrySetException(new PeerCallException(Encoding.UTF8.GetString(response)));
-        else completion.TrySetResult(response.ToArray());
+        if (failed)
+            completion.TrySetException(new PeerCallException(Encoding.UTF8.GetString(response)));
+        else
+            completion.TrySetResult(response.ToArray());
     }
 
     /// <summary>Fails all pending requests and rejects new ones.</summary>
@@ -66,6 +74,7 @@ internal sealed class PendingCalls
             _calls.Clear();
         }
 
-        foreach (var completion in failed) completion.TrySetException(new PeerCallException(reason));
+        foreach (var completion in failed)
+            completion.TrySetException(new PeerCallException(reason));
     }
 }

@@ -39,6 +39,7 @@ internal sealed class PipeOutput(PipeWriter pipe, Liveness liveness) : IPeerOutp
 
     private static void Require(FlushResult result)
     {
-        if (result.IsCompleted || result.IsCanceled) throw new IOException("the connection was closed");
+        if (result.IsCompleted || result.IsCanceled)
+            throw new IOException("the connection was closed");
     }
 }

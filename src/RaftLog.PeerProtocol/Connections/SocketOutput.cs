@@ -28,6 +28,7 @@ internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSe
     /// <inheritdoc/>
     protected override void Sent(int bytes)
     {
-        if (bytes >= LargeBytesMin) liveness.RecordActivity();
+        if (bytes >= LargeBytesMin)
+            liveness.RecordActivity();
     }
 }

@@ -24,7 +24,8 @@ internal sealed class StreamOutput(Stream stream, Liveness liveness) : IPeerOutp
             {
                 var piece = segment.AsMemory(offset, Math.Min(PieceBytesMax, segment.Count - offset));
                 await stream.WriteAsync(piece);
-                if (piece.Length >= LargeBytesMin) liveness.RecordActivity();
+                if (piece.Length >= LargeBytesMin)
+                    liveness.RecordActivity();
             }
         }
 

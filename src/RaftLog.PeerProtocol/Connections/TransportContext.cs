@@ -9,7 +9,12 @@ internal sealed class TransportContext
 {
     private string? _clusterId;
 
-    internal TransportContext(PeerTransportOptions options, MemoryPool<byte> blocks, IPeerReceiver receiver, IPeerCallHandler calls)
+    internal TransportContext(
+        PeerTransportOptions options,
+        MemoryPool<byte> blocks,
+        IPeerReceiver receiver,
+        IPeerCallHandler calls
+    )
     {
         Options = options;
         Blocks = blocks;
@@ -43,6 +48,11 @@ internal sealed class TransportContext
     internal Action? LanesChanged { get; set; }
 
     /// <summary>Creates a handshake with this node's current identity.</summary>
-    internal PeerHandshake NewHandshake() => new(
-        new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, ClusterId), Options.Versions, Options.SharedSecret, Options.Generations);
+    internal PeerHandshake NewHandshake() =>
+        new(
+            new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, ClusterId),
+            Options.Versions,
+            Options.SharedSecret,
+            Options.Generations
+        );
 }

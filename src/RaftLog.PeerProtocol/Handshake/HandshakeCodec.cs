@@ -20,7 +20,8 @@ namespace RaftLog.PeerProtocol.Handshake;
 ///  refusal    5 u8 · code u8 · versions min u16, max u16 · text length u16 · text UTF-8
 ///  identity   node i32 · node uuid 16 B · incarnation 16 B · cluster id length u8 (0 for none) · cluster id UTF-8
 /// </code>
-/// Bytes after the last field are ignored, so later versions can add fields. "Age" is the data directory's generation, omitted if 0.
+/// Bytes after the last field are ignored, so later versions can add fields. "Age" is the data directory's generation,
+/// omitted if 0.
 /// </summary>
 internal static class HandshakeCodec
 {
@@ -51,7 +52,8 @@ internal static class HandshakeCodec
         writer.Identity(hello.Self);
         writer.Int32(hello.Expected.Value);
         writer.Bytes(hello.Nonce);
-        if (hello.Generation != 0) writer.Int64(hello.Generation);
+        if (hello.Generation != 0)
+            writer.Int64(hello.Generation);
         return writer.Finish();
     }
 
@@ -62,7 +64,8 @@ internal static class HandshakeCodec
         writer.Byte(challenge.HasSecret ? (byte)1 : (byte)0);
         writer.Identity(challenge.Self);
         writer.Bytes(challenge.Nonce);
-        if (challenge.LastSeenGeneration != 0) writer.Int64(challenge.LastSeenGeneration);
+        if (challenge.LastSeenGeneration != 0)
+            writer.Int64(challenge.LastSeenGeneration);
         return writer.Finish();
     }
 
@@ -73,7 +76,8 @@ internal static class HandshakeCodec
     internal static byte[] Encode(HandshakeRejection rejection)
     {
         var text = Encoding.UTF8.GetBytes(rejection.Text).AsSpan();
-        if (text.Length > TextBytesMax) text = text[..TextBytesMax];
+        if (text.Length > TextBytesMax)
+            text = text[..TextBytesMax];
         var writer = new Writer(RejectionType);
         writer.Byte((byte)rejection.Code);
         writer.UInt16(rejection.Versions.Min);
@@ -83,7 +87,9 @@ internal static class HandshakeCodec
         return writer.Finish();
     }
 
-    /// <summary>Validates the 16-byte prefix. Returns false if the magic is wrong or the length is out of range.</summary>
+    /// <summary>
+    /// Validates the 16-byte prefix. Returns false if the magic is wrong or the length is out of range.
+    /// </summary>
     internal static bool TryReadPrefix(ReadOnlySpan<byte> prefix, out int bodyBytes)
     {
         bodyBytes = BinaryPrimitives.ReadUInt16LittleEndian(prefix[LengthOffset..]);
@@ -93,7 +99,7 @@ internal static class HandshakeCodec
     /// <summary>True if the checksum of a complete message matches.</summary>
     internal static bool IsIntact(ReadOnlySpan<byte> message) =>
         BinaryPrimitives.ReadUInt32LittleEndian(message[CrcOffset..])
-            == Crc32C.Append(Crc32C.Compute(message[..CrcOffset]), message[PrefixBytes..]);
+        == Crc32C.Append(Crc32C.Compute(message[..CrcOffset]), message[PrefixBytes..]);
 
     /// <summary>Returns the type of a complete message.</summary>
     internal static byte TypeOf(ReadOnlySpan<byte> message) => message[PrefixBytes];
@@ -102,10 +108,25 @@ internal static class HandshakeCodec
     {
         hello = null;
         var reader = new Reader(message[(PrefixBytes + 1)..]);
-        if (!reader.Versions(out var versions) || !reader.Byte(out var lane) || !reader.Byte(out var hasSecret)) return false;
-        if (!reader.Identity(out var self) || !reader.Int32(out var expected) || !reader.Bytes(NonceBytes, out var nonce)) return false;
-        if ((PeerLane)lane is not (PeerLane.Urgent or PeerLane.Bulk) || hasSecret > 1) return false;
-        hello = new Hello(versions, (PeerLane)lane, hasSecret == 1, self!, new NodeId(expected), nonce.ToArray(), reader.GenerationOrNone());
+        if (!reader.Versions(out var versions) || !reader.Byte(out var lane) || !reader.Byte(out var hasSecret))
+            return false;
+        if (
+            !reader.Identity(out var self)
+            || !reader.Int32(out var expected)
+            || !reader.Bytes(NonceBytes, out var nonce)
+        )
+            return false;
+        if ((PeerLane)lane is not (PeerLane.Urgent or PeerLane.Bulk) || hasSecret > 1)
+            return false;
+        hello = new Hello(
+            versions,
+            (PeerLane)lane,
+            hasSecret == 1,
+            self!,
+            new NodeId(expected),
+            nonce.ToArray(),
+            reader.GenerationOrNone()
+        );
         return true;
     }
 
@@ -113,8 +134,10 @@ internal static class HandshakeCodec
     {
         challenge = null;
         var reader = new Reader(message[(PrefixBytes + 1)..]);
-        if (!reader.UInt16(out var version) || !reader.Byte(out var hasSecret) || hasSecret > 1) return false;
-        if (!reader.Identity(out var self) || !reader.Bytes(NonceBytes, out var nonce)) return false;
+        if (!reader.UInt16(out var version) || !reader.Byte(out var hasSecret) || hasSecret > 1)
+            return false;
+        if (!reader.Identity(out var self) || !reader.Bytes(NonceBytes, out var nonce))
+            return false;
         challenge = new Challenge(version, hasSecret == 1, self!, nonce.ToArray(), reader.GenerationOrNone());
         return true;
     }
@@ -127,9 +150,15 @@ internal static class HandshakeCodec
     {
         rejection = null;
         var reader = new Reader(message[(PrefixBytes + 1)..]);
-        if (!reader.Byte(out var code) || !reader.UInt16(out var min) || !reader.UInt16(out var max)) return false;
-        if (!reader.UInt16(out var length) || !reader.Bytes(length, out var text)) return false;
-        rejection = new HandshakeRejection((HandshakeRejectionCode)code, new PeerVersionRange(min, max), Encoding.UTF8.GetString(text));
+        if (!reader.Byte(out var code) || !reader.UInt16(out var min) || !reader.UInt16(out var max))
+            return false;
+        if (!reader.UInt16(out var length) || !reader.Bytes(length, out var text))
+            return false;
+        rejection = new HandshakeRejection(
+            (HandshakeRejectionCode)code,
+            new PeerVersionRange(min, max),
+            Encoding.UTF8.GetString(text)
+        );
         return true;
     }
 
@@ -147,7 +176,8 @@ internal static class HandshakeCodec
         public Writer(byte type)
         {
             _bytes.AddRange(Magic);
-            for (var i = Magic.Length; i < PrefixBytes; i++) _bytes.Add(0);
+            for (var i = Magic.Length; i < PrefixBytes; i++)
+                _bytes.Add(0);
             _bytes.Add(type);
         }
 
@@ -186,7 +216,10 @@ internal static class HandshakeCodec
         {
             var message = _bytes.ToArray();
             Invariant.Check(message.Length - PrefixBytes <= BodyBytesMax);
-            BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(LengthOffset), (ushort)(message.Length - PrefixBytes));
+            BinaryPrimitives.WriteUInt16LittleEndian(
+                message.AsSpan(LengthOffset),
+                (ushort)(message.Length - PrefixBytes)
+            );
             var crc = Crc32C.Append(Crc32C.Compute(message.AsSpan(0, CrcOffset)), message.AsSpan(PrefixBytes));
             BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(CrcOffset), crc);
             return message;
@@ -200,7 +233,8 @@ internal static class HandshakeCodec
         internal bool Bytes(int length, out ReadOnlySpan<byte> bytes)
         {
             bytes = default;
-            if (_rest.Length < length) return false;
+            if (_rest.Length < length)
+                return false;
             bytes = _rest[..length];
             _rest = _rest[length..];
             return true;
@@ -227,13 +261,17 @@ internal static class HandshakeCodec
             return isThere;
         }
 
-        /// <summary>Reads the trailing directory generation. Returns 0 if it is absent, as in earlier releases.</summary>
-        internal long GenerationOrNone() => Bytes(sizeof(long), out var bytes) ? Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(bytes)) : 0;
+        /// <summary>
+        /// Reads the trailing directory generation. Returns 0 if it is absent, as in earlier releases.
+        /// </summary>
+        internal long GenerationOrNone() =>
+            Bytes(sizeof(long), out var bytes) ? Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(bytes)) : 0;
 
         internal bool Versions(out PeerVersionRange versions)
         {
             versions = default;
-            if (!UInt16(out var min) || !UInt16(out var max) || min < 1 || max < min) return false;
+            if (!UInt16(out var min) || !UInt16(out var max) || min < 1 || max < min)
+                return false;
             versions = new PeerVersionRange(min, max);
             return true;
         }
@@ -241,13 +279,16 @@ internal static class HandshakeCodec
         internal bool Identity(out HandshakeIdentity? identity)
         {
             identity = null;
-            if (!Int32(out var node) || node < 0 || !Bytes(16, out var uuid) || !Bytes(16, out var incarnation)) return false;
-            if (!Byte(out var length) || !Bytes(length, out var cluster)) return false;
+            if (!Int32(out var node) || node < 0 || !Bytes(16, out var uuid) || !Bytes(16, out var incarnation))
+                return false;
+            if (!Byte(out var length) || !Bytes(length, out var cluster))
+                return false;
             identity = new HandshakeIdentity(
                 new NodeId(node),
                 new Guid(uuid, bigEndian: true),
                 new Guid(incarnation, bigEndian: true),
-                length == 0 ? null : Encoding.UTF8.GetString(cluster));
+                length == 0 ? null : Encoding.UTF8.GetString(cluster)
+            );
             return true;
         }
     }

@@ -8,33 +8,56 @@ namespace RaftLog.PeerProtocol.Handshake;
 /// <param name="Peer">The peer's identity.</param>
 /// <param name="Lane">The lane that the connection serves.</param>
 /// <param name="Version">The negotiated protocol version.</param>
-/// <param name="IsCallsOnly">True if only RPCs are allowed: one side has not joined a cluster, or the dialler's directory was rolled back.</param>
-/// <param name="IsBeforeCluster">True if this node had not joined a cluster. The connection must be replaced once the node joins.</param>
+/// <param name="IsCallsOnly">
+/// True if only RPCs are allowed: one side has not joined a cluster, or the dialler's directory was rolled back.
+/// </param>
+/// <param name="IsBeforeCluster">
+/// True if this node had not joined a cluster. The connection must be replaced once the node joins.
+/// </param>
 /// <param name="RememberedAge">
 /// If the dialler's data directory was rolled back, the generation that the acceptor has recorded for it; otherwise 0.
 /// </param>
 internal sealed record HandshakeResult(
-    PeerIdentity Peer, PeerLane Lane, ushort Version, bool IsCallsOnly, bool IsBeforeCluster, long RememberedAge = 0);
+    PeerIdentity Peer,
+    PeerLane Lane,
+    ushort Version,
+    bool IsCallsOnly,
+    bool IsBeforeCluster,
+    long RememberedAge = 0
+);
 
 /// <summary>
-/// Runs the handshake: hello, challenge, proof, welcome. Either side may reject it, with a reason that names the fix. Only these size-limited
-/// messages are read before the peer is authenticated.
+/// Runs the handshake: hello, challenge, proof, welcome. Either side may reject it, with a reason that names the fix.
+/// Only these size-limited messages are read before the peer is authenticated.
 /// </summary>
 /// <param name="self">This node's current identity.</param>
 /// <param name="versions">The protocol versions that this node supports.</param>
 /// <param name="secret">The shared secret; null for none.</param>
 /// <param name="generations">Detects rolled-back data directories; null disables the detection.</param>
-internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret, IDirectoryGenerations? generations = null)
+internal sealed class PeerHandshake(
+    HandshakeIdentity self,
+    PeerVersionRange versions,
+    byte[]? secret,
+    IDirectoryGenerations? generations = null
+)
 {
     /// <summary>Runs the dialler's side of the handshake.</summary>
     /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
-    internal async Task<HandshakeResult> DialAsync(HandshakeStream stream, NodeId expected, PeerLane lane, CancellationToken cancellationToken)
+    internal async Task<HandshakeResult> DialAsync(
+        HandshakeStream stream,
+        NodeId expected,
+        PeerLane lane,
+        CancellationToken cancellationToken
+    )
     {
         var generation = generations?.LocalGeneration ?? 0;
-        var hello = HandshakeCodec.Encode(new Hello(versions, lane, secret is not null, self, expected, NewNonce(), generation));
+        var hello = HandshakeCodec.Encode(
+            new Hello(versions, lane, secret is not null, self, expected, NewNonce(), generation)
+        );
         await stream.WriteAsync(hello, cancellationToken);
         var challengeBytes = await stream.ReadAsync(HandshakeCodec.ChallengeType, cancellationToken);
-        if (!HandshakeCodec.TryReadChallenge(challengeBytes, out var challenge)) throw Malformed();
+        if (!HandshakeCodec.TryReadChallenge(challengeBytes, out var challenge))
+            throw Malformed();
         Validate(challenge!, expected);
         var proof = SecretProof.OfDialler(secret, hello, challengeBytes);
         await stream.WriteAsync(HandshakeCodec.EncodeProof(proof), cancellationToken);
@@ -50,17 +73,22 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         try
         {
             var helloBytes = await stream.ReadAsync(HandshakeCodec.HelloType, cancellationToken);
-            if (!HandshakeCodec.TryReadHello(helloBytes, out var hello)) throw Malformed();
+            if (!HandshakeCodec.TryReadHello(helloBytes, out var hello))
+                throw Malformed();
             var version = Validate(hello!);
             var peer = hello!.Self.ToPeerIdentity();
             var lastSeen = hello.Generation == 0 ? 0 : generations?.HighestBefore(peer) ?? 0;
-            var challenge = HandshakeCodec.Encode(new Challenge(version, secret is not null, self, NewNonce(), lastSeen));
+            var challenge = HandshakeCodec.Encode(
+                new Challenge(version, secret is not null, self, NewNonce(), lastSeen)
+            );
             await stream.WriteAsync(challenge, cancellationToken);
             var proof = SecretProof.OfDialler(secret, helloBytes, challenge);
             Require(await stream.ReadAsync(HandshakeCodec.ProofType, cancellationToken), proof);
 
-            // Persist the generation before this incarnation's first Raft message, so that a later rollback of its directory is detected.
-            if (generations is not null && hello.Generation > lastSeen) await generations.RecordPeerGenerationAsync(peer, hello.Generation);
+            // Persist the generation before this incarnation's first Raft message, so that a later rollback of its
+            // directory is detected.
+            if (generations is not null && hello.Generation > lastSeen)
+                await generations.RecordPeerGenerationAsync(peer, hello.Generation);
             var own = SecretProof.OfAcceptor(secret, helloBytes, challenge, proof);
             await stream.WriteAsync(HandshakeCodec.EncodeWelcome(own), cancellationToken);
             return Result(hello.Self, hello.Lane, version, hello.Generation, lastSeen);
@@ -73,14 +101,33 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     }
 
     /// <summary>Sends the rejection to the peer. The caller then closes the connection.</summary>
-    internal async Task RejectAsync(HandshakeStream stream, HandshakeRejectedException rejected, CancellationToken cancellationToken) =>
-        await stream.WriteAsync(HandshakeCodec.Encode(new HandshakeRejection(rejected.Code, versions, rejected.Message)), cancellationToken);
+    internal async Task RejectAsync(
+        HandshakeStream stream,
+        HandshakeRejectedException rejected,
+        CancellationToken cancellationToken
+    ) =>
+        await stream.WriteAsync(
+            HandshakeCodec.Encode(new HandshakeRejection(rejected.Code, versions, rejected.Message)),
+            cancellationToken
+        );
 
-    private HandshakeResult Result(HandshakeIdentity peer, PeerLane lane, ushort version, long generation, long lastSeen)
+    private HandshakeResult Result(
+        HandshakeIdentity peer,
+        PeerLane lane,
+        ushort version,
+        long generation,
+        long lastSeen
+    )
     {
         var wasRolledBack = lastSeen > 0 && lastSeen >= generation;
         return new HandshakeResult(
-            peer.ToPeerIdentity(), lane, version, wasRolledBack || peer.ClusterId is null || self.ClusterId is null, self.ClusterId is null, wasRolledBack ? lastSeen : 0);
+            peer.ToPeerIdentity(),
+            lane,
+            version,
+            wasRolledBack || peer.ClusterId is null || self.ClusterId is null,
+            self.ClusterId is null,
+            wasRolledBack ? lastSeen : 0
+        );
     }
 
     private ushort Validate(Hello hello)
@@ -88,15 +135,23 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         var version = versions.Negotiate(hello.Versions);
         if (version == 0)
         {
-            throw new HandshakeRejectedException(HandshakeRejectionCode.Version, Text(
-                $"node {self.Node} supports peer protocol versions {versions}, but node {hello.Self.Node} supports versions {hello.Versions}: upgrade the older broker, one release at a time"));
+            throw new HandshakeRejectedException(
+                HandshakeRejectionCode.Version,
+                Text(
+                    $"node {self.Node} supports peer protocol versions {versions}, but node {hello.Self.Node} supports versions {hello.Versions}: upgrade the older broker, one release at a time"
+                )
+            );
         }
 
         ValidateIdentity(hello.Self);
         if (hello.Expected != self.Node)
         {
-            throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
-                $"this address belongs to node {self.Node}, not node {hello.Expected}: correct the addresses of the brokers"));
+            throw new HandshakeRejectedException(
+                HandshakeRejectionCode.WrongNode,
+                Text(
+                    $"this address belongs to node {self.Node}, not node {hello.Expected}: correct the addresses of the brokers"
+                )
+            );
         }
 
         ValidateSecret(hello.HasSecret, hello.Self.Node);
@@ -105,12 +160,17 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
 
     private void Validate(Challenge challenge, NodeId expected)
     {
-        if (challenge.Version < versions.Min || challenge.Version > versions.Max) throw Malformed();
+        if (challenge.Version < versions.Min || challenge.Version > versions.Max)
+            throw Malformed();
         ValidateIdentity(challenge.Self);
         if (challenge.Self.Node != expected)
         {
-            throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
-                $"expected node {expected} at this address, but found node {challenge.Self.Node}: correct the addresses of the brokers"));
+            throw new HandshakeRejectedException(
+                HandshakeRejectionCode.WrongNode,
+                Text(
+                    $"expected node {expected} at this address, but found node {challenge.Self.Node}: correct the addresses of the brokers"
+                )
+            );
         }
 
         ValidateSecret(challenge.HasSecret, challenge.Self.Node);
@@ -120,23 +180,41 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     {
         if (peer.Node == self.Node || peer.NodeUuid == self.NodeUuid)
         {
-            throw new HandshakeRejectedException(HandshakeRejectionCode.Self, peer.Incarnation == self.Incarnation
-                ? Text($"node {self.Node} connected to itself: correct the addresses of the brokers")
-                : Text($"both brokers claim to be node {self.Node}: give every broker a unique node.id and its own data directory"));
+            throw new HandshakeRejectedException(
+                HandshakeRejectionCode.Self,
+                peer.Incarnation == self.Incarnation
+                    ? Text($"node {self.Node} connected to itself: correct the addresses of the brokers")
+                    : Text(
+                        $"both brokers claim to be node {self.Node}: give every broker a unique node.id and its own data directory"
+                    )
+            );
         }
 
-        if (peer.ClusterId is not null && self.ClusterId is not null && !string.Equals(peer.ClusterId, self.ClusterId, StringComparison.Ordinal))
+        if (
+            peer.ClusterId is not null
+            && self.ClusterId is not null
+            && !string.Equals(peer.ClusterId, self.ClusterId, StringComparison.Ordinal)
+        )
         {
-            throw new HandshakeRejectedException(HandshakeRejectionCode.Cluster, Text(
-                $"node {self.Node} belongs to cluster {self.ClusterId} and node {peer.Node} to cluster {peer.ClusterId}: correct the addresses, or give one of them an empty data directory"));
+            throw new HandshakeRejectedException(
+                HandshakeRejectionCode.Cluster,
+                Text(
+                    $"node {self.Node} belongs to cluster {self.ClusterId} and node {peer.Node} to cluster {peer.ClusterId}: correct the addresses, or give one of them an empty data directory"
+                )
+            );
         }
     }
 
     private void ValidateSecret(bool hasSecret, NodeId peer)
     {
-        if (hasSecret == secret is not null) return;
-        throw new HandshakeRejectedException(HandshakeRejectionCode.Secret, Text(
-            $"node {(hasSecret ? self.Node : peer)} has no shared secret and node {(hasSecret ? peer : self.Node)} has one: configure the same secret on every broker"));
+        if (hasSecret == secret is not null)
+            return;
+        throw new HandshakeRejectedException(
+            HandshakeRejectionCode.Secret,
+            Text(
+                $"node {(hasSecret ? self.Node : peer)} has no shared secret and node {(hasSecret ? peer : self.Node)} has one: configure the same secret on every broker"
+            )
+        );
     }
 
     private static void Require(byte[] message, byte[] proof)
@@ -144,13 +222,16 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         if (!HandshakeCodec.TryReadProof(message, out var given) || !SecretProof.AreEqual(given, proof))
         {
             throw new HandshakeRejectedException(
-                HandshakeRejectionCode.Secret, "the shared secrets of the two brokers differ: configure the same secret on every broker");
+                HandshakeRejectionCode.Secret,
+                "the shared secrets of the two brokers differ: configure the same secret on every broker"
+            );
         }
     }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-    private static HandshakeRejectedException Malformed() => new(HandshakeRejectionCode.Malformed, "a handshake message is malformed");
+    private static HandshakeRejectedException Malformed() =>
+        new(HandshakeRejectionCode.Malformed, "a handshake message is malformed");
 
     private static byte[] NewNonce() => RandomNumberGenerator.GetBytes(HandshakeCodec.NonceBytes);
 }

@@ -10,7 +10,9 @@ internal enum PeerLane : byte
     Bulk = 2,
 }
 
-/// <summary>The reason for rejecting a connection. The values are part of the wire format and are never reused.</summary>
+/// <summary>
+/// The reason for rejecting a connection. The values are part of the wire format and are never reused.
+/// </summary>
 internal enum HandshakeRejectionCode : byte
 {
     None = 0,

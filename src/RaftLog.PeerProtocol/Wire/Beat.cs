@@ -3,7 +3,9 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>The message type of a row in a <see cref="FrameType.Beats"/> frame. The values are part of the wire format.</summary>
+/// <summary>
+/// The message type of a row in a <see cref="FrameType.Beats"/> frame. The values are part of the wire format.
+/// </summary>
 internal enum BeatKind : byte
 {
     None = 0,
@@ -12,7 +14,9 @@ internal enum BeatKind : byte
     HeartbeatAnswer = 3,
 }
 
-/// <summary>The compact form of the most frequent messages: heartbeats, heartbeat responses and append acknowledgements.</summary>
+/// <summary>
+/// The compact form of the most frequent messages: heartbeats, heartbeat responses and append acknowledgements.
+/// </summary>
 internal struct Beat
 {
     internal BeatKind Kind;
@@ -28,7 +32,9 @@ internal struct Beat
     internal long Sequence;
     internal long SuspectNonce;
 
-    /// <summary>Converts a message to a row. Returns false if that would lose information; the message is then sent in full.</summary>
+    /// <summary>
+    /// Converts a message to a row. Returns false if that would lose information; the message is then sent in full.
+    /// </summary>
     internal static bool TryFrom(RaftGroupId group, in RaftMessage message, out Beat beat)
     {
         beat = default;
@@ -39,7 +45,8 @@ internal struct Beat
             RaftMessageKind.HeartbeatResponse => BeatKind.HeartbeatAnswer,
             _ => BeatKind.None,
         };
-        if (beat.Kind == BeatKind.None) return false;
+        if (beat.Kind == BeatKind.None)
+            return false;
         beat.Group = group;
         beat.FromReplica = message.FromReplica;
         beat.ToReplica = message.ToReplica;
@@ -56,40 +63,51 @@ internal struct Beat
         return beat.ToMessage(message.From, message.To) == message;
     }
 
-    internal readonly RaftMessage ToMessage(NodeId from, NodeId to) => new()
-    {
-        Kind = Kind switch
+    internal readonly RaftMessage ToMessage(NodeId from, NodeId to) =>
+        new()
         {
-            BeatKind.Acknowledgement => RaftMessageKind.AppendEntriesResponse,
-            BeatKind.Heartbeat => RaftMessageKind.Heartbeat,
-            _ => RaftMessageKind.HeartbeatResponse,
-        },
-        From = from,
-        To = to,
-        FromReplica = FromReplica,
-        ToReplica = ToReplica,
-        Term = new Term(Term),
-        LastIndex = new LogIndex(LastIndex),
-        MatchIndex = new LogIndex(MatchIndex),
-        AckableIndex = new LogIndex(AckableIndex),
-        CommitIndex = new LogIndex(CommitIndex),
-        Sequence = Sequence,
-        Suspect = IsSuspect,
-        SuspectNonce = SuspectNonce,
-    };
+            Kind = Kind switch
+            {
+                BeatKind.Acknowledgement => RaftMessageKind.AppendEntriesResponse,
+                BeatKind.Heartbeat => RaftMessageKind.Heartbeat,
+                _ => RaftMessageKind.HeartbeatResponse,
+            },
+            From = from,
+            To = to,
+            FromReplica = FromReplica,
+            ToReplica = ToReplica,
+            Term = new Term(Term),
+            LastIndex = new LogIndex(LastIndex),
+            MatchIndex = new LogIndex(MatchIndex),
+            AckableIndex = new LogIndex(AckableIndex),
+            CommitIndex = new LogIndex(CommitIndex),
+            Sequence = Sequence,
+            Suspect = IsSuspect,
+            SuspectNonce = SuspectNonce,
+        };
 
-    /// <summary>True if this row implies the unsent row <paramref name="earlier"/>, so that only this row must be sent.</summary>
+    /// <summary>
+    /// True if this row implies the unsent row <paramref name="earlier"/>, so that only this row must be sent.
+    /// </summary>
     /// <remarks>
-    /// Dropping the earlier row is equivalent to message loss, so it is always safe for Raft. The conditions ensure that nothing a replica waits for
-    /// is lost. Both rows must have the same replicas and term. The sequence must not decrease, so this row confirms every read and lease that the
-    /// earlier row confirms. The match, ackable and commit indexes must not decrease, so the in-flight window and the commit index advance as far.
-    /// The last index must not decrease and the suspect state must be equal, so a response sent after a refill cannot hide evidence of a lost log
-    /// tail.
+    /// Dropping the earlier row is equivalent to message loss, so it is always safe for Raft. The conditions ensure
+    /// that nothing a replica waits for is lost. Both rows must have the same replicas and term. The sequence must not
+    /// decrease, so this row confirms every read and lease that the earlier row confirms. The match, ackable and commit
+    /// indexes must not decrease, so the in-flight window and the commit index advance as far. The last index must not
+    /// decrease and the suspect state must be equal, so a response sent after a refill cannot hide evidence of a lost
+    /// log tail.
     /// </remarks>
     internal readonly bool Supersedes(in Beat earlier) =>
-        Kind == earlier.Kind && Group == earlier.Group && Term == earlier.Term
-        && FromReplica == earlier.FromReplica && ToReplica == earlier.ToReplica
-        && Sequence >= earlier.Sequence && MatchIndex >= earlier.MatchIndex && AckableIndex >= earlier.AckableIndex
-        && CommitIndex >= earlier.CommitIndex && LastIndex >= earlier.LastIndex
-        && IsSuspect == earlier.IsSuspect && SuspectNonce == earlier.SuspectNonce;
+        Kind == earlier.Kind
+        && Group == earlier.Group
+        && Term == earlier.Term
+        && FromReplica == earlier.FromReplica
+        && ToReplica == earlier.ToReplica
+        && Sequence >= earlier.Sequence
+        && MatchIndex >= earlier.MatchIndex
+        && AckableIndex >= earlier.AckableIndex
+        && CommitIndex >= earlier.CommitIndex
+        && LastIndex >= earlier.LastIndex
+        && IsSuspect == earlier.IsSuspect
+        && SuspectNonce == earlier.SuspectNonce;
 }

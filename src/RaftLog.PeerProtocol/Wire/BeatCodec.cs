@@ -4,7 +4,8 @@ using RaftLog.Primitives;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// Encodes the body of a <see cref="FrameType.Beats"/> frame in columns, so that a value shared by adjacent rows costs one byte:
+/// Encodes the body of a <see cref="FrameType.Beats"/> frame in columns, so that a value shared by adjacent rows costs
+/// one byte:
 /// <code>
 /// rows u32 · uuids u32 · uuid[uuids] 16 B each
 /// head[rows] u8          bits 0-1 kind, bit 2 suspect, bit 3 has a nonce
@@ -20,7 +21,8 @@ namespace RaftLog.PeerProtocol.Wire;
 /// sequence[rows]         delta from the previous row
 /// nonce                  only for rows that have one
 /// </code>
-/// Table indexes are varints. All other columns after the head are zig-zag varints. A row of a busy group takes 13 to 20 bytes.
+/// Table indexes are varints. All other columns after the head are zig-zag varints. A row of a busy group takes 13 to
+/// 20 bytes.
 /// </summary>
 internal sealed class BeatCodec
 {
@@ -59,18 +61,25 @@ internal sealed class BeatCodec
     internal bool TryRead(ref BodyReader reader, out ReadOnlySpan<Beat> rows)
     {
         rows = default;
-        if (!reader.TryCount(out var count) || !reader.TryCount(out var uuids)) return false;
-        if (count > RowsMax || uuids > reader.Remaining / UuidBytes) return false;
-        if (_table.Length < uuids) _table = new Guid[uuids];
+        if (!reader.TryCount(out var count) || !reader.TryCount(out var uuids))
+            return false;
+        if (count > RowsMax || uuids > reader.Remaining / UuidBytes)
+            return false;
+        if (_table.Length < uuids)
+            _table = new Guid[uuids];
         for (var i = 0; i < uuids; i++)
         {
-            if (!reader.TryGuid(out _table[i])) return false;
+            if (!reader.TryGuid(out _table[i]))
+                return false;
         }
 
-        if (count > reader.Remaining / RowBytesMin) return false;
-        if (_rows.Length < count) _rows = new Beat[count];
+        if (count > reader.Remaining / RowBytesMin)
+            return false;
+        if (_rows.Length < count)
+            _rows = new Beat[count];
         var read = _rows.AsSpan(0, count);
-        if (!TryReadIdentity(ref reader, read, _table.AsSpan(0, uuids)) || !TryReadNumbers(ref reader, read)) return false;
+        if (!TryReadIdentity(ref reader, read, _table.AsSpan(0, uuids)) || !TryReadNumbers(ref reader, read))
+            return false;
         rows = read;
         return true;
     }
@@ -79,33 +88,47 @@ internal sealed class BeatCodec
     {
         Tabulate(rows);
         buffer.WriteInt32(_uuids.Count);
-        foreach (var uuid in _uuids) buffer.WriteGuid(uuid);
+        foreach (var uuid in _uuids)
+            buffer.WriteGuid(uuid);
         foreach (ref readonly var row in rows)
         {
             var head = (byte)row.Kind;
-            if (row.IsSuspect) head |= SuspectBit;
-            if (row.SuspectNonce != 0) head |= NonceBit;
+            if (row.IsSuspect)
+                head |= SuspectBit;
+            if (row.SuspectNonce != 0)
+                head |= NonceBit;
             buffer.WriteByte(head);
         }
 
         var columns = CollectionsMarshal.AsSpan(_columns);
-        for (var i = 0; i < rows.Length; i++) buffer.WriteUnsigned((uint)columns[3 * i]);
+        for (var i = 0; i < rows.Length; i++)
+            buffer.WriteUnsigned((uint)columns[3 * i]);
         var before = 0L;
-        foreach (ref readonly var row in rows) WriteDelta(buffer, row.Group.Partition, ref before);
-        for (var i = 0; i < rows.Length; i++) buffer.WriteUnsigned((uint)columns[(3 * i) + 1]);
-        for (var i = 0; i < rows.Length; i++) buffer.WriteUnsigned((uint)columns[(3 * i) + 2]);
+        foreach (ref readonly var row in rows)
+            WriteDelta(buffer, row.Group.Partition, ref before);
+        for (var i = 0; i < rows.Length; i++)
+            buffer.WriteUnsigned((uint)columns[(3 * i) + 1]);
+        for (var i = 0; i < rows.Length; i++)
+            buffer.WriteUnsigned((uint)columns[(3 * i) + 2]);
         before = 0;
-        foreach (ref readonly var row in rows) WriteDelta(buffer, row.Term, ref before);
+        foreach (ref readonly var row in rows)
+            WriteDelta(buffer, row.Term, ref before);
         before = 0;
-        foreach (ref readonly var row in rows) WriteDelta(buffer, row.LastIndex, ref before);
-        foreach (ref readonly var row in rows) buffer.WriteSigned(unchecked(row.LastIndex - row.MatchIndex));
-        foreach (ref readonly var row in rows) buffer.WriteSigned(unchecked(row.MatchIndex - row.AckableIndex));
-        foreach (ref readonly var row in rows) buffer.WriteSigned(unchecked(row.LastIndex - row.CommitIndex));
+        foreach (ref readonly var row in rows)
+            WriteDelta(buffer, row.LastIndex, ref before);
+        foreach (ref readonly var row in rows)
+            buffer.WriteSigned(unchecked(row.LastIndex - row.MatchIndex));
+        foreach (ref readonly var row in rows)
+            buffer.WriteSigned(unchecked(row.MatchIndex - row.AckableIndex));
+        foreach (ref readonly var row in rows)
+            buffer.WriteSigned(unchecked(row.LastIndex - row.CommitIndex));
         before = 0;
-        foreach (ref readonly var row in rows) WriteDelta(buffer, row.Sequence, ref before);
+        foreach (ref readonly var row in rows)
+            WriteDelta(buffer, row.Sequence, ref before);
         foreach (ref readonly var row in rows)
         {
-            if (row.SuspectNonce != 0) buffer.WriteSigned(row.SuspectNonce);
+            if (row.SuspectNonce != 0)
+                buffer.WriteSigned(row.SuspectNonce);
         }
     }
 
@@ -121,13 +144,20 @@ internal sealed class BeatCodec
         _uuids.Clear();
         _uuidIndexes.Clear();
         _columns.Clear();
-        Guid topic = default, from = default, to = default;
-        int topicIndex = -1, fromIndex = -1, toIndex = -1;
+        Guid topic = default,
+            from = default,
+            to = default;
+        int topicIndex = -1,
+            fromIndex = -1,
+            toIndex = -1;
         foreach (ref readonly var row in rows)
         {
-            if (topicIndex < 0 || row.Group.TopicId != topic) topicIndex = UuidIndexOf(topic = row.Group.TopicId);
-            if (fromIndex < 0 || row.FromReplica != from) fromIndex = UuidIndexOf(from = row.FromReplica);
-            if (toIndex < 0 || row.ToReplica != to) toIndex = UuidIndexOf(to = row.ToReplica);
+            if (topicIndex < 0 || row.Group.TopicId != topic)
+                topicIndex = UuidIndexOf(topic = row.Group.TopicId);
+            if (fromIndex < 0 || row.FromReplica != from)
+                fromIndex = UuidIndexOf(from = row.FromReplica);
+            if (toIndex < 0 || row.ToReplica != to)
+                toIndex = UuidIndexOf(to = row.ToReplica);
             _columns.Add(topicIndex);
             _columns.Add(fromIndex);
             _columns.Add(toIndex);
@@ -137,7 +167,8 @@ internal sealed class BeatCodec
     private int UuidIndexOf(Guid uuid)
     {
         ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(_uuidIndexes, uuid, out var isThere);
-        if (isThere) return place;
+        if (isThere)
+            return place;
         place = _uuids.Count;
         _uuids.Add(uuid);
         return place;
@@ -147,34 +178,40 @@ internal sealed class BeatCodec
     {
         foreach (ref var row in rows)
         {
-            if (!reader.TryByte(out var head) || head > (KindMask | SuspectBit | NonceBit)) return false;
+            if (!reader.TryByte(out var head) || head > (KindMask | SuspectBit | NonceBit))
+                return false;
             row.Kind = (BeatKind)(head & KindMask);
             row.IsSuspect = (head & SuspectBit) != 0;
             row.SuspectNonce = head & NonceBit;
-            if (row.Kind == BeatKind.None) return false;
+            if (row.Kind == BeatKind.None)
+                return false;
         }
 
         foreach (ref var row in rows)
         {
-            if (!TryReadUuidIndex(ref reader, uuids, out var topic)) return false;
+            if (!TryReadUuidIndex(ref reader, uuids, out var topic))
+                return false;
             row.Group = new RaftGroupId(topic, 0);
         }
 
         var before = 0L;
         foreach (ref var row in rows)
         {
-            if (!TryReadDelta(ref reader, ref before) || before != (int)before) return false;
+            if (!TryReadDelta(ref reader, ref before) || before != (int)before)
+                return false;
             row.Group = new RaftGroupId(row.Group.TopicId, (int)before);
         }
 
         foreach (ref var row in rows)
         {
-            if (!TryReadUuidIndex(ref reader, uuids, out row.FromReplica)) return false;
+            if (!TryReadUuidIndex(ref reader, uuids, out row.FromReplica))
+                return false;
         }
 
         foreach (ref var row in rows)
         {
-            if (!TryReadUuidIndex(ref reader, uuids, out row.ToReplica)) return false;
+            if (!TryReadUuidIndex(ref reader, uuids, out row.ToReplica))
+                return false;
         }
 
         return true;
@@ -185,46 +222,54 @@ internal sealed class BeatCodec
         var before = 0L;
         foreach (ref var row in rows)
         {
-            if (!TryReadDelta(ref reader, ref before) || before != (int)before) return false;
+            if (!TryReadDelta(ref reader, ref before) || before != (int)before)
+                return false;
             row.Term = (int)before;
         }
 
         before = 0;
         foreach (ref var row in rows)
         {
-            if (!TryReadDelta(ref reader, ref before)) return false;
+            if (!TryReadDelta(ref reader, ref before))
+                return false;
             row.LastIndex = before;
         }
 
         foreach (ref var row in rows)
         {
-            if (!reader.TrySigned(out var behind)) return false;
+            if (!reader.TrySigned(out var behind))
+                return false;
             row.MatchIndex = unchecked(row.LastIndex - behind);
         }
 
         foreach (ref var row in rows)
         {
-            if (!reader.TrySigned(out var behind)) return false;
+            if (!reader.TrySigned(out var behind))
+                return false;
             row.AckableIndex = unchecked(row.MatchIndex - behind);
         }
 
         foreach (ref var row in rows)
         {
-            if (!reader.TrySigned(out var behind)) return false;
+            if (!reader.TrySigned(out var behind))
+                return false;
             row.CommitIndex = unchecked(row.LastIndex - behind);
         }
 
         before = 0;
         foreach (ref var row in rows)
         {
-            if (!TryReadDelta(ref reader, ref before)) return false;
+            if (!TryReadDelta(ref reader, ref before))
+                return false;
             row.Sequence = before;
         }
 
         foreach (ref var row in rows)
         {
-            if (row.SuspectNonce == 0) continue;
-            if (!reader.TrySigned(out row.SuspectNonce) || row.SuspectNonce == 0) return false;
+            if (row.SuspectNonce == 0)
+                continue;
+            if (!reader.TrySigned(out row.SuspectNonce) || row.SuspectNonce == 0)
+                return false;
         }
 
         return true;
@@ -233,7 +278,8 @@ internal sealed class BeatCodec
     private static bool TryReadUuidIndex(ref BodyReader reader, ReadOnlySpan<Guid> uuids, out Guid uuid)
     {
         uuid = default;
-        if (!reader.TryLength(out var place) || place >= uuids.Length) return false;
+        if (!reader.TryLength(out var place) || place >= uuids.Length)
+            return false;
         uuid = uuids[place];
         return true;
     }

@@ -3,7 +3,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>Queued heartbeats and acknowledgements. Rows of the same kind and group are coalesced when that loses no information.</summary>
+/// <summary>
+/// Queued heartbeats and acknowledgements. Rows of the same kind and group are coalesced when that loses no
+/// information.
+/// </summary>
 internal sealed class BeatTable
 {
     /// <summary>Below this row count, a linear scan is faster than hashing.</summary>
@@ -31,8 +34,10 @@ internal sealed class BeatTable
         }
 
         _rows.Add(beat);
-        if (_rows.Count == ScanRowsMax) Index();
-        else if (_rows.Count > ScanRowsMax) _rowIndexes[(beat.Group, beat.Kind)] = _rows.Count - 1;
+        if (_rows.Count == ScanRowsMax)
+            Index();
+        else if (_rows.Count > ScanRowsMax)
+            _rowIndexes[(beat.Group, beat.Kind)] = _rows.Count - 1;
         return true;
     }
 
@@ -45,11 +50,13 @@ internal sealed class BeatTable
     /// <summary>The latest row of the same group and kind, or -1.</summary>
     private int Find(in Beat beat)
     {
-        if (_rows.Count >= ScanRowsMax) return _rowIndexes.GetValueOrDefault((beat.Group, beat.Kind), -1);
+        if (_rows.Count >= ScanRowsMax)
+            return _rowIndexes.GetValueOrDefault((beat.Group, beat.Kind), -1);
         var rows = CollectionsMarshal.AsSpan(_rows);
         for (var i = rows.Length - 1; i >= 0; i--)
         {
-            if (rows[i].Kind == beat.Kind && rows[i].Group == beat.Group) return i;
+            if (rows[i].Kind == beat.Kind && rows[i].Group == beat.Group)
+                return i;
         }
 
         return -1;
@@ -57,6 +64,7 @@ internal sealed class BeatTable
 
     private void Index()
     {
-        for (var i = 0; i < _rows.Count; i++) _rowIndexes[(_rows[i].Group, _rows[i].Kind)] = i;
+        for (var i = 0; i < _rows.Count; i++)
+            _rowIndexes[(_rows[i].Group, _rows[i].Kind)] = i;
     }
 }

@@ -3,7 +3,9 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>Reads a frame's body. On malformed or truncated input, a method returns false and leaves the position undefined.</summary>
+/// <summary>
+/// Reads a frame's body. On malformed or truncated input, a method returns false and leaves the position undefined.
+/// </summary>
 /// <param name="body">The body.</param>
 /// <param name="whole">The payload that holds exactly the body; null if none.</param>
 internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = null)
@@ -22,7 +24,8 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
 
     internal bool TryBytes(scoped Span<byte> destination)
     {
-        if (!_reader.TryCopyTo(destination)) return false;
+        if (!_reader.TryCopyTo(destination))
+            return false;
         _reader.Advance(destination.Length);
         return true;
     }
@@ -48,7 +51,8 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
 
         Span<byte> bytes = stackalloc byte[16];
         value = default;
-        if (!TryBytes(bytes)) return false;
+        if (!TryBytes(bytes))
+            return false;
         value = new Guid(bytes, bigEndian: true);
         return true;
     }
@@ -59,10 +63,13 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
         value = 0;
         for (var i = 0; i < VarintBytesMax; i++)
         {
-            if (!_reader.TryRead(out var next)) return false;
-            if (i == VarintBytesMax - 1 && next > 1) return false;
+            if (!_reader.TryRead(out var next))
+                return false;
+            if (i == VarintBytesMax - 1 && next > 1)
+                return false;
             value |= (ulong)(next & 0x7F) << (7 * i);
-            if (next < 0x80) return next != 0 || i == 0;
+            if (next < 0x80)
+                return next != 0 || i == 0;
         }
 
         return false;
@@ -98,18 +105,23 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
     internal bool TrySlice(int length, out ReadOnlySequence<byte> slice)
     {
         slice = default;
-        if (length < 0 || length > Remaining) return false;
+        if (length < 0 || length > Remaining)
+            return false;
         slice = _reader.UnreadSequence.Slice(0, length);
         _reader.Advance(length);
         return true;
     }
 
-    /// <summary>Reads <paramref name="length"/> bytes as a payload with one reference. The payload is null if the length is 0.</summary>
+    /// <summary>
+    /// Reads <paramref name="length"/> bytes as a payload with one reference. The payload is null if the length is 0.
+    /// </summary>
     internal bool TryPayload(PayloadPool pool, int length, out Payload? payload)
     {
         payload = null;
-        if (length < 0 || length > Remaining) return false;
-        if (length == 0) return true;
+        if (length < 0 || length > Remaining)
+            return false;
+        if (length == 0)
+            return true;
         if (whole is not null)
         {
             payload = whole.Extract((int)_reader.Consumed, length);

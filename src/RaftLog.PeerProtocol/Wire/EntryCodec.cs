@@ -10,9 +10,10 @@ namespace RaftLog.PeerProtocol.Wire;
 /// kind u8 · index − expected index · index span · term − previous term · base offset − expected offset · record span
 /// · append time − previous append time · payload length · payload
 /// </code>
-/// All fields except the kind and the payload are varints. Deltas and the record span are zig-zag encoded. The first entry is expected at the
-/// message's previous index + 1, in the message's term, at offset 0 and time 0. For consecutive entries, every delta except the time is usually one
-/// zero byte. Replica-local fields (synced index, checksum chain) are not sent.
+/// All fields except the kind and the payload are varints. Deltas and the record span are zig-zag encoded. The first
+/// entry is expected at the message's previous index + 1, in the message's term, at offset 0 and time 0. For
+/// consecutive entries, every delta except the time is usually one zero byte. Replica-local fields (synced index,
+/// checksum chain) are not sent.
 /// </summary>
 internal static class EntryCodec
 {
@@ -34,8 +35,10 @@ internal static class EntryCodec
             buffer.WriteSigned(entry.RecordSpan);
             buffer.WriteSigned(unchecked(entry.AppendTimeMs - expected.TimeMs));
             buffer.WriteUnsigned((ulong)entry.PayloadLength);
-            if (entry.PayloadLength > 0) buffer.WritePayload(entry.Payload!);
-            else entry.Payload?.Release();
+            if (entry.PayloadLength > 0)
+                buffer.WritePayload(entry.Payload!);
+            else
+                entry.Payload?.Release();
             expected = Expected.After(entry);
         }
     }
@@ -44,16 +47,26 @@ internal static class EntryCodec
     internal static long EstimateBytes(List<LogEntry> entries)
     {
         var bytes = 0L;
-        foreach (ref readonly var entry in CollectionsMarshal.AsSpan(entries)) bytes += entry.PayloadLength + 24;
+        foreach (ref readonly var entry in CollectionsMarshal.AsSpan(entries))
+            bytes += entry.PayloadLength + 24;
         return bytes;
     }
 
-    /// <summary>Reads the entries. The caller owns one reference to each payload. On failure, all payloads are released.</summary>
-    internal static bool TryRead(ref BodyReader reader, in RaftMessage message, PayloadPool pool, out LogEntry[] entries)
+    /// <summary>
+    /// Reads the entries. The caller owns one reference to each payload. On failure, all payloads are released.
+    /// </summary>
+    internal static bool TryRead(
+        ref BodyReader reader,
+        in RaftMessage message,
+        PayloadPool pool,
+        out LogEntry[] entries
+    )
     {
         entries = [];
-        if (!reader.TryLength(out var count) || count > reader.Remaining / EntryBytesMin) return false;
-        if (count == 0) return true;
+        if (!reader.TryLength(out var count) || count > reader.Remaining / EntryBytesMin)
+            return false;
+        if (count == 0)
+            return true;
         var read = new LogEntry[count];
         var expected = Expected.After(message);
         for (var i = 0; i < count; i++)
@@ -74,17 +87,22 @@ internal static class EntryCodec
     /// <summary>Releases the entries' payloads.</summary>
     internal static void Release(ReadOnlySpan<LogEntry> entries)
     {
-        foreach (ref readonly var entry in entries) entry.Payload?.Release();
+        foreach (ref readonly var entry in entries)
+            entry.Payload?.Release();
     }
 
     private static bool TryReadOne(ref BodyReader reader, in Expected expected, PayloadPool pool, out LogEntry entry)
     {
         entry = default;
-        if (!reader.TryByte(out var kind) || !reader.TrySigned(out var index) || !reader.TryLength(out var span)) return false;
-        if (!reader.TrySigned(out var term) || !reader.TrySigned(out var offset) || !reader.TrySigned(out var records)) return false;
-        if (!reader.TrySigned(out var time) || !reader.TryLength(out var length)) return false;
+        if (!reader.TryByte(out var kind) || !reader.TrySigned(out var index) || !reader.TryLength(out var span))
+            return false;
+        if (!reader.TrySigned(out var term) || !reader.TrySigned(out var offset) || !reader.TrySigned(out var records))
+            return false;
+        if (!reader.TrySigned(out var time) || !reader.TryLength(out var length))
+            return false;
         term = unchecked(term + expected.Term);
-        if (term != (int)term || !reader.TryPayload(pool, length, out var payload)) return false;
+        if (term != (int)term || !reader.TryPayload(pool, length, out var payload))
+            return false;
         entry = new LogEntry
         {
             Kind = (EntryKind)kind,
@@ -99,15 +117,20 @@ internal static class EntryCodec
         return true;
     }
 
-    /// <summary>The base values for an entry's deltas. The arithmetic wraps around; the Raft core validates the decoded values.</summary>
+    /// <summary>
+    /// The base values for an entry's deltas. The arithmetic wraps around; the Raft core validates the decoded values.
+    /// </summary>
     private readonly record struct Expected(long Index, int Term, long Offset, long TimeMs)
     {
-        internal static Expected After(in RaftMessage message) => new(unchecked(message.PrevIndex.Value + 1), message.Term.Value, 0, 0);
+        internal static Expected After(in RaftMessage message) =>
+            new(unchecked(message.PrevIndex.Value + 1), message.Term.Value, 0, 0);
 
-        internal static Expected After(in LogEntry entry) => new(
-            unchecked(entry.Index.Value + entry.IndexSpan),
-            entry.Term.Value,
-            unchecked(entry.BaseOffset.Value + entry.RecordSpan),
-            entry.AppendTimeMs);
+        internal static Expected After(in LogEntry entry) =>
+            new(
+                unchecked(entry.Index.Value + entry.IndexSpan),
+                entry.Term.Value,
+                unchecked(entry.BaseOffset.Value + entry.RecordSpan),
+                entry.AppendTimeMs
+            );
     }
 }

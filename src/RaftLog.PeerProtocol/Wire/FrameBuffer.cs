@@ -7,16 +7,19 @@ using RaftLog.Records;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// Builds outgoing frames in pooled 64 KiB blocks. Large payloads are referenced rather than copied, so a batch is sent to every socket from a single
-/// buffer. Not thread-safe.
+/// Builds outgoing frames in pooled 64 KiB blocks. Large payloads are referenced rather than copied, so a batch is sent
+/// to every socket from a single buffer. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// Call <see cref="Open"/>, write the body, then call <see cref="Close"/>; only one frame may be open. <see cref="Segments"/> may be sent when no
-/// frame is open. The buffer owns the segments' memory until <see cref="Reset"/>.
+/// Call <see cref="Open"/>, write the body, then call <see cref="Close"/>; only one frame may be open.
+/// <see cref="Segments"/> may be sent when no frame is open. The buffer owns the segments' memory until
+/// <see cref="Reset"/>.
 /// </remarks>
 internal sealed class FrameBuffer(MemoryPool<byte> blocks)
 {
-    /// <summary>The minimum size of a payload that is sent by reference. Smaller payloads are cheaper to copy.</summary>
+    /// <summary>
+    /// The minimum size of a payload that is sent by reference. Smaller payloads are cheaper to copy.
+    /// </summary>
     internal const int GatherBytesMin = 8 * 1024;
 
     private readonly List<ArraySegment<byte>> _segments = [];
@@ -54,7 +57,9 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
 
     /// <summary>Begins a frame.</summary>
     /// <param name="type">The frame type.</param>
-    /// <param name="counted">True if the body begins with a u32 message count, which <see cref="Close"/> fills in.</param>
+    /// <param name="counted">
+    /// True if the body begins with a u32 message count, which <see cref="Close"/> fills in.
+    /// </param>
     internal void Open(FrameType type, bool counted = false)
     {
         Invariant.Check(OpenType == FrameType.None);
@@ -65,14 +70,16 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         (_headerSegment, _headerBlock, _headerStart) = (_segments.Count, _block, _at);
         _at += FrameHeader.Bytes;
         _countAt = counted ? _at : -1;
-        if (counted) _at += sizeof(uint);
+        if (counted)
+            _at += sizeof(uint);
     }
 
     /// <summary>Ends the open frame: fills in count, length and checksums.</summary>
     internal void Close(FrameFlags flags = FrameFlags.None)
     {
         Invariant.Check(OpenType != FrameType.None);
-        if (_countAt >= 0) BinaryPrimitives.WriteInt32LittleEndian(_headerBlock.AsSpan(_countAt), Count);
+        if (_countAt >= 0)
+            BinaryPrimitives.WriteInt32LittleEndian(_headerBlock.AsSpan(_countAt), Count);
         var crc = 0u;
         var bytes = 0;
         var skip = FrameHeader.Bytes;
@@ -80,7 +87,8 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         {
             var segment = i < _segments.Count ? _segments[i] : new ArraySegment<byte>(_block, _start, _at - _start);
             // The first segment may hold earlier frames before this frame's header.
-            if (i == _headerSegment) skip += _headerStart - segment.Offset;
+            if (i == _headerSegment)
+                skip += _headerStart - segment.Offset;
             var part = segment.AsSpan(skip);
             skip = 0;
             crc = Crc32C.Append(crc, part);
@@ -166,8 +174,10 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
     /// <summary>Clears the buffer and releases its blocks and payloads.</summary>
     internal void Reset()
     {
-        foreach (var payload in _payloads) payload.Release();
-        foreach (var block in _blocks) block.Dispose();
+        foreach (var payload in _payloads)
+            payload.Release();
+        foreach (var block in _blocks)
+            block.Dispose();
         _payloads.Clear();
         _blocks.Clear();
         _segments.Clear();
@@ -195,7 +205,8 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
 
     private void Seal()
     {
-        if (_at == _start) return;
+        if (_at == _start)
+            return;
         _segments.Add(new ArraySegment<byte>(_block, _start, _at - _start));
         _sealedBytes += _at - _start;
         _start = _at;

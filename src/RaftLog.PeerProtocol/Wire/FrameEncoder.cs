@@ -46,14 +46,16 @@ internal static class FrameEncoder
     /// <summary>Opens a multi-message frame of <paramref name="type"/>, unless one is already open.</summary>
     internal static void OpenMessages(FrameBuffer buffer, FrameType type)
     {
-        if (buffer.OpenType == type) return;
+        if (buffer.OpenType == type)
+            return;
         CloseOpen(buffer);
         buffer.Open(type, counted: true);
     }
 
     internal static void CloseOpen(FrameBuffer buffer)
     {
-        if (buffer.OpenType != FrameType.None) buffer.Close();
+        if (buffer.OpenType != FrameType.None)
+            buffer.Close();
     }
 
     private static void Begin(FrameBuffer buffer, FrameType type)
@@ -75,8 +77,10 @@ internal static class FrameEncoder
         buffer.WriteUInt64(id);
         buffer.WriteByte(tag);
         buffer.WriteInt32(bytes.Length);
-        if (bytes.Length > 0) buffer.WritePayload(bytes);
-        else bytes.Release();
+        if (bytes.Length > 0)
+            buffer.WritePayload(bytes);
+        else
+            bytes.Release();
         buffer.Close();
     }
 }

@@ -13,7 +13,8 @@ namespace RaftLog.PeerProtocol.Wire;
 ///  | u32      | u8   | u8    | u16  | u32          | u32          |
 ///  +----------+------+-------+------+--------------+--------------+-------
 /// </code>
-/// The length counts the body only. The header's CRC covers bytes 0-11, so that the length is verified before waiting for the body.
+/// The length counts the body only. The header's CRC covers bytes 0-11, so that the length is verified before waiting
+/// for the body.
 /// </summary>
 internal readonly record struct FrameHeader(int BodyBytes, FrameType Type, FrameFlags Flags, uint BodyCrc)
 {
@@ -33,15 +34,20 @@ internal readonly record struct FrameHeader(int BodyBytes, FrameType Type, Frame
     }
 
     /// <summary>
-    /// Reads the next frame. <paramref name="buffer"/> advances only on <see cref="FrameReadStatus.Done"/>. The body has then passed its CRC check,
-    /// and may span segments.
+    /// Reads the next frame. <paramref name="buffer"/> advances only on <see cref="FrameReadStatus.Done"/>. The body
+    /// has then passed its CRC check, and may span segments.
     /// </summary>
     internal static FrameReadStatus TryReadFrame(
-        ref ReadOnlySequence<byte> buffer, int bodyBytesMax, out FrameHeader header, out ReadOnlySequence<byte> body)
+        ref ReadOnlySequence<byte> buffer,
+        int bodyBytesMax,
+        out FrameHeader header,
+        out ReadOnlySequence<byte> body
+    )
     {
         body = default;
         header = default;
-        if (buffer.Length < Bytes) return FrameReadStatus.NeedMoreData;
+        if (buffer.Length < Bytes)
+            return FrameReadStatus.NeedMoreData;
         Span<byte> copy = stackalloc byte[Bytes];
         scoped var bytes = buffer.FirstSpan;
         if (bytes.Length < Bytes)
@@ -50,11 +56,15 @@ internal readonly record struct FrameHeader(int BodyBytes, FrameType Type, Frame
             bytes = copy;
         }
 
-        if (!TryRead(bytes, out header)) return FrameReadStatus.BadHeader;
-        if (header.BodyBytes < 0 || header.BodyBytes > bodyBytesMax) return FrameReadStatus.TooLong;
-        if (buffer.Length - Bytes < header.BodyBytes) return FrameReadStatus.NeedMoreData;
+        if (!TryRead(bytes, out header))
+            return FrameReadStatus.BadHeader;
+        if (header.BodyBytes < 0 || header.BodyBytes > bodyBytesMax)
+            return FrameReadStatus.TooLong;
+        if (buffer.Length - Bytes < header.BodyBytes)
+            return FrameReadStatus.NeedMoreData;
         var found = buffer.Slice(Bytes, header.BodyBytes);
-        if (Crc32C.Compute(found) != header.BodyCrc) return FrameReadStatus.BadBody;
+        if (Crc32C.Compute(found) != header.BodyCrc)
+            return FrameReadStatus.BadBody;
         body = found;
         buffer = buffer.Slice(found.End);
         return FrameReadStatus.Done;
@@ -63,13 +73,16 @@ internal readonly record struct FrameHeader(int BodyBytes, FrameType Type, Frame
     private static bool TryRead(ReadOnlySpan<byte> source, out FrameHeader header)
     {
         header = default;
-        if (BinaryPrimitives.ReadUInt32LittleEndian(source[CrcOffset..]) != Crc32C.Compute(source[..CrcOffset])) return false;
-        if (BinaryPrimitives.ReadUInt16LittleEndian(source[6..]) != 0) return false;
+        if (BinaryPrimitives.ReadUInt32LittleEndian(source[CrcOffset..]) != Crc32C.Compute(source[..CrcOffset]))
+            return false;
+        if (BinaryPrimitives.ReadUInt16LittleEndian(source[6..]) != 0)
+            return false;
         header = new FrameHeader(
             BinaryPrimitives.ReadInt32LittleEndian(source),
             (FrameType)source[4],
             (FrameFlags)source[5],
-            BinaryPrimitives.ReadUInt32LittleEndian(source[8..]));
+            BinaryPrimitives.ReadUInt32LittleEndian(source[8..])
+        );
         return true;
     }
 }

@@ -15,13 +15,17 @@ internal enum FrameType : byte
     /// <summary>Heartbeats and acknowledgements of many groups, column by column.</summary>
     Beats = 3,
 
-    /// <summary>A broker heartbeat, with a digest of the quiesced groups that the sender leads and the receiver follows.</summary>
+    /// <summary>
+    /// A broker heartbeat, with a digest of the quiesced groups that the sender leads and the receiver follows.
+    /// </summary>
     NodeHeartbeat = 4,
 
     /// <summary>One step of the quiescence protocol.</summary>
     Sleep = 5,
 
-    /// <summary>Requests a <see cref="Pong"/> with the same number, which confirms that all earlier frames were read.</summary>
+    /// <summary>
+    /// Requests a <see cref="Pong"/> with the same number, which confirms that all earlier frames were read.
+    /// </summary>
     Ping = 6,
 
     /// <summary>The response to a <see cref="Ping"/>.</summary>
@@ -33,7 +37,9 @@ internal enum FrameType : byte
     /// <summary>An RPC response.</summary>
     CallResponse = 9,
 
-    /// <summary>Sent by the acceptor: the dialler must stop sending requests on this connection, and reconnect.</summary>
+    /// <summary>
+    /// Sent by the acceptor: the dialler must stop sending requests on this connection, and reconnect.
+    /// </summary>
     GoAway = 10,
 }
 

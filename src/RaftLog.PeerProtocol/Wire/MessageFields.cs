@@ -3,8 +3,8 @@ using RaftLog.Raft;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// A bitmask of the <see cref="RaftMessage"/> fields that follow the fixed part, in bit order. Fields with default values are omitted. The bits are
-/// part of the wire format and are never reused.
+/// A bitmask of the <see cref="RaftMessage"/> fields that follow the fixed part, in bit order. Fields with default
+/// values are omitted. The bits are part of the wire format and are never reused.
 /// </summary>
 [Flags]
 internal enum MessageFields : uint

@@ -17,7 +17,9 @@ internal static class MessageEmitter
         source.Line();
         var contract = message.IsApi ? "IKafkaMessage" : "IWireMessage";
         var isThrottled = message.IsResponse && message.Body.Fields.Any(static field => field.Name == "ThrottleTimeMs");
-        source.Open($"sealed partial class {message.Name} : {Root}{contract}<{message.Name}>{(isThrottled ? $", {Root}IThrottledResponse" : "")}");
+        source.Open(
+            $"sealed partial class {message.Name} : {Root}{contract}<{message.Name}>{(isThrottled ? $", {Root}IThrottledResponse" : "")}"
+        );
         EmitFacts(source, message);
         EmitBody(source, message, message.Body, isMessage: true);
         foreach (var row in message.Rows)
@@ -42,23 +44,30 @@ internal static class MessageEmitter
         }
 
         source.Line("/// <inheritdoc/>");
-        source.Line($"public static {Root}VersionRange Versions => new({message.Versions.Low}, {message.Versions.High});");
+        source.Line(
+            $"public static {Root}VersionRange Versions => new({message.Versions.Low}, {message.Versions.High});"
+        );
         source.Line("/// <inheritdoc/>");
         source.Line($"public static short FirstFlexibleVersion => {flexible};");
-        if (!message.IsApi) return;
+        if (!message.IsApi)
+            return;
         source.Line("/// <inheritdoc/>");
         source.Line($"public static {Root}ApiKey Api => {Root}ApiKey.{message.ApiName};");
         source.Line("/// <inheritdoc/>");
-        source.Line($"public static {Root}MessageKind Kind => {Root}MessageKind.{(message.IsResponse ? "Response" : "Request")};");
+        source.Line(
+            $"public static {Root}MessageKind Kind => {Root}MessageKind.{(message.IsResponse ? "Response" : "Request")};"
+        );
     }
 
     private static void EmitBody(SourceText source, MessageModel message, RowModel row, bool isMessage)
     {
-        foreach (var field in row.Fields) EmitProperty(source, field);
+        foreach (var field in row.Fields)
+            EmitProperty(source, field);
         ReadEmitter.Emit(source, message, row, isMessage);
         SizeEmitter.Emit(source, message, row, isMessage);
         WriteEmitter.Emit(source, message, row, isMessage);
-        if (!isMessage) EmitDefaultCheck(source, row);
+        if (!isMessage)
+            EmitDefaultCheck(source, row);
     }
 
     private static void EmitProperty(SourceText source, FieldModel field)
@@ -86,7 +95,8 @@ internal static class MessageEmitter
     {
         source.Line();
         source.Open("internal bool IsDefault()");
-        foreach (var field in row.Fields) source.Line($"if (!({Conditions.IsDefault(field)})) return false;");
+        foreach (var field in row.Fields)
+            source.Line($"if (!({Conditions.IsDefault(field)})) return false;");
         source.Line("return true;");
         source.Close();
     }

@@ -10,12 +10,15 @@ internal static class ReadEmitter
     public static void Emit(SourceText source, MessageModel message, RowModel row, bool isMessage)
     {
         source.Line();
-        if (isMessage) source.Line("/// <inheritdoc/>");
+        if (isMessage)
+            source.Line("/// <inheritdoc/>");
         source.Open($"{(isMessage ? "public" : "internal")} static {row.Name} Read({Reader}, short version)");
         if (isMessage)
         {
             source.Line("if (!Versions.Contains(version))");
-            source.Line($"    global::RaftLog.Protocol.WireSize.ThrowUnreadableVersion(\"{row.Name}\", version, Versions);");
+            source.Line(
+                $"    global::RaftLog.Protocol.WireSize.ThrowUnreadableVersion(\"{row.Name}\", version, Versions);"
+            );
         }
 
         source.Line(Conditions.FlexibleLocal(message));
@@ -26,16 +29,20 @@ internal static class ReadEmitter
             source.Field(field, Conditions.Within(field.Versions, message.Versions), () => EmitField(source, field));
         }
 
-        if (!message.NeverFlexible) EmitTagged(source, message, row);
+        if (!message.NeverFlexible)
+            EmitTagged(source, message, row);
         source.Line("return message;");
         source.Close();
-        if (!isMessage) EmitMinimumSize(source, message, row);
+        if (!isMessage)
+            EmitMinimumSize(source, message, row);
     }
 
     private static void EmitField(SourceText source, FieldModel field)
     {
-        if (field.IsList) EmitList(source, field);
-        else source.Line($"message.{field.Backing} = {Value(field)};");
+        if (field.IsList)
+            EmitList(source, field);
+        else
+            source.Line($"message.{field.Backing} = {Value(field)};");
     }
 
     private static void EmitList(SourceText source, FieldModel field)
@@ -50,12 +57,14 @@ internal static class ReadEmitter
         };
         var arguments = $"({flexible}, {element}, {field.Kind.SlotSize()})";
         var allowed = Conditions.NullAllowed(field);
-        source.Line(allowed switch
-        {
-            "false" => $"var count = reader.ReadCount{arguments};",
-            "true" => $"var count = reader.ReadNullableCount{arguments};",
-            _ => $"var count = {allowed} ? reader.ReadNullableCount{arguments} : reader.ReadCount{arguments};",
-        });
+        source.Line(
+            allowed switch
+            {
+                "false" => $"var count = reader.ReadCount{arguments};",
+                "true" => $"var count = reader.ReadNullableCount{arguments};",
+                _ => $"var count = {allowed} ? reader.ReadNullableCount{arguments} : reader.ReadCount{arguments};",
+            }
+        );
         var list = $"global::System.Collections.Generic.List<{field.ElementType}>";
         if (field.IsLazy)
         {
@@ -92,10 +101,12 @@ internal static class ReadEmitter
     private static string Value(FieldModel field)
     {
         var allowed = Conditions.NullAllowed(field);
-        if (allowed == "false") return Plain(field);
-        var nullable = field.Kind == WireKind.Row
-            ? $"reader.ReadPresence() ? {Plain(field)} : null"
-            : $"reader.ReadNullable{field.Kind}({Conditions.Flexible(field)})";
+        if (allowed == "false")
+            return Plain(field);
+        var nullable =
+            field.Kind == WireKind.Row
+                ? $"reader.ReadPresence() ? {Plain(field)} : null"
+                : $"reader.ReadNullable{field.Kind}({Conditions.Flexible(field)})";
         return allowed == "true" ? nullable : $"{allowed} ? ({nullable}) : {Plain(field)}";
     }
 
@@ -105,7 +116,8 @@ internal static class ReadEmitter
         return field.Kind switch
         {
             WireKind.Row => $"{field.QualifiedRow}.Read(ref reader, version)",
-            WireKind.String or WireKind.Bytes or WireKind.Records => $"reader.Read{field.Kind}({Conditions.Flexible(field)})",
+            WireKind.String or WireKind.Bytes or WireKind.Records =>
+                $"reader.Read{field.Kind}({Conditions.Flexible(field)})",
             _ => $"{cast}reader.Read{field.Kind}()",
         };
     }
@@ -124,7 +136,10 @@ internal static class ReadEmitter
         source.Line("var previous = -1L;");
         source.Open("for (var tag = 0; tag < tags; tag++)");
         source.Open("switch (reader.ReadTag(ref previous))");
-        var flexibleVersions = new VersionSpan(Math.Max(message.FlexibleFrom, message.Versions.Low), message.Versions.High);
+        var flexibleVersions = new VersionSpan(
+            Math.Max(message.FlexibleFrom, message.Versions.Low),
+            message.Versions.High
+        );
         foreach (var field in row.Tagged)
         {
             var condition = Conditions.Within(field.Versions, flexibleVersions);
@@ -153,7 +168,8 @@ internal static class ReadEmitter
         for (var version = from; version < message.Versions.High; version++)
         {
             var size = message.MinimumSize(row, version);
-            if (size != message.MinimumSize(row, version + 1)) source.Line($"<= {version} => {Math.Max(size, 1)},");
+            if (size != message.MinimumSize(row, version + 1))
+                source.Line($"<= {version} => {Math.Max(size, 1)},");
         }
 
         source.Line($"_ => {Math.Max(message.MinimumSize(row, message.Versions.High), 1)},");

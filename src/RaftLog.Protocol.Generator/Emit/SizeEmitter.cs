@@ -10,21 +10,26 @@ internal static class SizeEmitter
     public static void Emit(SourceText source, MessageModel message, RowModel row, bool isMessage)
     {
         source.Line();
-        if (isMessage) source.Line("/// <inheritdoc/>");
+        if (isMessage)
+            source.Line("/// <inheritdoc/>");
         source.Open($"{(isMessage ? "public" : "internal")} int ComputeSize(short version)");
-        if (isMessage) source.Line($"if (!Versions.Contains(version)) {Size}ThrowVersion(\"{row.Name}\", version, Versions);");
+        if (isMessage)
+            source.Line($"if (!Versions.Contains(version)) {Size}ThrowVersion(\"{row.Name}\", version, Versions);");
         source.Line(Conditions.FlexibleLocal(message));
         source.Line($"var size = {FixedPart(message, row)};");
         foreach (var field in row.Ordinary)
         {
             var condition = Conditions.Within(field.Versions, message.Versions);
-            if (condition is null && IsFixed(field)) continue;
+            if (condition is null && IsFixed(field))
+                continue;
             source.Field(field, condition, () => EmitField(source, field, "size"));
             EmitNotCarried(source, message, row, field, condition);
         }
 
-        foreach (var field in row.Tagged) EmitNotCarriedTag(source, message, row, field);
-        if (!message.NeverFlexible) EmitTagged(source, message, row);
+        foreach (var field in row.Tagged)
+            EmitNotCarriedTag(source, message, row, field);
+        if (!message.NeverFlexible)
+            EmitTagged(source, message, row);
         source.Line("return size;");
         source.Close();
     }
@@ -86,7 +91,9 @@ internal static class SizeEmitter
                 source.Line($"foreach (var element in {field.Backing}) {sum} += element.ComputeSize(version);");
                 break;
             case WireKind.Bytes or WireKind.Records:
-                source.Line($"foreach (var element in {field.Backing}) {sum} += {Size}Of{field.Kind}(element, {flexible}, false);");
+                source.Line(
+                    $"foreach (var element in {field.Backing}) {sum} += {Size}Of{field.Kind}(element, {flexible}, false);"
+                );
                 break;
             default:
                 source.Line($"{sum} += {field.Backing}.Count * {field.Kind.FixedSize()};");
@@ -105,7 +112,9 @@ internal static class SizeEmitter
             source.Open($"if ({TagIsWritten(message, field)})");
             source.Line("var tagged = 0;");
             EmitField(source, field, "tagged");
-            source.Line($"size += {Size}OfUnsignedVarint({field.Tag}u) + {Size}OfUnsignedVarint((uint)tagged) + tagged;");
+            source.Line(
+                $"size += {Size}OfUnsignedVarint({field.Tag}u) + {Size}OfUnsignedVarint((uint)tagged) + tagged;"
+            );
             source.Line("tags++;");
             source.Close();
         }
@@ -114,7 +123,9 @@ internal static class SizeEmitter
         source.Close();
     }
 
-    /// <summary>The condition for writing a tagged field: the version has the field, and its value is not the default.</summary>
+    /// <summary>
+    /// The condition for writing a tagged field: the version has the field, and its value is not the default.
+    /// </summary>
     public static string TagIsWritten(MessageModel message, FieldModel field)
     {
         var condition = Conditions.Within(field.Versions, message.Versions);
@@ -122,22 +133,36 @@ internal static class SizeEmitter
         return condition is null ? set : $"{condition} && {set}";
     }
 
-    private static void EmitNotCarried(SourceText source, MessageModel message, RowModel row, FieldModel field, string? condition)
+    private static void EmitNotCarried(
+        SourceText source,
+        MessageModel message,
+        RowModel row,
+        FieldModel field,
+        string? condition
+    )
     {
-        if (condition is null || field.Ignorable || message.IsResponse) return;
-        source.Line($"else if (!({Conditions.IsDefault(field)})) {Size}ThrowNotCarried(\"{row.Name}.{field.Name}\", version);");
+        if (condition is null || field.Ignorable || message.IsResponse)
+            return;
+        source.Line(
+            $"else if (!({Conditions.IsDefault(field)})) {Size}ThrowNotCarried(\"{row.Name}.{field.Name}\", version);"
+        );
     }
 
     private static void EmitNotCarriedTag(SourceText source, MessageModel message, RowModel row, FieldModel field)
     {
-        if (field.Ignorable || message.IsResponse) return;
-        if (Conditions.Within(field.Versions, message.Versions) is not { } condition) return;
-        source.Line($"if (!({condition}) && !({Conditions.IsDefault(field)})) {Size}ThrowNotCarried(\"{row.Name}.{field.Name}\", version);");
+        if (field.Ignorable || message.IsResponse)
+            return;
+        if (Conditions.Within(field.Versions, message.Versions) is not { } condition)
+            return;
+        source.Line(
+            $"if (!({condition}) && !({Conditions.IsDefault(field)})) {Size}ThrowNotCarried(\"{row.Name}.{field.Name}\", version);"
+        );
     }
 
     private static bool IsFixed(FieldModel field) => !field.IsList && field.Kind.FixedSize() > 0;
 
     private static int FixedPart(MessageModel message, RowModel row) =>
-        row.Ordinary.Where(field => IsFixed(field) && Conditions.Within(field.Versions, message.Versions) is null)
+        row
+            .Ordinary.Where(field => IsFixed(field) && Conditions.Within(field.Versions, message.Versions) is null)
             .Sum(field => field.Kind.FixedSize());
 }

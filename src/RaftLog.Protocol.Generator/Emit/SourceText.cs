@@ -11,13 +11,15 @@ internal sealed class SourceText
 
     public void Line(string line = "")
     {
-        if (line.Length > 0) _text.Append(' ', _depth * 4).Append(line);
+        if (line.Length > 0)
+            _text.Append(' ', _depth * 4).Append(line);
         _text.Append('\n');
     }
 
     public void Open(string? head = null)
     {
-        if (head is not null) Line(head);
+        if (head is not null)
+            Line(head);
         Line("{");
         _depth++;
     }

@@ -18,7 +18,8 @@ internal static class TableEmitter
         source.Line("[");
         foreach (var group in messages.GroupBy(message => message.ApiKey!.Value).OrderBy(group => group.Key))
         {
-            // A missing request or response is emitted as an undefined type name, which causes a descriptive compile error.
+            // A missing request or response is emitted as an undefined type name, which causes a descriptive compile
+            // error.
             source.Line($"    new MessageCodec<{Half(group, isResponse: false)}, {Half(group, isResponse: true)}>(),");
         }
 

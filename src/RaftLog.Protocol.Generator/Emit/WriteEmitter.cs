@@ -11,7 +11,8 @@ internal static class WriteEmitter
     public static void Emit(SourceText source, MessageModel message, RowModel row, bool isMessage)
     {
         source.Line();
-        if (isMessage) source.Line("/// <inheritdoc/>");
+        if (isMessage)
+            source.Line("/// <inheritdoc/>");
         source.Open($"{(isMessage ? "public" : "internal")} void Write({Writer}, short version)");
         if (isMessage)
         {
@@ -22,10 +23,13 @@ internal static class WriteEmitter
         source.Line(Conditions.FlexibleLocal(message));
         foreach (var field in row.Ordinary)
         {
-            source.Field(field, Conditions.Within(field.Versions, message.Versions), () => EmitField(source, message, field));
+            source.Field(field, Conditions.Within(field.Versions, message.Versions), () =>
+                EmitField(source, message, field)
+            );
         }
 
-        if (!message.NeverFlexible) EmitTagged(source, message, row);
+        if (!message.NeverFlexible)
+            EmitTagged(source, message, row);
         source.Close();
     }
 
@@ -56,10 +60,13 @@ internal static class WriteEmitter
         }
     }
 
-    /// <summary>Returns the expression to write. Error codes are mapped to codes that the response version supports.</summary>
+    /// <summary>
+    /// Returns the expression to write. Error codes are mapped to codes that the response version supports.
+    /// </summary>
     private static string Value(MessageModel message, FieldModel field)
     {
-        if (field.Enum is null) return field.Backing;
+        if (field.Enum is null)
+            return field.Backing;
         return message.IsResponse && field.Enum == ErrorCode
             ? $"(short)global::RaftLog.Protocol.ErrorVersions.KnownTo(global::RaftLog.Protocol.ApiKey.{message.ApiName}, version, {field.Backing})"
             : $"(short){field.Backing}";
@@ -92,7 +99,8 @@ internal static class WriteEmitter
         }
 
         source.Line("var tags = 0u;");
-        foreach (var field in fields) source.Line($"if ({SizeEmitter.TagIsWritten(message, field)}) tags++;");
+        foreach (var field in fields)
+            source.Line($"if ({SizeEmitter.TagIsWritten(message, field)}) tags++;");
         source.Line("writer.WriteUnsignedVarint(tags);");
         foreach (var field in fields)
         {

@@ -2,7 +2,9 @@ using System.Collections;
 
 namespace RaftLog.Protocol.Generator.Model;
 
-/// <summary>An array compared by content, so that an unchanged declaration ends the incremental pipeline early.</summary>
+/// <summary>
+/// An array compared by content, so that an unchanged declaration ends the incremental pipeline early.
+/// </summary>
 internal readonly struct EquatableArray<T>(T[] items) : IEquatable<EquatableArray<T>>, IEnumerable<T>
     where T : IEquatable<T>
 {
@@ -19,7 +21,8 @@ internal readonly struct EquatableArray<T>(T[] items) : IEquatable<EquatableArra
     public override int GetHashCode()
     {
         var hash = 17;
-        foreach (var item in _items ?? []) hash = unchecked((hash * 31) + item.GetHashCode());
+        foreach (var item in _items ?? [])
+            hash = unchecked((hash * 31) + item.GetHashCode());
         return hash;
     }
 

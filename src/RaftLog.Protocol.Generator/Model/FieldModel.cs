@@ -3,7 +3,9 @@ namespace RaftLog.Protocol.Generator.Model;
 /// <summary>One declared field.</summary>
 internal sealed record FieldModel
 {
-    /// <summary>The default of a nullable list that starts empty. Unlike a lazy list, it is allocated with the message.</summary>
+    /// <summary>
+    /// The default of a nullable list that starts empty. Unlike a lazy list, it is allocated with the message.
+    /// </summary>
     public const string NewList = "new()";
 
     private const int ListObjectSize = 32;
@@ -29,7 +31,9 @@ internal sealed record FieldModel
     /// <summary>The row's class name when <see cref="Kind"/> is a row.</summary>
     public required string? Row { get; init; }
 
-    /// <summary>The row's class name qualified by the message name, because a property may have the same name as the row.</summary>
+    /// <summary>
+    /// The row's class name qualified by the message name, because a property may have the same name as the row.
+    /// </summary>
     public required string? QualifiedRow { get; init; }
 
     /// <summary>The enum type to cast to and from, if the property is an enum.</summary>
@@ -57,7 +61,9 @@ internal sealed record FieldModel
 
     public bool IsTagged => Tag >= 0;
 
-    /// <summary>True for a non-nullable list or row, which is allocated on first access. A null backing field means empty.</summary>
+    /// <summary>
+    /// True for a non-nullable list or row, which is allocated on first access. A null backing field means empty.
+    /// </summary>
     public bool IsLazy => !IsNullable && (IsList || Kind == WireKind.Row);
 
     /// <summary>The field's heap size in a newly allocated object.</summary>

@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Generator.Model;
 
-/// <summary>A declared message or record, with everything the emitters need and no references to the compilation.</summary>
+/// <summary>
+/// A declared message or record, with everything the emitters need and no references to the compilation.
+/// </summary>
 internal sealed record MessageModel(
     string Namespace,
     RowModel Body,
@@ -10,7 +12,8 @@ internal sealed record MessageModel(
     int RecordType,
     int? ApiKey,
     string? ApiName,
-    bool IsResponse)
+    bool IsResponse
+)
 {
     public string Name => Body.Name;
 
@@ -30,7 +33,8 @@ internal sealed record MessageModel(
         var size = IsFlexible(version) ? 1 : 0;
         foreach (var field in row.Ordinary)
         {
-            if (field.Versions.Contains(version)) size += MinimumSize(field, version);
+            if (field.Versions.Contains(version))
+                size += MinimumSize(field, version);
         }
 
         return size;
@@ -39,7 +43,8 @@ internal sealed record MessageModel(
     private int MinimumSize(FieldModel field, int version)
     {
         var compact = IsFlexible(version) && !field.NeverFlexible;
-        if (field.IsList) return compact ? 1 : 4;
+        if (field.IsList)
+            return compact ? 1 : 4;
         return field.Kind switch
         {
             WireKind.String => compact ? 1 : 2,

@@ -7,7 +7,8 @@ internal sealed record RowModel(string Name, EquatableArray<FieldModel> Fields)
     public IEnumerable<FieldModel> Ordinary => Fields.Where(static item => !item.IsTagged);
 
     /// <summary>The fields of the tagged section, by tag.</summary>
-    public IEnumerable<FieldModel> Tagged => Fields.Where(static item => item.IsTagged).OrderBy(static item => item.Tag);
+    public IEnumerable<FieldModel> Tagged =>
+        Fields.Where(static item => item.IsTagged).OrderBy(static item => item.Tag);
 
     /// <summary>The shallow heap size of an instance.</summary>
     public int ObjectSize => 16 + Fields.Sum(static item => item.ObjectSize);

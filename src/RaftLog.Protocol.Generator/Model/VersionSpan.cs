@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.Protocol.Generator.Model;
 
-/// <summary>Versions from <paramref name="Low"/> to <paramref name="High"/>, inclusive; empty if the lower bound exceeds the upper bound.</summary>
+/// <summary>
+/// Versions from <paramref name="Low"/> to <paramref name="High"/>, inclusive; empty if the lower bound exceeds the
+/// upper bound.
+/// </summary>
 internal readonly record struct VersionSpan(int Low, int High)
 {
     public const int Open = short.MaxValue;
@@ -19,10 +22,12 @@ internal readonly record struct VersionSpan(int Low, int High)
     public static bool TryParse(string? text, out VersionSpan span)
     {
         span = None;
-        if (string.IsNullOrEmpty(text)) return false;
+        if (string.IsNullOrEmpty(text))
+            return false;
         if (text!.EndsWith("+", StringComparison.Ordinal))
         {
-            if (!TryNumber(text.Substring(0, text.Length - 1), out var from)) return false;
+            if (!TryNumber(text.Substring(0, text.Length - 1), out var from))
+                return false;
             span = new VersionSpan(from, Open);
             return true;
         }
@@ -30,7 +35,8 @@ internal readonly record struct VersionSpan(int Low, int High)
         var dash = text.IndexOf('-');
         var first = dash < 0 ? text : text.Substring(0, dash);
         var last = dash < 0 ? text : text.Substring(dash + 1);
-        if (!TryNumber(first, out var low) || !TryNumber(last, out var high) || low > high) return false;
+        if (!TryNumber(first, out var low) || !TryNumber(last, out var high) || low > high)
+            return false;
         span = new VersionSpan(low, high);
         return true;
     }

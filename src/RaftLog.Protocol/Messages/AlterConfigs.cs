@@ -1,7 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>AlterConfigs (key 33), request, versions 0-2. Replaces the whole configuration of resources; keys left out fall
-/// back to their defaults.</summary>
+/// <summary>
+/// AlterConfigs (key 33), request, versions 0-2. Replaces the whole configuration of resources; keys left out fall back
+/// to their defaults.
+/// </summary>
 [KafkaMessage(ApiKey.AlterConfigs, MessageKind.Request, "0-2", Flexible = "2+")]
 public sealed partial class AlterConfigsRequest
 {

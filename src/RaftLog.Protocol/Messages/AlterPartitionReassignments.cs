@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>AlterPartitionReassignments (key 45), request, versions 0-1. Starts or cancels partition reassignments.</summary>
+/// <summary>
+/// AlterPartitionReassignments (key 45), request, versions 0-1. Starts or cancels partition reassignments.
+/// </summary>
 [KafkaMessage(ApiKey.AlterPartitionReassignments, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class AlterPartitionReassignmentsRequest
 {

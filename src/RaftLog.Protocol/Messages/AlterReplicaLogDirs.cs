@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>AlterReplicaLogDirs (key 34), request, versions 1-2. Assigns replicas to a broker's log directories.</summary>
+/// <summary>
+/// AlterReplicaLogDirs (key 34), request, versions 1-2. Assigns replicas to a broker's log directories.
+/// </summary>
 [KafkaMessage(ApiKey.AlterReplicaLogDirs, MessageKind.Request, "1-2", Flexible = "2+")]
 public sealed partial class AlterReplicaLogDirsRequest
 {

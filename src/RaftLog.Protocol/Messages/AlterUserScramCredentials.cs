@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>AlterUserScramCredentials (key 51), request, version 0. Creates, replaces or deletes SCRAM credentials.</summary>
+/// <summary>
+/// AlterUserScramCredentials (key 51), request, version 0. Creates, replaces or deletes SCRAM credentials.
+/// </summary>
 [KafkaMessage(ApiKey.AlterUserScramCredentials, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class AlterUserScramCredentialsRequest
 {

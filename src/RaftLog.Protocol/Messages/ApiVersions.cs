@@ -1,8 +1,12 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ApiVersions (key 18), request, versions 0-4. Queries the broker's supported API versions; nearly every client sends it first.</summary>
+/// <summary>
+/// ApiVersions (key 18), request, versions 0-4. Queries the broker's supported API versions; nearly every client sends
+/// it first.
+/// </summary>
 /// <remarks>
-/// The response header is always v0, even if the body is flexible, so that a client that sent an unsupported version can still parse the response.
+/// The response header is always v0, even if the body is flexible, so that a client that sent an unsupported version
+/// can still parse the response.
 /// </remarks>
 [KafkaMessage(ApiKey.ApiVersions, MessageKind.Request, "0-4", Flexible = "3+")]
 public sealed partial class ApiVersionsRequest

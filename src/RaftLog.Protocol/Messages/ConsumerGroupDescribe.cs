@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ConsumerGroupDescribe (key 69), request, versions 0-1. Queries the state and members of KIP-848 groups.</summary>
+/// <summary>
+/// ConsumerGroupDescribe (key 69), request, versions 0-1. Queries the state and members of KIP-848 groups.
+/// </summary>
 [KafkaMessage(ApiKey.ConsumerGroupDescribe, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class ConsumerGroupDescribeRequest
 {
@@ -11,7 +13,9 @@ public sealed partial class ConsumerGroupDescribeRequest
     public partial bool IncludeAuthorizedOperations { get; set; }
 }
 
-/// <summary>ConsumerGroupDescribe (key 69), response, versions 0-1. Members with current and target assignments.</summary>
+/// <summary>
+/// ConsumerGroupDescribe (key 69), response, versions 0-1. Members with current and target assignments.
+/// </summary>
 [KafkaMessage(ApiKey.ConsumerGroupDescribe, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class ConsumerGroupDescribeResponse
 {

@@ -1,7 +1,11 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>A member's subscription for protocol type <c>consumer</c>. Encoded in the protocol metadata, after an int16 version.</summary>
-/// <remarks>An unknown higher version is parsed as the highest known version, because later versions only append fields.</remarks>
+/// <summary>
+/// A member's subscription for protocol type <c>consumer</c>. Encoded in the protocol metadata, after an int16 version.
+/// </summary>
+/// <remarks>
+/// An unknown higher version is parsed as the highest known version, because later versions only append fields.
+/// </remarks>
 [WireRecord("0-3")]
 public sealed partial class ConsumerProtocolSubscription
 {
@@ -30,7 +34,9 @@ public sealed partial class ConsumerProtocolSubscription
     }
 }
 
-/// <summary>A member's assignment for protocol type <c>consumer</c>. Encoded in the assignment bytes, after an int16 version.</summary>
+/// <summary>
+/// A member's assignment for protocol type <c>consumer</c>. Encoded in the assignment bytes, after an int16 version.
+/// </summary>
 [WireRecord("0-3")]
 public sealed partial class ConsumerProtocolAssignment
 {

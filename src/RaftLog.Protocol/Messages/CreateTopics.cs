@@ -52,7 +52,9 @@ public sealed partial class CreateTopicsRequest
     }
 }
 
-/// <summary>CreateTopics (key 19), response, versions 2-7. The outcome per topic, with its configs (v5+) and id (v7+).</summary>
+/// <summary>
+/// CreateTopics (key 19), response, versions 2-7. The outcome per topic, with its configs (v5+) and id (v7+).
+/// </summary>
 [KafkaMessage(ApiKey.CreateTopics, MessageKind.Response, "2-7", Flexible = "5+")]
 public sealed partial class CreateTopicsResponse
 {

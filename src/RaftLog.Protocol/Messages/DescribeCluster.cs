@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeCluster (key 60), request, versions 0-2. Queries the cluster's id, controller and brokers.</summary>
+/// <summary>
+/// DescribeCluster (key 60), request, versions 0-2. Queries the cluster's id, controller and brokers.
+/// </summary>
 [KafkaMessage(ApiKey.DescribeCluster, MessageKind.Request, "0-2", Flexible = "0+")]
 public sealed partial class DescribeClusterRequest
 {

@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeConfigs (key 32), request, versions 1-4. Queries the configs of topics, brokers or groups.</summary>
+/// <summary>
+/// DescribeConfigs (key 32), request, versions 1-4. Queries the configs of topics, brokers or groups.
+/// </summary>
 [KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Request, "1-4", Flexible = "4+")]
 public sealed partial class DescribeConfigsRequest
 {
@@ -27,7 +29,9 @@ public sealed partial class DescribeConfigsRequest
     }
 }
 
-/// <summary>DescribeConfigs (key 32), response, versions 1-4. Entries with their sources, synonyms and documentation.</summary>
+/// <summary>
+/// DescribeConfigs (key 32), response, versions 1-4. Entries with their sources, synonyms and documentation.
+/// </summary>
 [KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Response, "1-4", Flexible = "4+")]
 public sealed partial class DescribeConfigsResponse
 {

@@ -23,7 +23,9 @@ public sealed partial class DescribeQuorumRequest
     }
 }
 
-/// <summary>DescribeQuorum (key 55), response, versions 0-2. Leader, term, high watermark and each replica's log end offset.</summary>
+/// <summary>
+/// DescribeQuorum (key 55), response, versions 0-2. Leader, term, high watermark and each replica's log end offset.
+/// </summary>
 [KafkaMessage(ApiKey.DescribeQuorum, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class DescribeQuorumResponse
 {

@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeTopicPartitions (key 75), request, version 0. Lists the partitions of topics, with pagination.</summary>
+/// <summary>
+/// DescribeTopicPartitions (key 75), request, version 0. Lists the partitions of topics, with pagination.
+/// </summary>
 [KafkaMessage(ApiKey.DescribeTopicPartitions, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class DescribeTopicPartitionsRequest
 {
@@ -30,7 +32,9 @@ public sealed partial class DescribeTopicPartitionsRequest
     }
 }
 
-/// <summary>DescribeTopicPartitions (key 75), response, version 0. A page of partitions and the cursor for the next page.</summary>
+/// <summary>
+/// DescribeTopicPartitions (key 75), response, version 0. A page of partitions and the cursor for the next page.
+/// </summary>
 [KafkaMessage(ApiKey.DescribeTopicPartitions, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class DescribeTopicPartitionsResponse
 {

@@ -8,7 +8,9 @@ public sealed partial class DescribeTransactionsRequest
     public partial List<string> TransactionalIds { get; set; }
 }
 
-/// <summary>DescribeTransactions (key 65), response, version 0. State and partitions of each transactional id.</summary>
+/// <summary>
+/// DescribeTransactions (key 65), response, version 0. State and partitions of each transactional id.
+/// </summary>
 [KafkaMessage(ApiKey.DescribeTransactions, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class DescribeTransactionsResponse
 {

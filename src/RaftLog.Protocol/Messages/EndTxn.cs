@@ -17,7 +17,10 @@ public sealed partial class EndTxnRequest
     public partial bool Committed { get; set; }
 }
 
-/// <summary>EndTxn (key 26), response, versions 0-5. The outcome and, in v5+, the producer id and epoch for the next transaction.</summary>
+/// <summary>
+/// EndTxn (key 26), response, versions 0-5. The outcome and, in v5+, the producer id and epoch for the next
+/// transaction.
+/// </summary>
 [KafkaMessage(ApiKey.EndTxn, MessageKind.Response, "0-5", Flexible = "3+")]
 public sealed partial class EndTxnResponse
 {

@@ -1,8 +1,13 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Fetch (key 1), request, versions 4-16. Fetches records from the given offsets, waiting until enough bytes are available.</summary>
-/// <remarks>v4 isolation level; v7 fetch sessions (KIP-227); v9 leader epoch; v11 rack (KIP-392); v12 flexible, diverging
-/// epochs; v13 names topics by id; v15 moves the replica id into a tag; v16 endpoints of new leaders.</remarks>
+/// <summary>
+/// Fetch (key 1), request, versions 4-16. Fetches records from the given offsets, waiting until enough bytes are
+/// available.
+/// </summary>
+/// <remarks>
+/// v4 isolation level; v7 fetch sessions (KIP-227); v9 leader epoch; v11 rack (KIP-392); v12 flexible, diverging
+/// epochs; v13 names topics by id; v15 moves the replica id into a tag; v16 endpoints of new leaders.
+/// </remarks>
 [KafkaMessage(ApiKey.Fetch, MessageKind.Request, "4-16", Flexible = "12+")]
 public sealed partial class FetchRequest
 {
@@ -32,7 +37,9 @@ public sealed partial class FetchRequest
     [Field("7+", Ignorable = true)]
     public partial int SessionId { get; set; }
 
-    /// <summary>-1 for no session, 0 to create a session, positive to continue the session with that id (KIP-227).</summary>
+    /// <summary>
+    /// -1 for no session, 0 to create a session, positive to continue the session with that id (KIP-227).
+    /// </summary>
     [Field("7+", Default = -1, Ignorable = true)]
     public partial int SessionEpoch { get; set; }
 
@@ -102,7 +109,8 @@ public sealed partial class FetchRequest
 }
 
 /// <summary>
-/// Fetch (key 1), response, versions 4-16. Records per partition, with the high watermark and the aborted transactions a consumer must skip.
+/// Fetch (key 1), response, versions 4-16. Records per partition, with the high watermark and the aborted transactions
+/// a consumer must skip.
 /// </summary>
 [KafkaMessage(ApiKey.Fetch, MessageKind.Response, "4-16", Flexible = "12+")]
 public sealed partial class FetchResponse

@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>FindCoordinator (key 10), request, versions 0-6. Finds the coordinator of a group or transactional id.</summary>
+/// <summary>
+/// FindCoordinator (key 10), request, versions 0-6. Finds the coordinator of a group or transactional id.
+/// </summary>
 [KafkaMessage(ApiKey.FindCoordinator, MessageKind.Request, "0-6", Flexible = "3+")]
 public sealed partial class FindCoordinatorRequest
 {

@@ -1,7 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>InitProducerId (key 22), request, versions 0-5. Obtains a producer id and epoch, and fences older producers of
-/// a transactional id.</summary>
+/// <summary>
+/// InitProducerId (key 22), request, versions 0-5. Obtains a producer id and epoch, and fences older producers of a
+/// transactional id.
+/// </summary>
 [KafkaMessage(ApiKey.InitProducerId, MessageKind.Request, "0-5", Flexible = "2+")]
 public sealed partial class InitProducerIdRequest
 {

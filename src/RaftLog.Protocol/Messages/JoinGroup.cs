@@ -39,7 +39,9 @@ public sealed partial class JoinGroupRequest
     }
 }
 
-/// <summary>JoinGroup (key 11), response, versions 0-9. The generation joined; the leader also receives all members.</summary>
+/// <summary>
+/// JoinGroup (key 11), response, versions 0-9. The generation joined; the leader also receives all members.
+/// </summary>
 [KafkaMessage(ApiKey.JoinGroup, MessageKind.Response, "0-9", Flexible = "6+")]
 public sealed partial class JoinGroupResponse
 {

@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>LeaveGroup (key 13), request, versions 0-5. Leaves a classic group. v3+ can remove several members at once.</summary>
+/// <summary>
+/// LeaveGroup (key 13), request, versions 0-5. Leaves a classic group. v3+ can remove several members at once.
+/// </summary>
 [KafkaMessage(ApiKey.LeaveGroup, MessageKind.Request, "0-5", Flexible = "4+")]
 public sealed partial class LeaveGroupRequest
 {

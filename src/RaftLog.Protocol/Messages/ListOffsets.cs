@@ -1,8 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// ListOffsets (key 2), request, versions 1-11. Looks up offsets by timestamp, or by the special timestamps -1 (latest), -2 (earliest), -3 (max
-/// timestamp), -4 (earliest local), -5 (latest tiered), -6 (earliest not yet tiered).
+/// ListOffsets (key 2), request, versions 1-11. Looks up offsets by timestamp, or by the special timestamps -1
+/// (latest), -2 (earliest), -3 (max timestamp), -4 (earliest local), -5 (latest tiered), -6 (earliest not yet tiered).
 /// </summary>
 [KafkaMessage(ApiKey.ListOffsets, MessageKind.Request, "1-11", Flexible = "6+")]
 public sealed partial class ListOffsetsRequest

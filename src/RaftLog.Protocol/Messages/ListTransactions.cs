@@ -17,7 +17,9 @@ public sealed partial class ListTransactionsRequest
     public partial string? TransactionalIdPattern { get; set; }
 }
 
-/// <summary>ListTransactions (key 66), response, versions 0-2. The transactional ids, producer ids and states.</summary>
+/// <summary>
+/// ListTransactions (key 66), response, versions 0-2. The transactional ids, producer ids and states.
+/// </summary>
 [KafkaMessage(ApiKey.ListTransactions, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class ListTransactionsResponse
 {

@@ -2,7 +2,8 @@ namespace RaftLog.Protocol.Messages;
 
 /// <summary>Metadata (key 3), request, versions 0-13. Queries brokers, topics and partition leaders.</summary>
 /// <remarks>
-/// In v0 an empty topic list means all topics. In v1+ null means all and empty means none. v10 adds topic ids, and v12 lookup by id.
+/// In v0 an empty topic list means all topics. In v1+ null means all and empty means none. v10 adds topic ids, and v12
+/// lookup by id.
 /// </remarks>
 [KafkaMessage(ApiKey.Metadata, MessageKind.Request, "0-13", Flexible = "9+")]
 public sealed partial class MetadataRequest
@@ -30,7 +31,9 @@ public sealed partial class MetadataRequest
     }
 }
 
-/// <summary>Metadata (key 3), response, versions 0-13. The responding broker's view of brokers, topics, leaders and replicas.</summary>
+/// <summary>
+/// Metadata (key 3), response, versions 0-13. The responding broker's view of brokers, topics, leaders and replicas.
+/// </summary>
 [KafkaMessage(ApiKey.Metadata, MessageKind.Response, "0-13", Flexible = "9+")]
 public sealed partial class MetadataResponse
 {

@@ -1,7 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// OffsetForLeaderEpoch (key 23), request, versions 2-4. Looks up a leader epoch's end offset, so that a consumer can detect truncation (KIP-320).
+/// OffsetForLeaderEpoch (key 23), request, versions 2-4. Looks up a leader epoch's end offset, so that a consumer can
+/// detect truncation (KIP-320).
 /// </summary>
 [KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Request, "2-4", Flexible = "4+")]
 public sealed partial class OffsetForLeaderEpochRequest
@@ -34,7 +35,10 @@ public sealed partial class OffsetForLeaderEpochRequest
     }
 }
 
-/// <summary>OffsetForLeaderEpoch (key 23), response, versions 2-4. The end offset of the largest epoch that is at most the requested epoch.</summary>
+/// <summary>
+/// OffsetForLeaderEpoch (key 23), response, versions 2-4. The end offset of the largest epoch that is at most the
+/// requested epoch.
+/// </summary>
 [KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Response, "2-4", Flexible = "4+")]
 public sealed partial class OffsetForLeaderEpochResponse
 {

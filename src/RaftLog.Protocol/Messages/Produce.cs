@@ -2,8 +2,8 @@ namespace RaftLog.Protocol.Messages;
 
 /// <summary>Produce (key 0), request, versions 3-13. Appends record batches to partitions.</summary>
 /// <remarks>
-/// v7 allows zstd; v8 reports per-record errors; v9 is flexible; v10 adds leader hints; v12 adds the partition to the transaction implicitly
-/// (KIP-890); v13 uses topic ids (KIP-516). With acks=0 there is no response.
+/// v7 allows zstd; v8 reports per-record errors; v9 is flexible; v10 adds leader hints; v12 adds the partition to the
+/// transaction implicitly (KIP-890); v13 uses topic ids (KIP-516). With acks=0 there is no response.
 /// </remarks>
 [KafkaMessage(ApiKey.Produce, MessageKind.Request, "3-13", Flexible = "9+")]
 public sealed partial class ProduceRequest

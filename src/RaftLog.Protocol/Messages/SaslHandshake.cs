@@ -1,7 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>SaslHandshake (key 17), request, versions 0-1. Chooses a SASL mechanism.</summary>
-/// <remarks>After a v0 handshake, raw tokens follow on the socket. After v1 they are wrapped in SaslAuthenticate.</remarks>
+/// <remarks>
+/// After a v0 handshake, raw tokens follow on the socket. After v1 they are wrapped in SaslAuthenticate.
+/// </remarks>
 [KafkaMessage(ApiKey.SaslHandshake, MessageKind.Request, "0-1")]
 public sealed partial class SaslHandshakeRequest
 {

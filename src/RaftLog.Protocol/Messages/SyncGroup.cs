@@ -1,6 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>SyncGroup (key 14), request, versions 0-5. Fetches a member's assignment. The group leader also sends all members' assignments.</summary>
+/// <summary>
+/// SyncGroup (key 14), request, versions 0-5. Fetches a member's assignment. The group leader also sends all members'
+/// assignments.
+/// </summary>
 [KafkaMessage(ApiKey.SyncGroup, MessageKind.Request, "0-5", Flexible = "4+")]
 public sealed partial class SyncGroupRequest
 {

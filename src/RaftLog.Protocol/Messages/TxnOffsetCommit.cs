@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>TxnOffsetCommit (key 28), request, versions 0-5. Stores consumed offsets as part of a transaction.</summary>
+/// <summary>
+/// TxnOffsetCommit (key 28), request, versions 0-5. Stores consumed offsets as part of a transaction.
+/// </summary>
 [KafkaMessage(ApiKey.TxnOffsetCommit, MessageKind.Request, "0-5", Flexible = "3+")]
 public sealed partial class TxnOffsetCommitRequest
 {

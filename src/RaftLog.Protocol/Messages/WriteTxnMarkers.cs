@@ -1,7 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>WriteTxnMarkers (key 27), request, versions 1-2. Writes commit or abort markers to partitions; administrators
-/// use it to abort a hanging transaction.</summary>
+/// <summary>
+/// WriteTxnMarkers (key 27), request, versions 1-2. Writes commit or abort markers to partitions; administrators use it
+/// to abort a hanging transaction.
+/// </summary>
 [KafkaMessage(ApiKey.WriteTxnMarkers, MessageKind.Request, "1-2", Flexible = "1+")]
 public sealed partial class WriteTxnMarkersRequest
 {

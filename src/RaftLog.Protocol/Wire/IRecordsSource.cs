@@ -3,8 +3,8 @@ using System.Buffers;
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// A source of record batches (cached payloads, a read buffer) that copies them directly to the connection's pipe, so that a fetch needs no
-/// intermediate array.
+/// A source of record batches (cached payloads, a read buffer) that copies them directly to the connection's pipe, so
+/// that a fetch needs no intermediate array.
 /// </summary>
 public interface IRecordsSource
 {

@@ -8,20 +8,24 @@ public interface IWireMessage
     /// set.</exception>
     int ComputeSize(short version);
 
-    /// <summary>Writes the message in <paramref name="version"/>. Call <see cref="ComputeSize"/> first: that is where the
-    /// message is checked.</summary>
+    /// <summary>
+    /// Writes the message in <paramref name="version"/>. Call <see cref="ComputeSize"/> first: that is where the
+    /// message is checked.
+    /// </summary>
     void Write(ref KafkaWriter writer, short version);
 }
 
 /// <summary>A declared message with its reader and its versions.</summary>
 /// <typeparam name="TSelf">The message itself.</typeparam>
-public interface IWireMessage<TSelf> : IWireMessage where TSelf : class, IWireMessage<TSelf>
+public interface IWireMessage<TSelf> : IWireMessage
+    where TSelf : class, IWireMessage<TSelf>
 {
     /// <summary>The versions that can be read and written, inclusive.</summary>
     static abstract VersionRange Versions { get; }
 
-    /// <summary>The first version with the compact encoding and tagged fields; <see cref="short.MaxValue"/> when none has
-    /// it.</summary>
+    /// <summary>
+    /// The first version with the compact encoding and tagged fields; <see cref="short.MaxValue"/> when none has it.
+    /// </summary>
     static abstract short FirstFlexibleVersion { get; }
 
     /// <summary>Reads one message, leaving any trailing bytes unread.</summary>
@@ -33,7 +37,8 @@ public interface IWireMessage<TSelf> : IWireMessage where TSelf : class, IWireMe
 
 /// <summary>A declared message that is an API's request or response.</summary>
 /// <typeparam name="TSelf">The message itself.</typeparam>
-public interface IKafkaMessage<TSelf> : IWireMessage<TSelf> where TSelf : class, IKafkaMessage<TSelf>
+public interface IKafkaMessage<TSelf> : IWireMessage<TSelf>
+    where TSelf : class, IKafkaMessage<TSelf>
 {
     /// <summary>The API the message belongs to.</summary>
     static abstract ApiKey Api { get; }

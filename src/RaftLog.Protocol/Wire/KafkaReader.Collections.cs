@@ -6,7 +6,8 @@ namespace RaftLog.Protocol;
 public ref partial struct KafkaReader
 {
     /// <summary>
-    /// Reads an array's count, checks that the remaining input can hold that many elements, and charges the list to the allocation budget.
+    /// Reads an array's count, checks that the remaining input can hold that many elements, and charges the list to the
+    /// allocation budget.
     /// </summary>
     /// <param name="flexible">Whether the count is compact.</param>
     /// <param name="elementBytesMin">The minimum wire size of one element; at least 1.</param>
@@ -15,8 +16,10 @@ public ref partial struct KafkaReader
     public int ReadNullableCount(bool flexible, int elementBytesMin, int slotBytes)
     {
         var count = flexible ? (long)ReadUnsignedVarint() - 1 : ReadInt32();
-        if (count < -1 || count > Remaining / elementBytesMin) Malformed.BadCount(count);
-        if (count >= 0) ChargeList(count, slotBytes);
+        if (count < -1 || count > Remaining / elementBytesMin)
+            Malformed.BadCount(count);
+        if (count >= 0)
+            ChargeList(count, slotBytes);
         return (int)count;
     }
 
@@ -24,7 +27,8 @@ public ref partial struct KafkaReader
     public int ReadCount(bool flexible, int elementBytesMin, int slotBytes)
     {
         var count = ReadNullableCount(flexible, elementBytesMin, slotBytes);
-        if (count < 0) Malformed.NullNotAllowed();
+        if (count < 0)
+            Malformed.NullNotAllowed();
         return count;
     }
 
@@ -42,7 +46,8 @@ public ref partial struct KafkaReader
         var list = NewList<short>(count);
         var values = CollectionsMarshal.AsSpan(list);
         Take(count * sizeof(short)).CopyTo(MemoryMarshal.AsBytes(values));
-        if (BitConverter.IsLittleEndian) BinaryPrimitives.ReverseEndianness(values, values);
+        if (BitConverter.IsLittleEndian)
+            BinaryPrimitives.ReverseEndianness(values, values);
         return list;
     }
 
@@ -52,7 +57,8 @@ public ref partial struct KafkaReader
         var list = NewList<int>(count);
         var values = CollectionsMarshal.AsSpan(list);
         Take(count * sizeof(int)).CopyTo(MemoryMarshal.AsBytes(values));
-        if (BitConverter.IsLittleEndian) BinaryPrimitives.ReverseEndianness(values, values);
+        if (BitConverter.IsLittleEndian)
+            BinaryPrimitives.ReverseEndianness(values, values);
         return list;
     }
 
@@ -62,7 +68,8 @@ public ref partial struct KafkaReader
         var list = NewList<long>(count);
         var values = CollectionsMarshal.AsSpan(list);
         Take(count * sizeof(long)).CopyTo(MemoryMarshal.AsBytes(values));
-        if (BitConverter.IsLittleEndian) BinaryPrimitives.ReverseEndianness(values, values);
+        if (BitConverter.IsLittleEndian)
+            BinaryPrimitives.ReverseEndianness(values, values);
         return list;
     }
 
@@ -70,7 +77,8 @@ public ref partial struct KafkaReader
     public List<Guid> ReadUuidList(int count)
     {
         var list = new List<Guid>(count);
-        for (var i = 0; i < count; i++) list.Add(ReadUuid());
+        for (var i = 0; i < count; i++)
+            list.Add(ReadUuid());
         return list;
     }
 
@@ -79,7 +87,8 @@ public ref partial struct KafkaReader
     {
         var list = new List<string>(count);
         var enclosing = EnclosingTextBytes;
-        for (var i = 0; i < count; i++) list.Add(ReadString(flexible));
+        for (var i = 0; i < count; i++)
+            list.Add(ReadString(flexible));
         EnclosingTextBytes = enclosing;
         return list;
     }
@@ -88,7 +97,8 @@ public ref partial struct KafkaReader
     public int ReadTagCount()
     {
         var count = ReadUnsignedVarint();
-        if (count > (uint)Remaining / 2) Malformed.BadCount(count);
+        if (count > (uint)Remaining / 2)
+            Malformed.BadCount(count);
         return (int)count;
     }
 
@@ -97,17 +107,21 @@ public ref partial struct KafkaReader
     public uint ReadTag(ref long previous)
     {
         var tag = ReadUnsignedVarint();
-        if (tag <= previous) Malformed.TagOutOfOrder(tag);
+        if (tag <= previous)
+            Malformed.TagOutOfOrder(tag);
         previous = tag;
         return tag;
     }
 
-    /// <summary>Enters a tagged field: until <see cref="LeaveTagged"/> nothing beyond its stated size can be read.</summary>
+    /// <summary>
+    /// Enters a tagged field: until <see cref="LeaveTagged"/> nothing beyond its stated size can be read.
+    /// </summary>
     /// <returns>The previous limit, to pass to <see cref="LeaveTagged"/>.</returns>
     public int EnterTagged()
     {
         var size = ReadUnsignedVarint();
-        if (size > (uint)Remaining) Malformed.BadLength(size);
+        if (size > (uint)Remaining)
+            Malformed.BadLength(size);
         var outer = _limit;
         _limit = _position + (int)size;
         return outer;
@@ -116,7 +130,8 @@ public ref partial struct KafkaReader
     /// <summary>Leaves a tagged field, which must have been read to its end.</summary>
     public void LeaveTagged(int outer)
     {
-        if (_position != _limit) Malformed.TaggedSizeDiffers(_limit - _position);
+        if (_position != _limit)
+            Malformed.TaggedSizeDiffers(_limit - _position);
         _limit = outer;
     }
 
@@ -124,7 +139,8 @@ public ref partial struct KafkaReader
     public void SkipTagged()
     {
         var size = ReadUnsignedVarint();
-        if (size > (uint)Remaining) Malformed.BadLength(size);
+        if (size > (uint)Remaining)
+            Malformed.BadLength(size);
         _position += (int)size;
     }
 
@@ -151,12 +167,14 @@ public ref partial struct KafkaReader
     {
         CountElements(count * (1 + (EnclosingTextBytes / EnclosingTextBytesPerElement)));
         _budget -= MemoryCost.List + (count * slotBytes);
-        if (_budget < 0) Malformed.BudgetExceeded();
+        if (_budget < 0)
+            Malformed.BudgetExceeded();
     }
 
     private void CountElements(long count)
     {
         Elements += count;
-        if (Elements > ElementsMax) Malformed.TooManyElements(Elements, ElementsMax);
+        if (Elements > ElementsMax)
+            Malformed.TooManyElements(Elements, ElementsMax);
     }
 }

@@ -5,8 +5,9 @@ using System.Text;
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// Reads Kafka's encoding from one contiguous, untrusted buffer. Every length and count is checked against the remaining bytes before allocating.
-/// Allocations are charged to a budget of <see cref="BudgetFactor"/> times the input size plus <see cref="BudgetConstant"/> bytes.
+/// Reads Kafka's encoding from one contiguous, untrusted buffer. Every length and count is checked against the
+/// remaining bytes before allocating. Allocations are charged to a budget of <see cref="BudgetFactor"/> times the input
+/// size plus <see cref="BudgetConstant"/> bytes.
 /// </summary>
 /// <remarks>
 /// Bytes and records come back as slices of the buffer, not copies. All failures are
@@ -31,8 +32,8 @@ public ref partial struct KafkaReader
     public const int TextBytesPerElement = 64;
 
     /// <summary>
-    /// Each array element counts as one extra element per this many bytes of <see cref="EnclosingTextBytes"/>. Every valid topic name is shorter than
-    /// this.
+    /// Each array element counts as one extra element per this many bytes of <see cref="EnclosingTextBytes"/>. Every
+    /// valid topic name is shorter than this.
     /// </summary>
     public const int EnclosingTextBytesPerElement = 256;
 
@@ -44,9 +45,7 @@ public ref partial struct KafkaReader
 
     /// <summary>Reads <paramref name="memory"/> from its start.</summary>
     public KafkaReader(ReadOnlyMemory<byte> memory)
-        : this(memory, ((long)memory.Length * BudgetFactor) + BudgetConstant)
-    {
-    }
+        : this(memory, ((long)memory.Length * BudgetFactor) + BudgetConstant) { }
 
     /// <summary>Reads <paramref name="memory"/> from its start, with a custom allocation budget.</summary>
     /// <param name="memory">The input.</param>
@@ -71,12 +70,14 @@ public ref partial struct KafkaReader
     /// <summary>The limit on <see cref="Elements"/>; by default none.</summary>
     public long ElementsMax { get; init; } = long.MaxValue;
 
-    /// <summary>Array elements read so far, plus the charges for long strings. It measures the work of handling the message.</summary>
+    /// <summary>
+    /// Array elements read so far, plus the charges for long strings. It measures the work of handling the message.
+    /// </summary>
     public long Elements { get; private set; }
 
     /// <summary>
-    /// The length of the longest string in the enclosing structures. Tracked because a handler hashes or copies a topic name or group id once per
-    /// nested partition. Array readers restore the value after each element.
+    /// The length of the longest string in the enclosing structures. Tracked because a handler hashes or copies a topic
+    /// name or group id once per nested partition. Array readers restore the value after each element.
     /// </summary>
     public int EnclosingTextBytes { get; set; }
 
@@ -137,9 +138,11 @@ public ref partial struct KafkaReader
         for (var shift = 0; shift < 70; shift += 7)
         {
             var next = Take(1)[0];
-            if (shift == 63 && next > 1) Malformed.VarintTooLong();
+            if (shift == 63 && next > 1)
+                Malformed.VarintTooLong();
             raw |= (ulong)(next & 0x7f) << shift;
-            if (next < 0x80) return (long)(raw >> 1) ^ -(long)(raw & 1);
+            if (next < 0x80)
+                return (long)(raw >> 1) ^ -(long)(raw & 1);
         }
 
         Malformed.VarintTooLong();
@@ -150,7 +153,8 @@ public ref partial struct KafkaReader
     public string ReadString(bool flexible)
     {
         var length = ReadStringLength(flexible);
-        if (length < 0) Malformed.NullNotAllowed();
+        if (length < 0)
+            Malformed.NullNotAllowed();
         return ReadText(length);
     }
 
@@ -165,7 +169,8 @@ public ref partial struct KafkaReader
     public ReadOnlyMemory<byte> ReadBytes(bool flexible)
     {
         var length = ReadLength(flexible);
-        if (length < 0) Malformed.NullNotAllowed();
+        if (length < 0)
+            Malformed.NullNotAllowed();
         return Slice(length);
     }
 
@@ -173,7 +178,8 @@ public ref partial struct KafkaReader
     public ReadOnlyMemory<byte>? ReadNullableBytes(bool flexible)
     {
         var length = ReadLength(flexible);
-        if (length < 0) return null; // a ?: expression would convert null to an empty ReadOnlyMemory
+        if (length < 0)
+            return null; // a ?: expression would convert null to an empty ReadOnlyMemory
         return Slice(length);
     }
 
@@ -191,7 +197,8 @@ public ref partial struct KafkaReader
     public bool ReadPresence()
     {
         var mark = ReadInt8();
-        if (mark is not (1 or -1)) Malformed.BadPresence(mark);
+        if (mark is not (1 or -1))
+            Malformed.BadPresence(mark);
         return mark == 1;
     }
 
@@ -202,14 +209,16 @@ public ref partial struct KafkaReader
     public void Charge(int bytes)
     {
         _budget -= bytes;
-        if (_budget < 0) Malformed.BudgetExceeded();
+        if (_budget < 0)
+            Malformed.BudgetExceeded();
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Take(int length)
     {
         var from = _position;
-        if ((uint)length > (uint)(_limit - from)) Malformed.Truncated(length, _limit - from);
+        if ((uint)length > (uint)(_limit - from))
+            Malformed.Truncated(length, _limit - from);
         _position = from + length;
         return _span.Slice(from, length);
     }
@@ -227,9 +236,11 @@ public ref partial struct KafkaReader
         for (var shift = 0; shift < 35; shift += 7)
         {
             var next = Take(1)[0];
-            if (shift == 28 && next > 0x0f) Malformed.VarintTooLong();
+            if (shift == 28 && next > 0x0f)
+                Malformed.VarintTooLong();
             value |= (uint)(next & 0x7f) << shift;
-            if (next < 0x80) return value;
+            if (next < 0x80)
+                return value;
         }
 
         Malformed.VarintTooLong();
@@ -238,27 +249,32 @@ public ref partial struct KafkaReader
 
     private int ReadStringLength(bool flexible)
     {
-        if (!flexible) return CheckLength(ReadInt16());
+        if (!flexible)
+            return CheckLength(ReadInt16());
         var length = ReadLength(flexible: true);
-        if (length > short.MaxValue) Malformed.BadLength(length);
+        if (length > short.MaxValue)
+            Malformed.BadLength(length);
         return length;
     }
 
     private int ReadLength(bool flexible)
     {
-        if (!flexible) return CheckLength(ReadInt32());
+        if (!flexible)
+            return CheckLength(ReadInt32());
         return CheckLength((long)ReadUnsignedVarint() - 1);
     }
 
     private readonly int CheckLength(long length)
     {
-        if (length < -1 || length > Remaining) Malformed.BadLength(length);
+        if (length < -1 || length > Remaining)
+            Malformed.BadLength(length);
         return (int)length;
     }
 
     private string ReadText(int length)
     {
-        if (length == 0) return string.Empty;
+        if (length == 0)
+            return string.Empty;
         var bytes = Take(length);
         CountElements(length / TextBytesPerElement);
         EnclosingTextBytes = Math.Max(EnclosingTextBytes, length);
@@ -268,7 +284,8 @@ public ref partial struct KafkaReader
         var text = Encoding.UTF8.GetString(bytes);
 
         // A replacement character encodes to three bytes. Reject a string that would be too long to write back.
-        if (length > short.MaxValue / 3 && Encoding.UTF8.GetByteCount(text) > Math.Max(length, short.MaxValue)) Malformed.BadLength(length);
+        if (length > short.MaxValue / 3 && Encoding.UTF8.GetByteCount(text) > Math.Max(length, short.MaxValue))
+            Malformed.BadLength(length);
         return text;
     }
 }

@@ -76,27 +76,34 @@ public ref struct KafkaWriter(IBufferWriter<byte> output)
         Take(1)[0] = (byte)raw;
     }
 
-    /// <summary>Writes a string or null; at most 32,767 bytes, which <see cref="WireSize.OfString"/> has checked.</summary>
+    /// <summary>
+    /// Writes a string or null; at most 32,767 bytes, which <see cref="WireSize.OfString"/> has checked.
+    /// </summary>
     public void WriteString(string? value, bool flexible)
     {
         var length = value is null ? -1 : Encoding.UTF8.GetByteCount(value);
-        if (flexible) WriteUnsignedVarint((uint)(length + 1));
-        else WriteInt16((short)length);
-        if (length > 0) Encoding.UTF8.GetBytes(value, Take(length));
+        if (flexible)
+            WriteUnsignedVarint((uint)(length + 1));
+        else
+            WriteInt16((short)length);
+        if (length > 0)
+            Encoding.UTF8.GetBytes(value, Take(length));
     }
 
     /// <summary>Writes bytes or null.</summary>
     public void WriteBytes(ReadOnlyMemory<byte>? value, bool flexible)
     {
         WriteLength(value?.Length ?? -1, flexible);
-        if (value is { Length: > 0 } bytes) WriteRaw(bytes.Span);
+        if (value is { Length: > 0 } bytes)
+            WriteRaw(bytes.Span);
     }
 
     /// <summary>Writes records or null; a source writes itself straight into the output.</summary>
     public void WriteRecords(WireRecords value, bool flexible)
     {
         WriteLength(value.IsNull ? -1 : value.Length, flexible);
-        if (value.Length == 0) return;
+        if (value.Length == 0)
+            return;
         Complete();
         value.WriteTo(_output);
         _completed += value.Length;
@@ -126,7 +133,8 @@ public ref struct KafkaWriter(IBufferWriter<byte> output)
     /// <summary>Commits all written bytes to the output.</summary>
     public void Complete()
     {
-        if (_used > 0) _output.Advance(_used);
+        if (_used > 0)
+            _output.Advance(_used);
         _completed += _used;
         _used = 0;
         _span = default;
@@ -134,14 +142,17 @@ public ref struct KafkaWriter(IBufferWriter<byte> output)
 
     private void WriteLength(int length, bool flexible)
     {
-        if (flexible) WriteUnsignedVarint((uint)(length + 1));
-        else WriteInt32(length);
+        if (flexible)
+            WriteUnsignedVarint((uint)(length + 1));
+        else
+            WriteInt32(length);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Take(int length)
     {
-        if (_span.Length - _used < length) Grow(length);
+        if (_span.Length - _used < length)
+            Grow(length);
         var taken = _span.Slice(_used, length);
         _used += length;
         return taken;

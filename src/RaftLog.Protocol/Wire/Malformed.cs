@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RaftLog.Protocol;
 
-/// <summary>Throws for <see cref="KafkaReader"/>, out of line so that the readers stay small enough to inline.</summary>
+/// <summary>
+/// Throws for <see cref="KafkaReader"/>, out of line so that the readers stay small enough to inline.
+/// </summary>
 internal static class Malformed
 {
     [DoesNotReturn]
@@ -35,9 +37,13 @@ internal static class Malformed
 
     [DoesNotReturn]
     internal static void BudgetExceeded() =>
-        throw new MalformedMessageException("Decoding this message would exceed the memory limit for a message of its size.");
+        throw new MalformedMessageException(
+            "Decoding this message would exceed the memory limit for a message of its size."
+        );
 
     [DoesNotReturn]
     internal static void TooManyElements(long count, long countMax) =>
-        throw new MalformedMessageException($"The message has at least {count} elements (topics, partitions, groups and so on), and at most {countMax} are accepted. Split it into smaller requests.");
+        throw new MalformedMessageException(
+            $"The message has at least {count} elements (topics, partitions, groups and so on), and at most {countMax} are accepted. Split it into smaller requests."
+        );
 }

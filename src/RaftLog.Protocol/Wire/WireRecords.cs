@@ -3,8 +3,8 @@ using System.Buffers;
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// The value of a <c>records</c> field: null, bytes, or an <c>IRecordsSource</c>. A decoded value is a slice of the frame, and is valid only as long
-/// as the frame's buffer.
+/// The value of a <c>records</c> field: null, bytes, or an <c>IRecordsSource</c>. A decoded value is a slice of the
+/// frame, and is valid only as long as the frame's buffer.
 /// </summary>
 public readonly struct WireRecords : IEquatable<WireRecords>
 {
@@ -41,13 +41,17 @@ public readonly struct WireRecords : IEquatable<WireRecords>
     /// <summary>The bytes; empty when null. Always available for a decoded value.</summary>
     /// <exception cref="InvalidOperationException">The value is a source, which can only be written.</exception>
     public ReadOnlyMemory<byte> Bytes =>
-        _source is null ? _bytes : throw new InvalidOperationException("Records backed by an IRecordsSource can be written but not read.");
+        _source is null
+            ? _bytes
+            : throw new InvalidOperationException("Records backed by an IRecordsSource can be written but not read.");
 
     /// <summary>Writes the bytes, without a length prefix.</summary>
     public void WriteTo(IBufferWriter<byte> output)
     {
-        if (_source is not null) _source.WriteTo(output);
-        else output.Write(_bytes.Span);
+        if (_source is not null)
+            _source.WriteTo(output);
+        else
+            output.Write(_bytes.Span);
     }
 
     /// <summary>Wraps bytes in memory.</summary>
@@ -58,7 +62,9 @@ public readonly struct WireRecords : IEquatable<WireRecords>
 
     /// <summary>Equal bytes, or the same source.</summary>
     public bool Equals(WireRecords other) =>
-        _present == other._present && ReferenceEquals(_source, other._source) && _bytes.Span.SequenceEqual(other._bytes.Span);
+        _present == other._present
+        && ReferenceEquals(_source, other._source)
+        && _bytes.Span.SequenceEqual(other._bytes.Span);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is WireRecords other && Equals(other);

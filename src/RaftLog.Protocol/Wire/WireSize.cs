@@ -4,7 +4,9 @@ using System.Text;
 
 namespace RaftLog.Protocol;
 
-/// <summary>Computes encoded sizes for generated <c>ComputeSize</c> methods, and rejects values that cannot be encoded.</summary>
+/// <summary>
+/// Computes encoded sizes for generated <c>ComputeSize</c> methods, and rejects values that cannot be encoded.
+/// </summary>
 public static class WireSize
 {
     /// <summary>Size of an unsigned varint: 1 to 5 bytes.</summary>
@@ -17,13 +19,16 @@ public static class WireSize
     public static int OfVarlong(long value) => (BitOperations.Log2((ulong)((value << 1) ^ (value >> 63)) | 1) / 7) + 1;
 
     /// <summary>Size of a string with its length.</summary>
-    /// <exception cref="MessageNotEncodableException">Longer than 32,767 bytes, or null where <paramref name="nullable"/>
-    /// is false.</exception>
+    /// <exception cref="MessageNotEncodableException">
+    /// Longer than 32,767 bytes, or null where <paramref name="nullable"/> is false.
+    /// </exception>
     public static int OfString(string? value, bool flexible, bool nullable)
     {
-        if (value is null) return OfNull(flexible ? 1 : 2, nullable);
+        if (value is null)
+            return OfNull(flexible ? 1 : 2, nullable);
         var length = Encoding.UTF8.GetByteCount(value);
-        if (length > short.MaxValue) ThrowTooLong(length);
+        if (length > short.MaxValue)
+            ThrowTooLong(length);
         return length + (flexible ? OfUnsignedVarint((uint)length + 1) : 2);
     }
 
@@ -48,7 +53,8 @@ public static class WireSize
     public static int OfStrings(List<string> values, bool flexible)
     {
         var size = OfLength(values.Count, flexible);
-        foreach (var value in values) size += OfString(value, flexible, nullable: false);
+        foreach (var value in values)
+            size += OfString(value, flexible, nullable: false);
         return size;
     }
 
@@ -65,7 +71,9 @@ public static class WireSize
     /// <summary>Throws for an attempt to write an undeclared version.</summary>
     [DoesNotReturn]
     public static void ThrowVersion(string message, short version, VersionRange versions) =>
-        throw new MessageNotEncodableException($"{message} has no version {version}; the supported versions are {versions}.");
+        throw new MessageNotEncodableException(
+            $"{message} has no version {version}; the supported versions are {versions}."
+        );
 
     /// <summary>Throws for an attempt to read an undeclared version. Callers must validate the version first.</summary>
     [DoesNotReturn]
@@ -76,11 +84,14 @@ public static class WireSize
 
     private static int OfNull(int size, bool nullable)
     {
-        if (!nullable) throw new MessageNotEncodableException("A field is null, but is not nullable in this version.");
+        if (!nullable)
+            throw new MessageNotEncodableException("A field is null, but is not nullable in this version.");
         return size;
     }
 
     [DoesNotReturn]
     private static void ThrowTooLong(int length) =>
-        throw new MessageNotEncodableException($"A string of {length} bytes is longer than the 32,767 the protocol allows.");
+        throw new MessageNotEncodableException(
+            $"A string of {length} bytes is longer than the 32,767 the protocol allows."
+        );
 }

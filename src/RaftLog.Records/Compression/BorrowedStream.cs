@@ -1,7 +1,8 @@
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// Exposes a span as a <see cref="Stream"/> for decoders that require one. The span is attached for one call at a time; only the position persists.
+/// Exposes a span as a <see cref="Stream"/> for decoders that require one. The span is attached for one call at a time;
+/// only the position persists.
 /// </summary>
 /// <param name="tail">Extra bytes to return after the span; usually empty.</param>
 internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
@@ -40,9 +41,10 @@ internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
 
     public override int Read(Span<byte> buffer)
     {
-        var rest = _position >= _length
-            ? tail.Span[Math.Min(_position - _length, tail.Length)..]
-            : new ReadOnlySpan<byte>(_start + _position, _length - _position);
+        var rest =
+            _position >= _length
+                ? tail.Span[Math.Min(_position - _length, tail.Length)..]
+                : new ReadOnlySpan<byte>(_start + _position, _length - _position);
         var count = Math.Min(buffer.Length, rest.Length);
         rest[..count].CopyTo(buffer);
         _position += count;
@@ -57,9 +59,7 @@ internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
         return Read(one) == 0 ? -1 : one[0];
     }
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 

@@ -23,9 +23,7 @@ internal sealed class BufferWriterStream(IBufferWriter<byte> destination) : Stre
 
     public override void Write(byte[] buffer, int offset, int count) => destination.Write(buffer.AsSpan(offset, count));
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 

@@ -4,8 +4,9 @@ namespace RaftLog.Records.Compression;
 
 /// <summary>Decompresses one or more concatenated gzip members.</summary>
 /// <remarks>
-/// <see cref="GZipStream"/> accepts a member with a truncated trailer (CRC and length), which other decoders reject. To detect this, an empty member
-/// is appended to the input. After a complete member it adds no output. After a truncated member its bytes are read as the trailer and do not match.
+/// <see cref="GZipStream"/> accepts a member with a truncated trailer (CRC and length), which other decoders reject. To
+/// detect this, an empty member is appended to the input. After a complete member it adds no output. After a truncated
+/// member its bytes are read as the trailer and do not match.
 /// </remarks>
 internal sealed class GzipDecompressor(int outputBytesMax) : StreamDecompressor(outputBytesMax, EmptyMember)
 {

@@ -3,7 +3,9 @@ using K4os.Hash.xxHash;
 
 namespace RaftLog.Records.Compression;
 
-/// <summary>Checks that every Kafka client can read an LZ4 frame. The Java client supports only a subset of the format.</summary>
+/// <summary>
+/// Checks that every Kafka client can read an LZ4 frame. The Java client supports only a subset of the format.
+/// </summary>
 /// <remarks>
 /// <code>
 ///   0        4       5       6                   6 or 14    7 or 15
@@ -24,28 +26,37 @@ internal static class Lz4Framing
     private const int ChecksumBytes = sizeof(uint);
     private const uint StoredBit = 0x8000_0000;
 
-    /// <summary>Requires version 1 with independent blocks. The two lowest bits (reserved and dictionary id) must be 0.</summary>
+    /// <summary>
+    /// Requires version 1 with independent blocks. The two lowest bits (reserved and dictionary id) must be 0.
+    /// </summary>
     private const byte FlagsMask = 0b1110_0011;
     private const byte FlagsExpected = 0b0110_0000;
     private const byte HasBlockChecksums = 0b0001_0000;
     private const byte HasContentSize = 0b0000_1000;
     private const byte HasContentChecksum = 0b0000_0100;
 
-    /// <summary>True if <paramref name="source"/> is exactly one frame that the Java client can read. Block contents are not checked.</summary>
+    /// <summary>
+    /// True if <paramref name="source"/> is exactly one frame that the Java client can read. Block contents are not
+    /// checked.
+    /// </summary>
     public static bool IsJavaCompatible(ReadOnlySpan<byte> source)
     {
-        if (!TryReadHeader(source, out var headerBytes, out var blockBytesMax)) return false;
+        if (!TryReadHeader(source, out var headerBytes, out var blockBytesMax))
+            return false;
         var flags = source[FlagsAt];
         var rest = source[headerBytes..];
         while (rest.Length >= sizeof(uint))
         {
             var size = BinaryPrimitives.ReadUInt32LittleEndian(rest);
             rest = rest[sizeof(uint)..];
-            if (size == 0) return rest.Length == ((flags & HasContentChecksum) != 0 ? ChecksumBytes : 0);
+            if (size == 0)
+                return rest.Length == ((flags & HasContentChecksum) != 0 ? ChecksumBytes : 0);
             var bytes = size & ~StoredBit;
-            if (bytes == 0 || bytes > blockBytesMax) return false;
+            if (bytes == 0 || bytes > blockBytesMax)
+                return false;
             var whole = (int)bytes + ((flags & HasBlockChecksums) != 0 ? ChecksumBytes : 0);
-            if (whole > rest.Length) return false;
+            if (whole > rest.Length)
+                return false;
             rest = rest[whole..];
         }
 
@@ -55,14 +66,18 @@ internal static class Lz4Framing
     private static bool TryReadHeader(ReadOnlySpan<byte> source, out int headerBytes, out int blockBytesMax)
     {
         (headerBytes, blockBytesMax) = (0, 0);
-        if (source.Length <= BlockSizeAt || BinaryPrimitives.ReadUInt32LittleEndian(source) != Magic) return false;
+        if (source.Length <= BlockSizeAt || BinaryPrimitives.ReadUInt32LittleEndian(source) != Magic)
+            return false;
         var flags = source[FlagsAt];
-        if ((flags & FlagsMask) != FlagsExpected) return false;
+        if ((flags & FlagsMask) != FlagsExpected)
+            return false;
         var sizeCode = source[BlockSizeAt] >> 4;
-        if (sizeCode is < 4 or > 7 || (source[BlockSizeAt] & 0x0F) != 0) return false;
+        if (sizeCode is < 4 or > 7 || (source[BlockSizeAt] & 0x0F) != 0)
+            return false;
         blockBytesMax = 1 << (8 + (2 * sizeCode));
         var checksumAt = BlockSizeAt + 1 + ((flags & HasContentSize) != 0 ? sizeof(ulong) : 0);
         headerBytes = checksumAt + 1;
-        return source.Length > checksumAt && source[checksumAt] == (byte)(XXH32.DigestOf(source[FlagsAt..checksumAt]) >> 8);
+        return source.Length > checksumAt
+            && source[checksumAt] == (byte)(XXH32.DigestOf(source[FlagsAt..checksumAt]) >> 8);
     }
 }

@@ -35,13 +35,17 @@ internal sealed class PooledBuffer(int capacity) : IBufferWriter<byte>, IDisposa
         var array = _array;
         _array = [];
         _length = 0;
-        if (array.Length > 0) ArrayPool<byte>.Shared.Return(array);
+        if (array.Length > 0)
+            ArrayPool<byte>.Shared.Return(array);
     }
 
     private void Reserve(int bytes)
     {
-        if (_array.Length - _length >= bytes) return;
-        var larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(Array.MaxLength, Math.Max(_length + (long)bytes, 2L * _array.Length)));
+        if (_array.Length - _length >= bytes)
+            return;
+        var larger = ArrayPool<byte>.Shared.Rent(
+            (int)Math.Min(Array.MaxLength, Math.Max(_length + (long)bytes, 2L * _array.Length))
+        );
         Written.CopyTo(larger);
         ArrayPool<byte>.Shared.Return(_array);
         _array = larger;

@@ -3,18 +3,19 @@ using System.Buffers.Binary;
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// Detects snappy blocks with trailing data beyond their declared length. Java's decoder rejects such a block, whereas RaftLog's decoder ignores the
-/// excess.
+/// Detects snappy blocks with trailing data beyond their declared length. Java's decoder rejects such a block, whereas
+/// RaftLog's decoder ignores the excess.
 /// </summary>
 internal static class SnappyBlock
 {
     /// <summary>
-    /// Returns false if a block in <paramref name="source"/> (raw or xerial-framed) does not match its declared length. Other errors are left to the
-    /// decoder.
+    /// Returns false if a block in <paramref name="source"/> (raw or xerial-framed) does not match its declared length.
+    /// Other errors are left to the decoder.
     /// </summary>
     public static bool IsJavaCompatible(ReadOnlySpan<byte> source)
     {
-        if (!source.StartsWith(XerialFraming.Magic)) return IsWhole(source);
+        if (!source.StartsWith(XerialFraming.Magic))
+            return IsWhole(source);
         while (source.Length >= sizeof(int))
         {
             if (source.StartsWith(XerialFraming.Magic))
@@ -25,8 +26,10 @@ internal static class SnappyBlock
 
             var length = BinaryPrimitives.ReadInt32BigEndian(source);
             source = source[sizeof(int)..];
-            if ((uint)length > (uint)source.Length) return true;
-            if (!IsWhole(source[..length])) return false;
+            if ((uint)length > (uint)source.Length)
+                return true;
+            if (!IsWhole(source[..length]))
+                return false;
             source = source[length..];
         }
 
@@ -41,7 +44,8 @@ internal static class SnappyBlock
         for (var shift = 0; at < block.Length && shift < 35; shift += 7)
         {
             left |= (long)(block[at] & 0x7F) << shift;
-            if (block[at++] < 0x80) break;
+            if (block[at++] < 0x80)
+                break;
         }
 
         while (at < block.Length)
@@ -49,7 +53,8 @@ internal static class SnappyBlock
             var tag = block[at];
             if ((tag & 3) == 0)
             {
-                if (!TryReadLiteral(block, ref at, out var literal)) return false;
+                if (!TryReadLiteral(block, ref at, out var literal))
+                    return false;
                 left -= literal;
                 continue;
             }
@@ -66,21 +71,26 @@ internal static class SnappyBlock
         return at == block.Length && left == 0;
     }
 
-    /// <summary>Skips a literal. Its length minus one is stored in the tag, or in the one to four bytes after the tag.</summary>
+    /// <summary>
+    /// Skips a literal. Its length minus one is stored in the tag, or in the one to four bytes after the tag.
+    /// </summary>
     private static bool TryReadLiteral(ReadOnlySpan<byte> block, ref int at, out long length)
     {
         length = block[at++] >> 2;
         if (length >= 60)
         {
             var lengthBytes = (int)length - 59;
-            if (block.Length - at < lengthBytes) return false;
+            if (block.Length - at < lengthBytes)
+                return false;
             length = 0;
-            for (var i = lengthBytes - 1; i >= 0; i--) length = (length << 8) | block[at + i];
+            for (var i = lengthBytes - 1; i >= 0; i--)
+                length = (length << 8) | block[at + i];
             at += lengthBytes;
         }
 
         length++;
-        if (length > block.Length - at) return false;
+        if (length > block.Length - at)
+            return false;
         at += (int)length;
         return true;
     }

@@ -5,14 +5,14 @@ using Snappier;
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// Decompresses both snappy variants used with Kafka: one raw block (librdkafka, sarama, franz-go), or blocks in xerial framing (Java, kafka-python).
-/// The first eight bytes identify the framing.
+/// Decompresses both snappy variants used with Kafka: one raw block (librdkafka, sarama, franz-go), or blocks in xerial
+/// framing (Java, kafka-python). The first eight bytes identify the framing.
 /// </summary>
 internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outputBytesMax)
 {
     /// <summary>
-    /// The maximum expansion ratio: a 3-byte snappy element yields at most 64 bytes. A block that declares more is rejected before a buffer is
-    /// rented.
+    /// The maximum expansion ratio: a 3-byte snappy element yields at most 64 bytes. A block that declares more is
+    /// rejected before a buffer is rented.
     /// </summary>
     private const int ExpansionMax = 22;
 
@@ -24,7 +24,8 @@ internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outp
 
     public override void Dispose()
     {
-        if (_block is not null) ArrayPool<byte>.Shared.Return(_block);
+        if (_block is not null)
+            ArrayPool<byte>.Shared.Return(_block);
         _block = null;
     }
 
@@ -32,9 +33,11 @@ internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outp
     {
         while (_blockRead == _blockLength)
         {
-            if (_position == source.Length && _position > 0) return 0;
+            if (_position == source.Length && _position > 0)
+                return 0;
             var next = TakeBlock(source, out var block) ? Decode(block) : Invalid;
-            if (next != 0) return next;
+            if (next != 0)
+                return next;
         }
 
         var count = Math.Min(destination.Length, _blockLength - _blockRead);
@@ -43,7 +46,9 @@ internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outp
         return count;
     }
 
-    /// <summary>Reads the next compressed block, or an empty block for a header. Returns false if the framing is invalid.</summary>
+    /// <summary>
+    /// Reads the next compressed block, or an empty block for a header. Returns false if the framing is invalid.
+    /// </summary>
     private bool TakeBlock(ReadOnlySpan<byte> source, out ReadOnlySpan<byte> block)
     {
         block = default;
@@ -63,28 +68,36 @@ internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outp
             return XerialFraming.IsHeader(rest);
         }
 
-        if (rest.Length < sizeof(int)) return false;
+        if (rest.Length < sizeof(int))
+            return false;
         var length = BinaryPrimitives.ReadInt32BigEndian(rest);
-        if (length <= 0 || length > rest.Length - sizeof(int)) return false;
+        if (length <= 0 || length > rest.Length - sizeof(int))
+            return false;
         block = rest.Slice(sizeof(int), length);
         _position += sizeof(int) + length;
         return true;
     }
 
-    /// <summary>Decodes a block into the buffer. Returns 0 on success, otherwise the error value for <see cref="ReadSome"/>.</summary>
+    /// <summary>
+    /// Decodes a block into the buffer. Returns 0 on success, otherwise the error value for <see cref="ReadSome"/>.
+    /// </summary>
     private int Decode(ReadOnlySpan<byte> block)
     {
-        if (block.IsEmpty) return 0;
+        if (block.IsEmpty)
+            return 0;
         var length = Snappy.GetUncompressedLength(block);
-        if (length < 0 || length > (long)block.Length * ExpansionMax) return Invalid;
-        if (length > Remaining) return LimitExceeded;
+        if (length < 0 || length > (long)block.Length * ExpansionMax)
+            return Invalid;
+        if (length > Remaining)
+            return LimitExceeded;
         if (_block is null || _block.Length < length)
         {
             Dispose();
             _block = ArrayPool<byte>.Shared.Rent(length);
         }
 
-        if (!Snappy.TryDecompress(block, _block.AsSpan(0, length), out var written) || written != length) return Invalid;
+        if (!Snappy.TryDecompress(block, _block.AsSpan(0, length), out var written) || written != length)
+            return Invalid;
         _blockLength = length;
         _blockRead = 0;
         return 0;

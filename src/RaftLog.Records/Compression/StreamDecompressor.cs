@@ -3,7 +3,8 @@ namespace RaftLog.Records.Compression;
 /// <summary>A decompressor around a library that reads from a stream.</summary>
 /// <param name="outputBytesMax">See <see cref="Decompressor"/>.</param>
 /// <param name="tail">Extra bytes to feed to the library after the block.</param>
-internal abstract class StreamDecompressor(int outputBytesMax, ReadOnlyMemory<byte> tail = default) : Decompressor(outputBytesMax)
+internal abstract class StreamDecompressor(int outputBytesMax, ReadOnlyMemory<byte> tail = default)
+    : Decompressor(outputBytesMax)
 {
     private readonly BorrowedStream _input = new(tail);
     private Stream? _output;
@@ -30,14 +31,18 @@ internal abstract class StreamDecompressor(int outputBytesMax, ReadOnlyMemory<by
         }
     }
 
-    /// <summary>K4os returns 0 for an empty LZ4 frame even if more frames follow. So 0 means end of data only if no input was consumed.</summary>
+    /// <summary>
+    /// K4os returns 0 for an empty LZ4 frame even if more frames follow. So 0 means end of data only if no input was
+    /// consumed.
+    /// </summary>
     private int ReadAcrossFrames(Stream output, Span<byte> destination)
     {
         while (true)
         {
             var position = _input.Position;
             var read = output.Read(destination);
-            if (read != 0 || _input.Position == position) return read;
+            if (read != 0 || _input.Position == position)
+                return read;
         }
     }
 }

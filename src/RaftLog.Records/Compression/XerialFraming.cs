@@ -11,8 +11,8 @@ namespace RaftLog.Records.Compression;
 ///   |       |   |   |   |   |   |   |   | int32 BE   | with 1, BE | int32 BE   |           |
 ///   +-------+---+---+---+---+---+---+---+------------+------------+------------+- - - - - -+- - -
 /// </code>
-/// Some readers (kafka-python) compare all sixteen bytes, so the header is written exactly as shown. On read, the version only has to be positive,
-/// because a known writer uses the wrong byte order.
+/// Some readers (kafka-python) compare all sixteen bytes, so the header is written exactly as shown. On read, the
+/// version only has to be positive, because a known writer uses the wrong byte order.
 /// </remarks>
 internal static class XerialFraming
 {
@@ -23,7 +23,8 @@ internal static class XerialFraming
 
     private const int VersionAt = 8;
 
-    public static ReadOnlySpan<byte> Magic => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
+    public static ReadOnlySpan<byte> Magic =>
+        [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
 
     public static ReadOnlySpan<byte> Header =>
         [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];

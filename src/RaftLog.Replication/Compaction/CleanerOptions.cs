@@ -4,11 +4,14 @@ namespace RaftLog.Replication.Compaction;
 public sealed record CleanerOptions
 {
     /// <summary>
-    /// The interval at which leaders check for compaction work; effectively at least <see cref="ReplicationOptions.MaintenanceInterval"/>.
+    /// The interval at which leaders check for compaction work; effectively at least
+    /// <see cref="ReplicationOptions.MaintenanceInterval"/>.
     /// </summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>The maximum size of the key map, in bytes. Each key takes 23 bytes; keys that do not fit need further passes.</summary>
+    /// <summary>
+    /// The maximum size of the key map, in bytes. Each key takes 23 bytes; keys that do not fit need further passes.
+    /// </summary>
     public int KeyMapBytes { get; init; } = 128 << 20;
 
     /// <summary>The combined read and write rate limit; must be positive.</summary>

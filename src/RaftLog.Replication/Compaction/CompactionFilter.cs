@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Compaction;
 
 /// <summary>
-/// Decides which records one compaction pass keeps. It first adds the keys of uncompacted entries to the key map until the map is full, then filters
-/// all entries from the log start to that point, in order. Performs no I/O.
+/// Decides which records one compaction pass keeps. It first adds the keys of uncompacted entries to the key map until
+/// the map is full, then filters all entries from the log start to that point, in order. Performs no I/O.
 /// </summary>
 internal sealed class CompactionFilter : IRecordSelector
 {
@@ -30,15 +30,23 @@ internal sealed class CompactionFilter : IRecordSelector
 
     /// <param name="order">The compaction order to execute.</param>
     /// <param name="before">The progress of earlier passes.</param>
-    /// <param name="aborted">The aborted transactions with records between <c>before.End</c> and <c>order.End</c>.</param>
+    /// <param name="aborted">
+    /// The aborted transactions with records between <c>before.End</c> and <c>order.End</c>.
+    /// </param>
     /// <param name="keys">An empty map for that range.</param>
-    internal CompactionFilter(CompactionOrder order, CompactionProgress before, AbortedTransactions aborted, KeyMap keys)
+    internal CompactionFilter(
+        CompactionOrder order,
+        CompactionProgress before,
+        AbortedTransactions aborted,
+        KeyMap keys
+    )
     {
         (_order, _aborted, _keys) = (order, aborted, keys);
         (_before, _end, _nextIndex, EndIndex) = (before, order.End, before.NextIndex, before.NextIndex);
 
-        // A tombstone or abort marker is never removed in the same pass as the records it cancels, so neither a crash nor a concurrent read can
-        // expose those records. An expired commit marker is removed with the last record of its transaction, which is superseded by then (ADR 0022).
+        // A tombstone or abort marker is never removed in the same pass as the records it cancels, so neither a crash
+        // nor a concurrent read can expose those records. An expired commit marker is removed with the last record of
+        // its transaction, which is superseded by then (ADR 0022).
         _horizon = Offset.Min(order.Horizon, before.End);
     }
 
@@ -58,30 +66,42 @@ internal sealed class CompactionFilter : IRecordSelector
     internal long BytesRemoved { get; private set; }
 
     /// <summary>The replica's progress once the rewritten segments are durable.</summary>
-    internal CompactionProgress Outcome => new(_end, _horizon)
-    {
-        NextIndex = _nextIndex,
-        Expiring = _expiring,
-        BeforeCorruption = HasUnknownRecords ? _before.Complete : _before.BeforeCorruption,
-    };
+    internal CompactionProgress Outcome =>
+        new(_end, _horizon)
+        {
+            NextIndex = _nextIndex,
+            Expiring = _expiring,
+            BeforeCorruption = HasUnknownRecords ? _before.Complete : _before.BeforeCorruption,
+        };
 
-    /// <summary>True if some records could not be evaluated. Markers are then kept, because those records may belong to their transactions.</summary>
+    /// <summary>
+    /// True if some records could not be evaluated. Markers are then kept, because those records may belong to their
+    /// transactions.
+    /// </summary>
     private bool HasUnknownRecords => _hasSkipped || Undecided.Length > 0;
 
-    /// <summary>Adds the keys of the next entry to the map. Returns false at the end of the order's range, or if the map is full.</summary>
+    /// <summary>
+    /// Adds the keys of the next entry to the map. Returns false at the end of the order's range, or if the map is
+    /// full.
+    /// </summary>
     internal bool IndexEntry(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        if (entry.BaseOffset >= _end) return WantsMore = false;
+        if (entry.BaseOffset >= _end)
+            return WantsMore = false;
         EndIndex = entry.LastIndex + 1;
-        if (entry.Kind == EntryKind.Data && !TryIndexKeys(payload)) return WantsMore = false;
+        if (entry.Kind == EntryKind.Data && !TryIndexKeys(payload))
+            return WantsMore = false;
         _nextIndex = EndIndex;
         return true;
     }
 
-    /// <summary>Replaces <see cref="IndexEntry"/> for a corrupt range. Its keys are unknown, so it supersedes nothing.</summary>
+    /// <summary>
+    /// Replaces <see cref="IndexEntry"/> for a corrupt range. Its keys are unknown, so it supersedes nothing.
+    /// </summary>
     internal bool IndexCorruptRange(LogCorruption range)
     {
-        if (range.Offset >= _end) return WantsMore = false;
+        if (range.Offset >= _end)
+            return WantsMore = false;
         (_hasSkipped, EndIndex, _nextIndex) = (true, range.NextIndex, range.NextIndex);
         return true;
     }
@@ -89,21 +109,26 @@ internal sealed class CompactionFilter : IRecordSelector
     /// <summary>Records that a corrupt segment is left unfiltered.</summary>
     internal void SkipSegment() => _hasSkipped = true;
 
-    /// <summary>Must be called between the last <see cref="IndexEntry"/> and the first <see cref="FilterEntry"/>.</summary>
+    /// <summary>
+    /// Must be called between the last <see cref="IndexEntry"/> and the first <see cref="FilterEntry"/>.
+    /// </summary>
     internal void EndIndexing() => _keys.Complete();
 
     /// <summary>Decides whether to keep, drop or replace the next batch or command.</summary>
     internal EntryAction FilterEntry(in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement)
     {
         replacement = default;
-        if (entry.BaseOffset >= _end) return EntryAction.Keep;
+        if (entry.BaseOffset >= _end)
+            return EntryAction.Keep;
 
         // An order is stored after the range it covers, so any order found here is obsolete.
-        if (entry.Kind != EntryKind.Data) return CompactionOrder.IsCompactionOrder(payload) ? EntryAction.Drop : EntryAction.Keep;
+        if (entry.Kind != EntryKind.Data)
+            return CompactionOrder.IsCompactionOrder(payload) ? EntryAction.Drop : EntryAction.Keep;
 
         var header = new RecordBatchHeader(payload);
         var action = header.IsControl ? FilterMarker(header) : FilterRecords(payload, out replacement);
-        if (action == EntryAction.Keep) return action;
+        if (action == EntryAction.Keep)
+            return action;
         var isDropped = action == EntryAction.Drop;
         RecordsRemoved += header.RecordsCount - (isDropped ? 0 : new RecordBatchHeader(replacement).RecordsCount);
         BytesRemoved += payload.Length - (isDropped ? 0 : replacement.Length);
@@ -113,14 +138,16 @@ internal sealed class CompactionFilter : IRecordSelector
     bool IRecordSelector.Keeps(Offset offset, scoped in RecordView record)
     {
         // Records without keys predate compaction being enabled on the topic. Nothing supersedes them.
-        if (offset >= _end || !record.HasKey) return true;
+        if (offset >= _end || !record.HasKey)
+            return true;
         return !_keys.IsSuperseded(record.Key.Span, offset) && !(record.Value.IsNull && Expires(offset));
     }
 
     private bool TryIndexKeys(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);
-        if (header.IsControl || IsAborted(header) || IsUndecided(header)) return true;
+        if (header.IsControl || IsAborted(header) || IsUndecided(header))
+            return true;
         using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
         var baseOffset = header.BaseOffset;
         var records = reader.Records;
@@ -128,7 +155,8 @@ internal sealed class CompactionFilter : IRecordSelector
         {
             var record = records.Current;
             var offset = baseOffset + record.OffsetDelta;
-            if (offset < _before.End || !record.HasKey || _keys.TryAdd(record.Key.Span, offset)) continue;
+            if (offset < _before.End || !record.HasKey || _keys.TryAdd(record.Key.Span, offset))
+                continue;
             _end = offset;
             return false;
         }
@@ -137,7 +165,10 @@ internal sealed class CompactionFilter : IRecordSelector
     }
 
     private EntryAction FilterMarker(RecordBatchHeader header) =>
-        _awaitingMarker.Remove(header.ProducerId) || HasUnknownRecords || _order.RetainsBatch(header.BaseOffset) || !Expires(header.BaseOffset)
+        _awaitingMarker.Remove(header.ProducerId)
+        || HasUnknownRecords
+        || _order.RetainsBatch(header.BaseOffset)
+        || !Expires(header.BaseOffset)
             ? EntryAction.Keep
             : EntryAction.Drop;
 
@@ -150,25 +181,30 @@ internal sealed class CompactionFilter : IRecordSelector
             var isChanged = _filter.TryFilter(batch, this, out replacement);
             if (!isChanged || new RecordBatchHeader(replacement).RecordsCount > 0)
             {
-                if (header.IsTransactional) _awaitingMarker.Add(header.ProducerId);
+                if (header.IsTransactional)
+                    _awaitingMarker.Add(header.ProducerId);
                 return isChanged ? EntryAction.Replace : EntryAction.Keep;
             }
         }
 
         // A replica that is refilled from this log restores producer sequence numbers from these headers.
-        if (!_order.RetainsBatch(header.BaseOffset)) return EntryAction.Drop;
-        if (header.RecordsCount == 0) return EntryAction.Keep;
+        if (!_order.RetainsBatch(header.BaseOffset))
+            return EntryAction.Drop;
+        if (header.RecordsCount == 0)
+            return EntryAction.Keep;
         replacement = _filter.Empty(batch);
         return EntryAction.Replace;
     }
 
-    private bool IsAborted(RecordBatchHeader header) => header.IsTransactional && _aborted.Contains(header.ProducerId, header.BaseOffset);
+    private bool IsAborted(RecordBatchHeader header) =>
+        header.IsTransactional && _aborted.Contains(header.ProducerId, header.BaseOffset);
 
     private bool IsUndecided(RecordBatchHeader header)
     {
         foreach (var range in Undecided)
         {
-            if (header.IsTransactional && header.BaseOffset >= range.FirstOffset && header.BaseOffset < range.EndOffset) return true;
+            if (header.IsTransactional && header.BaseOffset >= range.FirstOffset && header.BaseOffset < range.EndOffset)
+                return true;
         }
 
         return false;
@@ -177,7 +213,8 @@ internal sealed class CompactionFilter : IRecordSelector
     /// <summary>True if a tombstone or marker has expired. Otherwise records it as awaiting expiry.</summary>
     private bool Expires(Offset offset)
     {
-        if (offset < _horizon && offset < _before.Complete.End) return true;
+        if (offset < _horizon && offset < _before.Complete.End)
+            return true;
         _expiring = (_expiring?.First ?? offset, offset);
         return false;
     }

@@ -6,21 +6,29 @@ using RaftLog.Records;
 namespace RaftLog.Replication.Compaction;
 
 /// <summary>
-/// A compaction order: the replicated command that defines the result of compacting a log (ADR 0022). The result depends only on the log and this
-/// command. Each order supersedes earlier orders, so a replica executes only the latest.
+/// A compaction order: the replicated command that defines the result of compacting a log (ADR 0022). The result
+/// depends only on the log and this command. Each order supersedes earlier orders, so a replica executes only the
+/// latest.
 /// <code>
 /// | type=2 | version=1 | end | horizon | count | marks: end, time | count | remembered: delta from the previous offset |
 /// </code>
 /// After the first two bytes, each number is a zig-zag varlong.
 /// </summary>
 /// <param name="End">
-/// The exclusive end of the range to compact. Records that are aborted, or superseded within the range, are removed. No open transaction starts in
-/// the range.
+/// The exclusive end of the range to compact. Records that are aborted, or superseded within the range, are removed. No
+/// open transaction starts in the range.
 /// </param>
 /// <param name="Horizon">The offset below which tombstones and markers are also removed.</param>
 /// <param name="Marks">The future positions of the horizon, ascending.</param>
-/// <param name="RetainedBatchOffsets">The base offsets of the batches that the producer state refers to, ascending. Their headers are kept.</param>
-internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArray<CleanMark> Marks, ImmutableArray<Offset> RetainedBatchOffsets)
+/// <param name="RetainedBatchOffsets">
+/// The base offsets of the batches that the producer state refers to, ascending. Their headers are kept.
+/// </param>
+internal sealed record CompactionOrder(
+    Offset End,
+    Offset Horizon,
+    ImmutableArray<CleanMark> Marks,
+    ImmutableArray<Offset> RetainedBatchOffsets
+)
 {
     internal const byte Type = 2;
     private const byte Version = 1;
@@ -31,17 +39,24 @@ internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArra
     /// <summary>True if the partition command is a compaction order.</summary>
     internal static bool IsCompactionOrder(ReadOnlySpan<byte> command) => command is [Type, ..];
 
-    /// <exception cref="InvalidDataException">A later version of RaftLog wrote the command. The replica stops rather than skip it.</exception>
+    /// <exception cref="InvalidDataException">
+    /// A later version of RaftLog wrote the command. The replica stops rather than skip it.
+    /// </exception>
     internal static CompactionOrder Read(ReadOnlySpan<byte> command)
     {
-        if (command is not [Type, Version, .. var rest]) throw Unreadable();
+        if (command is not [Type, Version, .. var rest])
+            throw Unreadable();
         var (end, horizon) = (new Offset(ReadVarLong(ref rest)), new Offset(ReadVarLong(ref rest)));
         var marks = new CleanMark[ReadCount(ref rest)];
-        for (var i = 0; i < marks.Length; i++) marks[i] = new CleanMark(new Offset(ReadVarLong(ref rest)), ReadVarLong(ref rest));
+        for (var i = 0; i < marks.Length; i++)
+            marks[i] = new CleanMark(new Offset(ReadVarLong(ref rest)), ReadVarLong(ref rest));
         var retained = new Offset[ReadCount(ref rest)];
         var previous = Offset.Zero;
-        for (var i = 0; i < retained.Length; i++) retained[i] = previous += ReadVarLong(ref rest);
-        return rest.IsEmpty && horizon <= end ? new CompactionOrder(end, horizon, [.. marks], [.. retained]) : throw Unreadable();
+        for (var i = 0; i < retained.Length; i++)
+            retained[i] = previous += ReadVarLong(ref rest);
+        return rest.IsEmpty && horizon <= end
+            ? new CompactionOrder(end, horizon, [.. marks], [.. retained])
+            : throw Unreadable();
     }
 
     internal byte[] ToBytes()
@@ -58,22 +73,27 @@ internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArra
         }
 
         WriteVarLong(RetainedBatchOffsets.Length);
-        for (var i = 0; i < RetainedBatchOffsets.Length; i++) WriteVarLong(RetainedBatchOffsets[i] - (i == 0 ? Offset.Zero : RetainedBatchOffsets[i - 1]));
+        for (var i = 0; i < RetainedBatchOffsets.Length; i++)
+            WriteVarLong(RetainedBatchOffsets[i] - (i == 0 ? Offset.Zero : RetainedBatchOffsets[i - 1]));
         return output.WrittenSpan.ToArray();
 
-        void WriteVarLong(long number) => output.Advance(VarInt.WriteInt64(output.GetSpan(VarInt.Int64BytesMax), number));
+        void WriteVarLong(long number) =>
+            output.Advance(VarInt.WriteInt64(output.GetSpan(VarInt.Int64BytesMax), number));
     }
 
     internal bool RetainsBatch(Offset baseOffset) => RetainedBatchOffsets.AsSpan().BinarySearch(baseOffset) >= 0;
 
     private static long ReadVarLong(ref ReadOnlySpan<byte> input)
     {
-        if (VarInt.ReadInt64(input, out var number, out var length) != OperationStatus.Done) throw Unreadable();
+        if (VarInt.ReadInt64(input, out var number, out var length) != OperationStatus.Done)
+            throw Unreadable();
         input = input[length..];
         return number;
     }
 
-    private static int ReadCount(ref ReadOnlySpan<byte> input) => ReadVarLong(ref input) is >= 0 and var count && count <= input.Length ? (int)count : throw Unreadable();
+    private static int ReadCount(ref ReadOnlySpan<byte> input) =>
+        ReadVarLong(ref input) is >= 0 and var count && count <= input.Length ? (int)count : throw Unreadable();
 
-    private static InvalidDataException Unreadable() => new("Unsupported compaction order: it was written by an unknown version of RaftLog.");
+    private static InvalidDataException Unreadable() =>
+        new("Unsupported compaction order: it was written by an unknown version of RaftLog.");
 }

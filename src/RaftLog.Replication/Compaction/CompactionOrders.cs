@@ -22,7 +22,9 @@ internal sealed class CompactionOrders
     /// <summary>The end offset of the last appended order.</summary>
     internal Offset OrderedEnd { get; private set; }
 
-    /// <summary>Applies an order from the entry at <paramref name="index"/>, or from the snapshot that ends there.</summary>
+    /// <summary>
+    /// Applies an order from the entry at <paramref name="index"/>, or from the snapshot that ends there.
+    /// </summary>
     internal CompactionOrder Replay(LogIndex index, ReadOnlySpan<byte> command)
     {
         var order = CompactionOrder.Read(command);
@@ -35,7 +37,8 @@ internal sealed class CompactionOrders
 
     internal void Committed(LogIndex index)
     {
-        while (_uncommitted.TryPeek(out var next) && next.Index <= index) LastCommitted = _uncommitted.Dequeue().Order;
+        while (_uncommitted.TryPeek(out var next) && next.Index <= index)
+            LastCommitted = _uncommitted.Dequeue().Order;
     }
 
     /// <summary>Resets the state before the log is replayed. The committed order is kept.</summary>

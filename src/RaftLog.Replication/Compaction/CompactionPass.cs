@@ -10,8 +10,14 @@ namespace RaftLog.Replication.Compaction;
 /// <param name="generation">The log generation when <c>rewritableEnd</c> was computed.</param>
 /// <param name="mergeSpanMs">The maximum time span of the records in a merged segment.</param>
 /// <param name="corruptionFound">Receives the corruption that the pass skips.</param>
-internal sealed class CompactionPass(PartitionLog log, CompactionFilter filter, LogIndex rewritableEnd, long generation, long mergeSpanMs, Action<LogCorruption> corruptionFound)
-    : IDisposable
+internal sealed class CompactionPass(
+    PartitionLog log,
+    CompactionFilter filter,
+    LogIndex rewritableEnd,
+    long generation,
+    long mergeSpanMs,
+    Action<LogCorruption> corruptionFound
+) : IDisposable
 {
     private LogIndex _next = filter.EndIndex;
     private LogRewrite? _rewrite;
@@ -25,23 +31,29 @@ internal sealed class CompactionPass(PartitionLog log, CompactionFilter filter, 
 
     /// <summary>Processes about <paramref name="bytesMax"/> more bytes.</summary>
     /// <exception cref="StorageFailedException">A disk operation failed.</exception>
-    /// <exception cref="LogCorruptException">The whole log is unusable, or it has an entry in a newer format.</exception>
+    /// <exception cref="LogCorruptException">
+    /// The whole log is unusable, or it has an entry in a newer format.
+    /// </exception>
     internal RewriteStatus Step(int bytesMax)
     {
         if (_rewrite is not null)
         {
             var status = _rewrite.Step(bytesMax);
-            if (status == RewriteStatus.Done) log.Rewriter.SaveProgress(filter.Outcome.Complete.ToBytes(), generation);
+            if (status == RewriteStatus.Done)
+                log.Rewriter.SaveProgress(filter.Outcome.Complete.ToBytes(), generation);
             return status;
         }
 
         _next = log.Rewriter.Scan(_next, rewritableEnd, bytesMax, IndexEntry, filter.IndexCorruptRange);
-        if (filter.WantsMore && _next < rewritableEnd) return RewriteStatus.More;
+        if (filter.WantsMore && _next < rewritableEnd)
+            return RewriteStatus.More;
         filter.EndIndexing();
 
-        // An empty scan means that the range was trimmed, which fulfills the order, or that the log was closed, which does not.
+        // An empty scan means that the range was trimmed, which fulfills the order, or that the log was closed, which
+        // does not.
         var first = log.SegmentBoundaries[0];
-        if (filter.EndIndex <= first.FirstIndex && filter.Outcome.End > first.BaseOffset) return RewriteStatus.LogChanged;
+        if (filter.EndIndex <= first.FirstIndex && filter.Outcome.End > first.BaseOffset)
+            return RewriteStatus.LogChanged;
         _rewrite = log.Rewriter.Begin(first.FirstIndex, filter.EndIndex, filter.FilterEntry, mergeSpanMs, SkipSegment);
         return RewriteStatus.More;
     }

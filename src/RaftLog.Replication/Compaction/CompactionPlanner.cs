@@ -9,19 +9,34 @@ namespace RaftLog.Replication.Compaction;
 /// <param name="segments">The leader's segments, oldest first; the last is the active segment.</param>
 /// <param name="lastStableOffset">Records at or after this offset are not compacted.</param>
 /// <param name="nowMs">The wall clock. Null while it is untrusted, in which case nothing expires.</param>
-internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentBoundary[] segments, Offset lastStableOffset, long? nowMs)
+internal readonly struct CompactionPlanner(
+    CompactionSettings settings,
+    SegmentBoundary[] segments,
+    Offset lastStableOffset,
+    long? nowMs
+)
 {
     /// <summary>With this many marks, a tombstone is kept at most about one sixteenth longer than necessary.</summary>
     internal const int MarksMax = 32;
 
-    /// <summary>True if some tombstones or markers have not started their retention period, which depends on the other replicas' progress.</summary>
-    internal static bool WantsMark(CompactionOrder last, CompactionProgress progress) => progress.Expiring?.Last >= MarkedEnd(last);
+    /// <summary>
+    /// True if some tombstones or markers have not started their retention period, which depends on the other replicas'
+    /// progress.
+    /// </summary>
+    internal static bool WantsMark(CompactionOrder last, CompactionProgress progress) =>
+        progress.Expiring?.Last >= MarkedEnd(last);
 
-    /// <summary>True if the active segment must be rolled because of its age. An idle partition has no append to trigger the roll.</summary>
+    /// <summary>
+    /// True if the active segment must be rolled because of its age. An idle partition has no append to trigger the
+    /// roll.
+    /// </summary>
     internal bool WantsRoll(Offset logEndOffset, long segmentMs) =>
-        logEndOffset > segments[^1].BaseOffset && HasPassed(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
+        logEndOffset > segments[^1].BaseOffset
+        && HasPassed(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
 
-    /// <summary>Returns the next order, with <c>RetainedBatchOffsets</c> copied from the last order, or null if none is due.</summary>
+    /// <summary>
+    /// Returns the next order, with <c>RetainedBatchOffsets</c> copied from the last order, or null if none is due.
+    /// </summary>
     /// <param name="last">The last order, which the leader has executed.</param>
     /// <param name="progress">The result of that order.</param>
     /// <param name="cleanedByAll">The offset up to which every replica is known to have compacted.</param>
@@ -34,21 +49,30 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
         var end = DueEnd(last.End);
         var due = DueHorizon(marks);
         var horizon = end > last.End || due > progress.Expiring?.First ? Offset.Max(last.Horizon, due) : last.Horizon;
-        if (end == last.End && horizon == last.Horizon && marks == last.Marks) return null;
+        if (end == last.End && horizon == last.Horizon && marks == last.Marks)
+            return null;
         return last with { End = end, Horizon = horizon, Marks = marks.RemoveAll(mark => mark.End <= horizon) };
     }
 
     /// <summary>Returns the offset up to which all replicas had compacted when the order was issued.</summary>
-    internal static Offset MarkedEnd(CompactionOrder order) => order.Marks.IsEmpty ? order.Horizon : order.Marks[^1].End;
+    internal static Offset MarkedEnd(CompactionOrder order) =>
+        order.Marks.IsEmpty ? order.Horizon : order.Marks[^1].End;
 
     /// <summary>
-    /// If there are too many marks, drops the mark whose neighbors are closest in time. Its tombstones then expire with the next mark.
+    /// If there are too many marks, drops the mark whose neighbors are closest in time. Its tombstones then expire with
+    /// the next mark.
     /// </summary>
-    private static ImmutableArray<CleanMark> Thinned(ImmutableArray<CleanMark> marks) => marks.Length <= MarksMax
-        ? marks
-        : marks.RemoveAt(Enumerable.Range(1, marks.Length - 2).MinBy(i => marks[i + 1].TimeMs - marks[i - 1].TimeMs));
+    private static ImmutableArray<CleanMark> Thinned(ImmutableArray<CleanMark> marks) =>
+        marks.Length <= MarksMax
+            ? marks
+            : marks.RemoveAt(
+                Enumerable.Range(1, marks.Length - 2).MinBy(i => marks[i + 1].TimeMs - marks[i - 1].TimeMs)
+            );
 
-    /// <summary>Returns the end of the closed segments that are stable and old enough, if the dirty ratio or the maximum lag is reached.</summary>
+    /// <summary>
+    /// Returns the end of the closed segments that are stable and old enough, if the dirty ratio or the maximum lag is
+    /// reached.
+    /// </summary>
     private Offset DueEnd(Offset cleanEnd)
     {
         var (end, bytes, dirtyBytes, isOverdue) = (cleanEnd, 0.0, 0.0, false);
@@ -58,11 +82,16 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
             if (next.BaseOffset > cleanEnd && next.BaseOffset > segment.BaseOffset)
             {
                 var writtenMs = segment.LastAppendTimeMs > 0 ? segment.LastAppendTimeMs : next.CreatedTimeMs;
-                if (next.BaseOffset > lastStableOffset || (settings.MinLagMs > 0 && !HasPassed(settings.MinLagMs, writtenMs))) break;
+                if (
+                    next.BaseOffset > lastStableOffset
+                    || (settings.MinLagMs > 0 && !HasPassed(settings.MinLagMs, writtenMs))
+                )
+                    break;
                 end = next.BaseOffset;
                 isOverdue |= HasPassed(settings.MaxLagMs, segment.CreatedTimeMs);
 
-                // Prorate: cleanEnd may fall inside this segment, because an earlier leader had different segment boundaries.
+                // Prorate: cleanEnd may fall inside this segment, because an earlier leader had different segment
+                // boundaries.
                 dirtyBytes += segment.Bytes * Math.Min(1, (double)(end - cleanEnd) / (end - segment.BaseOffset));
             }
 
@@ -77,7 +106,8 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
         var horizon = Offset.Zero;
         foreach (var mark in marks)
         {
-            if (HasPassed(settings.DeleteRetentionMs, mark.TimeMs)) horizon = mark.End;
+            if (HasPassed(settings.DeleteRetentionMs, mark.TimeMs))
+                horizon = mark.End;
         }
 
         // Always keep the last record: some clients detect the log end only by reading a record there.

@@ -7,4 +7,11 @@ namespace RaftLog.Replication.Compaction;
 /// <param name="RecordsRemoved">The number of records and markers removed.</param>
 /// <param name="KeyMapBytes">The size of the key map.</param>
 /// <param name="Duration">The elapsed time, including throttling.</param>
-public readonly record struct CompactionReport(long BytesRead, long BytesWritten, long BytesRemoved, long RecordsRemoved, long KeyMapBytes, TimeSpan Duration);
+public readonly record struct CompactionReport(
+    long BytesRead,
+    long BytesWritten,
+    long BytesRemoved,
+    long RecordsRemoved,
+    long KeyMapBytes,
+    TimeSpan Duration
+);

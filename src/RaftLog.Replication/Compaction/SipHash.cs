@@ -5,7 +5,9 @@ using System.Security.Cryptography;
 
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>SipHash-2-4 with 128-bit output (Aumasson and Bernstein, 2012). Collisions cannot be crafted without the secret.</summary>
+/// <summary>
+/// SipHash-2-4 with 128-bit output (Aumasson and Bernstein, 2012). Collisions cannot be crafted without the secret.
+/// </summary>
 internal readonly struct SipHash(ReadOnlySpan<byte> secret)
 {
     private const int SecretBytes = 16;
@@ -19,8 +21,10 @@ internal readonly struct SipHash(ReadOnlySpan<byte> secret)
     {
         var state = new State(_k0, _k1);
         var last = (ulong)input.Length << 56;
-        for (; input.Length >= 8; input = input[8..]) state.Absorb(BinaryPrimitives.ReadUInt64LittleEndian(input));
-        for (var i = 0; i < input.Length; i++) last |= (ulong)input[i] << (8 * i);
+        for (; input.Length >= 8; input = input[8..])
+            state.Absorb(BinaryPrimitives.ReadUInt64LittleEndian(input));
+        for (var i = 0; i < input.Length; i++)
+            last |= (ulong)input[i] << (8 * i);
         state.Absorb(last);
         return (state.Squeeze(0, 0xEE), state.Squeeze(0xDD, 0));
     }

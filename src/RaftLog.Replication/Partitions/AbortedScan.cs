@@ -7,8 +7,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Scans the log for aborted transactions that the <see cref="AbortedHistory"/> has evicted. The producer's next marker determines a batch's outcome.
-/// Thread-safe, but blocks, so it must not run on the pump.
+/// Scans the log for aborted transactions that the <see cref="AbortedHistory"/> has evicted. The producer's next marker
+/// determines a batch's outcome. Thread-safe, but blocks, so it must not run on the pump.
 /// </summary>
 internal sealed class AbortedScan(Partition partition, PartitionLog log)
 {
@@ -16,57 +16,84 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
     private const int CachedOutcomesMax = 1024;
 
     /// <summary>
-    /// Caches transactions that extend past a scanned range, by producer. Otherwise each fetch within a long transaction would scan up to its marker.
+    /// Caches transactions that extend past a scanned range, by producer. Otherwise each fetch within a long
+    /// transaction would scan up to its marker.
     /// </summary>
     private readonly ConcurrentDictionary<long, Outcome> _cachedOutcomes = [];
 
     private Offset FirstOffset => log.FirstOffset;
 
     /// <summary>
-    /// Finds the aborted transactions that overlap a range of stable offsets. The result omits offsets that retention removes during the scan.
+    /// Finds the aborted transactions that overlap a range of stable offsets. The result omits offsets that retention
+    /// removes during the scan.
     /// </summary>
     /// <param name="status">Taken before the range's batches were read.</param>
     /// <param name="from">The range's start (inclusive).</param>
     /// <param name="end">The range's end (exclusive).</param>
-    /// <param name="horizon">The compaction horizon. Below it there are no aborted records, and markers may be gone.</param>
-    /// <param name="batches">The range's batches if the caller has read them. They are not read again, since compaction may have removed the aborted ones by now.</param>
+    /// <param name="horizon">
+    /// The compaction horizon. Below it there are no aborted records, and markers may be gone.
+    /// </param>
+    /// <param name="batches">
+    /// The range's batches if the caller has read them. They are not read again, since compaction may have removed the
+    /// aborted ones by now.
+    /// </param>
     /// <exception cref="StorageFailedException">A disk read failed.</exception>
     internal Result Run(in PartitionStatus status, Offset from, Offset end, Offset horizon, BatchLease? batches = null)
     {
         var history = status.Aborted ?? AbortedHistory.Empty;
-        var pass = new Pass(this, Offset.Max(from, horizon), end, Offset.Min(history.CompleteFrom, status.HighWatermark));
-        if (batches is not null) pass.Visit(batches);
+        var pass = new Pass(
+            this,
+            Offset.Max(from, horizon),
+            end,
+            Offset.Min(history.CompleteFrom, status.HighWatermark)
+        );
+        if (batches is not null)
+            pass.Visit(batches);
         pass.Run();
         pass.Found.AddRange(history.Between(Offset.Max(from, history.CompleteFrom), end));
         return new Result(pass.Found, pass.Loss is null ? end : pass.Open.Values.Append(pass.Next).Min(), pass.Loss);
     }
 
-    private LogReadStatus Read(Offset from, Offset end, BatchLease into) => log.TryReadTail(from, end, ReadBytes, atLeastOne: true, into) switch
-    {
-        LogReadStatus.NotInMemory => log.Read(from, end, ReadBytes, atLeastOne: true, into),
-        var status => status,
-    };
+    private LogReadStatus Read(Offset from, Offset end, BatchLease into) =>
+        log.TryReadTail(from, end, ReadBytes, atLeastOne: true, into) switch
+        {
+            LogReadStatus.NotInMemory => log.Read(from, end, ReadBytes, atLeastOne: true, into),
+            var status => status,
+        };
 
     /// <summary>Reports missing offsets as corruption. Returns null if compaction accounts for them.</summary>
-    private LogCorruption? FindLoss(Offset from, Offset end) => end <= from || end <= partition.Status.CompactionEnd
-        ? null
-        : new LogCorruption(CorruptionKind.Missing, log.Directory, 0, LogIndex.Zero, $"offsets {from} to {end - 1} are missing, and may have held the marker of a transaction")
-        {
-            Offset = from,
-            EndOffset = end,
-        };
+    private LogCorruption? FindLoss(Offset from, Offset end) =>
+        end <= from || end <= partition.Status.CompactionEnd
+            ? null
+            : new LogCorruption(
+                CorruptionKind.Missing,
+                log.Directory,
+                0,
+                LogIndex.Zero,
+                $"offsets {from} to {end - 1} are missing, and may have held the marker of a transaction"
+            )
+            {
+                Offset = from,
+                EndOffset = end,
+            };
 
     private void CacheOutcome(long producerId, Outcome outcome)
     {
-        if (_cachedOutcomes.Count >= CachedOutcomesMax) _cachedOutcomes.Clear();
+        if (_cachedOutcomes.Count >= CachedOutcomesMax)
+            _cachedOutcomes.Clear();
         _cachedOutcomes[producerId] = outcome;
     }
 
     /// <param name="Aborted">
-    /// The aborted transactions. If a transaction began before the range, its reported first offset lies within the range.
+    /// The aborted transactions. If a transaction began before the range, its reported first offset lies within the
+    /// range.
     /// </param>
-    /// <param name="DecidedEnd">The list is complete below this offset: the range's end, unless there is a loss.</param>
-    /// <param name="Loss">Corrupt or missing offsets that may have held the marker of a transaction in the range; null for none.</param>
+    /// <param name="DecidedEnd">
+    /// The list is complete below this offset: the range's end, unless there is a loss.
+    /// </param>
+    /// <param name="Loss">
+    /// Corrupt or missing offsets that may have held the marker of a transaction in the range; null for none.
+    /// </param>
     internal readonly record struct Result(List<AbortedTransaction> Aborted, Offset DecidedEnd, LogCorruption? Loss);
 
     /// <param name="From">Starting at this offset, the producer has no marker before <paramref name="End"/>.</param>
@@ -74,14 +101,19 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
     /// <param name="IsAborted">The marker's type; null when none was found.</param>
     private readonly record struct Outcome(Offset From, Offset End, bool? IsAborted);
 
-    /// <summary>Reads the range, and beyond it until its transactions have ended or <paramref name="limit"/> is reached, where the history takes over.</summary>
+    /// <summary>
+    /// Reads the range, and beyond it until its transactions have ended or <paramref name="limit"/> is reached, where
+    /// the history takes over.
+    /// </summary>
     private sealed class Pass(AbortedScan scan, Offset from, Offset end, Offset limit)
     {
         internal Offset Next { get; private set; } = from;
 
         internal List<AbortedTransaction> Found { get; } = [];
 
-        /// <summary>The first offset of each transaction in the range whose marker has not been read yet, by producer.</summary>
+        /// <summary>
+        /// The first offset of each transaction in the range whose marker has not been read yet, by producer.
+        /// </summary>
         internal Dictionary<long, Offset> Open { get; } = [];
 
         internal LogCorruption? Loss { get; private set; }
@@ -90,15 +122,20 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
 
         internal void Run()
         {
-            while (WantsMore) ReadMore(Next < end ? Offset.Min(end, limit) : limit);
-            if (Loss is not null) return;
-            foreach (var (producerId, first) in Open) scan.CacheOutcome(producerId, new Outcome(first, limit, IsAborted: null));
+            while (WantsMore)
+                ReadMore(Next < end ? Offset.Min(end, limit) : limit);
+            if (Loss is not null)
+                return;
+            foreach (var (producerId, first) in Open)
+                scan.CacheOutcome(producerId, new Outcome(first, limit, IsAborted: null));
         }
 
         internal void Visit(BatchLease batches)
         {
-            for (var i = 0; i < batches.Batches.Count && WantsMore; i++) Visit(batches.Batches[i].Span);
-            if (Next >= end && Loss is null) ApplyCachedOutcomes();
+            for (var i = 0; i < batches.Batches.Count && WantsMore; i++)
+                Visit(batches.Batches[i].Span);
+            if (Next >= end && Loss is null)
+                ApplyCachedOutcomes();
         }
 
         private void ReadMore(Offset readEnd)
@@ -107,13 +144,17 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             try
             {
                 var status = scan.Read(Next, readEnd, batches);
-                if (status == LogReadStatus.BelowStart) Next = Offset.Max(Next + 1, scan.FirstOffset);
-                else if (status != LogReadStatus.Hit) SkipTo(readEnd);
+                if (status == LogReadStatus.BelowStart)
+                    Next = Offset.Max(Next + 1, scan.FirstOffset);
+                else if (status != LogReadStatus.Hit)
+                    SkipTo(readEnd);
             }
             catch (LogCorruptException e)
             {
-                if (Open.Count > 0 || e.Corruption.EndOffset <= Next) Loss = e.Corruption;
-                else Next = e.Corruption.EndOffset;
+                if (Open.Count > 0 || e.Corruption.EndOffset <= Next)
+                    Loss = e.Corruption;
+                else
+                    Next = e.Corruption.EndOffset;
             }
 
             Visit(batches);
@@ -122,15 +163,18 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
         private void Visit(ReadOnlySpan<byte> batch)
         {
             var header = new RecordBatchHeader(batch);
-            if (header.LastOffset < Next) return;
+            if (header.LastOffset < Next)
+                return;
 
             // An empty batch is a placeholder for removed offsets.
             SkipTo(header.RecordsCount > 0 ? header.BaseOffset : header.LastOffset + 1);
-            if (Loss is not null || header.RecordsCount == 0) return;
+            if (Loss is not null || header.RecordsCount == 0)
+                return;
             Next = header.LastOffset + 1;
             if (!header.IsControl)
             {
-                if (header.IsTransactional && header.BaseOffset < end) Open.TryAdd(header.ProducerId, header.BaseOffset);
+                if (header.IsTransactional && header.BaseOffset < end)
+                    Open.TryAdd(header.ProducerId, header.BaseOffset);
             }
             else if (ControlBatch.TryRead(batch, out var marker))
             {
@@ -142,14 +186,18 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
         {
             var wasOpen = Open.Remove(producerId, out var first);
 
-            // An abort marker whose records precede the range is listed too: librdkafka expects an entry for each marker.
-            if (isAborted && (wasOpen || marker < end)) Found.Add(new AbortedTransaction(producerId, wasOpen ? first : marker, marker));
-            if (wasOpen && marker >= end) scan.CacheOutcome(producerId, new Outcome(first, marker, isAborted));
+            // An abort marker whose records precede the range is listed too: librdkafka expects an entry for each
+            // marker.
+            if (isAborted && (wasOpen || marker < end))
+                Found.Add(new AbortedTransaction(producerId, wasOpen ? first : marker, marker));
+            if (wasOpen && marker >= end)
+                scan.CacheOutcome(producerId, new Outcome(first, marker, isAborted));
         }
 
         private void SkipTo(Offset offset)
         {
-            if (Open.Count > 0) Loss = scan.FindLoss(Next, offset);
+            if (Open.Count > 0)
+                Loss = scan.FindLoss(Next, offset);
             Next = Offset.Max(Next, offset);
         }
 
@@ -157,12 +205,19 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
         {
             foreach (var (producerId, first) in Open)
             {
-                if (!scan._cachedOutcomes.TryGetValue(producerId, out var known) || first < known.From || first >= known.End) continue;
+                if (
+                    !scan._cachedOutcomes.TryGetValue(producerId, out var known)
+                    || first < known.From
+                    || first >= known.End
+                )
+                    continue;
 
                 // The history has evicted more since this was cached, possibly including this transaction.
-                if (known.IsAborted is null && known.End < limit) continue;
+                if (known.IsAborted is null && known.End < limit)
+                    continue;
                 Open.Remove(producerId);
-                if (known.IsAborted == true && known.End < limit) Found.Add(new AbortedTransaction(producerId, first, known.End));
+                if (known.IsAborted == true && known.End < limit)
+                    Found.Add(new AbortedTransaction(producerId, first, known.End));
             }
         }
     }

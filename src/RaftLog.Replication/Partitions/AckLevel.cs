@@ -10,7 +10,8 @@ public enum AckLevel : byte
     Leader,
 
     /// <summary>
-    /// When max(majority, <see cref="Partition.InSyncReplicasMin"/>) replicas have the batch at the topic's durability level (acks=all).
+    /// When max(majority, <see cref="Partition.InSyncReplicasMin"/>) replicas have the batch at the topic's durability
+    /// level (acks=all).
     /// </summary>
     Quorum,
 }

@@ -9,15 +9,17 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Compacts a broker's logs, one pass and one partition at a time (ADR 0022). Each step runs as a short job on the I/O workers, so that reads can
-/// interleave. Thread-safe.
+/// Compacts a broker's logs, one pass and one partition at a time (ADR 0022). Each step runs as a short job on the I/O
+/// workers, so that reads can interleave. Thread-safe.
 /// </summary>
 public sealed class Cleaner : IIoJob
 {
     /// <summary>The backoff after a failed pass starts at one second and doubles up to this limit.</summary>
     private const int BackoffSecondsMax = 512;
 
-    /// <summary>A throttled pass rereads the options this often, so that a raised rate limit takes effect promptly.</summary>
+    /// <summary>
+    /// A throttled pass rereads the options this often, so that a raised rate limit takes effect promptly.
+    /// </summary>
     private const double ThrottleSecondsMax = 1;
 
     private readonly ReplicationEnvironment _environment;
@@ -50,14 +52,18 @@ public sealed class Cleaner : IIoJob
         _lastThrottleUpdate = environment.Time.GetTimestamp();
     }
 
-    /// <summary>The cleaner's resource limits. A new key map size applies to the next pass; other changes apply immediately.</summary>
+    /// <summary>
+    /// The cleaner's resource limits. A new key map size applies to the next pass; other changes apply immediately.
+    /// </summary>
     public CleanerOptions Options
     {
         get => _options;
         set => _options = value;
     }
 
-    /// <summary>The number of local replicas that have not finished executing a committed <c>CompactionOrder</c>.</summary>
+    /// <summary>
+    /// The number of local replicas that have not finished executing a committed <c>CompactionOrder</c>.
+    /// </summary>
     public int PendingCount => _partitions().Count(static partition => partition.Compaction.IsPending);
 
     private TimeProvider Calendar => _environment.Calendar ?? _environment.Time;
@@ -69,11 +75,15 @@ public sealed class Cleaner : IIoJob
     {
         lock (_stepLock)
         {
-            if (_isStopped || TryThrottle()) return;
-            if (_options.IsPaused) EndWork();
+            if (_isStopped || TryThrottle())
+                return;
+            if (_options.IsPaused)
+                EndWork();
             var next = _work?.Owner;
-            if (next is null && !TryTakeNext(out next)) return;
-            if (!_options.IsPaused) StepOrFail(next);
+            if (next is null && !TryTakeNext(out next))
+                return;
+            if (!_options.IsPaused)
+                StepOrFail(next);
         }
 
         Schedule();
@@ -83,17 +93,22 @@ public sealed class Cleaner : IIoJob
     internal void RunMaintenance()
     {
         var isDue = Calendar.GetElapsedTime(_lastCheck) >= _options.Interval;
-        if (isDue) _lastCheck = Calendar.GetTimestamp();
+        if (isDue)
+            _lastCheck = Calendar.GetTimestamp();
         CheckPartitions(isDue);
     }
 
-    /// <summary>Queues a replica for a pass. The replica calls this again in each maintenance round while it needs a pass.</summary>
+    /// <summary>
+    /// Queues a replica for a pass. The replica calls this again in each maintenance round while it needs a pass.
+    /// </summary>
     internal void Add(PartitionCompaction replica)
     {
         lock (_queueLock)
         {
-            if (_queued.Add(replica)) _queue.Enqueue(replica);
-            if (_isScheduled) return;
+            if (_queued.Add(replica))
+                _queue.Enqueue(replica);
+            if (_isScheduled)
+                return;
             _isScheduled = true;
         }
 
@@ -113,21 +128,26 @@ public sealed class Cleaner : IIoJob
 
     private void CheckPartitions(bool mayOrder)
     {
-        foreach (var partition in _partitions()) partition.Compaction.Check(mayOrder);
+        foreach (var partition in _partitions())
+            partition.Compaction.Check(mayOrder);
     }
 
     private void Schedule()
     {
-        if (_environment.Io.TryRun(this)) return;
-        lock (_queueLock) _isScheduled = false;
+        if (_environment.Io.TryRun(this))
+            return;
+        lock (_queueLock)
+            _isScheduled = false;
     }
 
     private bool TryTakeNext([NotNullWhen(true)] out PartitionCompaction? next)
     {
         lock (_queueLock)
         {
-            if (_queue.TryDequeue(out next)) _queued.Remove(next);
-            else _isScheduled = false;
+            if (_queue.TryDequeue(out next))
+                _queued.Remove(next);
+            else
+                _isScheduled = false;
             return next is not null;
         }
     }
@@ -137,10 +157,14 @@ public sealed class Cleaner : IIoJob
     {
         var (time, rate) = (_environment.Time, _options.BytesPerSecond);
         var now = time.GetTimestamp();
-        _throttleDebtBytes = Math.Max(0, _throttleDebtBytes - (time.GetElapsedTime(_lastThrottleUpdate, now).TotalSeconds * rate));
+        _throttleDebtBytes = Math.Max(
+            0,
+            _throttleDebtBytes - (time.GetElapsedTime(_lastThrottleUpdate, now).TotalSeconds * rate)
+        );
         _lastThrottleUpdate = now;
         var delay = TimeSpan.FromSeconds(Math.Min(_throttleDebtBytes / rate, ThrottleSecondsMax));
-        if (delay.TotalMilliseconds < 1) return false;
+        if (delay.TotalMilliseconds < 1)
+            return false;
         _throttleTimer?.Dispose();
         _throttleTimer = time.CreateTimer(_ => Schedule(), null, delay, Timeout.InfiniteTimeSpan);
         return true;
@@ -151,7 +175,8 @@ public sealed class Cleaner : IIoJob
         try
         {
             _work ??= Begin(owner);
-            if (_work is not null) Step(_work);
+            if (_work is not null)
+                Step(_work);
         }
         catch (LogCorruptException e)
         {
@@ -174,10 +199,14 @@ public sealed class Cleaner : IIoJob
     private Work? Begin(PartitionCompaction owner)
     {
         var (failures, failedAt) = owner.Failures;
-        if (!owner.IsPending || (failures > 0 && _environment.Time.GetElapsedTime(failedAt) < BackoffAfter(failures))) return null;
+        if (!owner.IsPending || (failures > 0 && _environment.Time.GetElapsedTime(failedAt) < BackoffAfter(failures)))
+            return null;
         var began = _environment.Time.GetTimestamp();
-        if (_keys is null || !_keys.TryGetTarget(out var keys)) _keys = new WeakReference<KeyMap>(keys = new KeyMap());
-        return owner.BeginPass(keys, _options.KeyMapBytes) is { } pass ? new Work(owner, pass, keys.Bytes, began) : null;
+        if (_keys is null || !_keys.TryGetTarget(out var keys))
+            _keys = new WeakReference<KeyMap>(keys = new KeyMap());
+        return owner.BeginPass(keys, _options.KeyMapBytes) is { } pass
+            ? new Work(owner, pass, keys.Bytes, began)
+            : null;
     }
 
     private void Step(Work work)
@@ -187,11 +216,19 @@ public sealed class Cleaner : IIoJob
         _throttleDebtBytes += work.Pass.BytesRead + work.Pass.BytesWritten - before;
         switch (status)
         {
-            case RewriteStatus.More: break;
-            case RewriteStatus.Done: Finish(work); break;
-            case RewriteStatus.LogChanged: EndWork(); break;
-            case RewriteStatus.NoSpace: FailPass(work.Owner, "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment"); break;
-            default: throw new InvariantBrokenException($"Unknown outcome {status} of a rewrite.");
+            case RewriteStatus.More:
+                break;
+            case RewriteStatus.Done:
+                Finish(work);
+                break;
+            case RewriteStatus.LogChanged:
+                EndWork();
+                break;
+            case RewriteStatus.NoSpace:
+                FailPass(work.Owner, "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment");
+                break;
+            default:
+                throw new InvariantBrokenException($"Unknown outcome {status} of a rewrite.");
         }
     }
 
@@ -201,8 +238,24 @@ public sealed class Cleaner : IIoJob
         var (filter, duration) = (pass.Filter, _environment.Time.GetElapsedTime(began));
         var outcome = filter.Outcome;
         EndWork();
-        _environment.Observer?.Compacted(new CompactionReport(pass.BytesRead, pass.BytesWritten, filter.BytesRemoved, filter.RecordsRemoved, keyMapBytes, duration));
-        Log.Compacted(_logger, owner.Partition.Name, outcome.End, filter.RecordsRemoved, filter.BytesRemoved, (long)duration.TotalMilliseconds);
+        _environment.Observer?.Compacted(
+            new CompactionReport(
+                pass.BytesRead,
+                pass.BytesWritten,
+                filter.BytesRemoved,
+                filter.RecordsRemoved,
+                keyMapBytes,
+                duration
+            )
+        );
+        Log.Compacted(
+            _logger,
+            owner.Partition.Name,
+            outcome.End,
+            filter.RecordsRemoved,
+            filter.BytesRemoved,
+            (long)duration.TotalMilliseconds
+        );
         owner.PassEnded(outcome);
         owner.Failures = default;
     }
@@ -212,7 +265,8 @@ public sealed class Cleaner : IIoJob
         EndWork();
 
         // Missing files are not a failure if the replica was deleted during the pass.
-        if (owner.Partition.Status.Health == ReplicaHealth.Closed) return;
+        if (owner.Partition.Status.Health == ReplicaHealth.Closed)
+            return;
         owner.Failures = (owner.Failures.Count + 1, _environment.Time.GetTimestamp());
         _environment.Observer?.CompactionFailed();
         var backoff = BackoffAfter(owner.Failures.Count);
@@ -226,7 +280,8 @@ public sealed class Cleaner : IIoJob
         pass?.Dispose();
     }
 
-    private static TimeSpan BackoffAfter(int failures) => ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
+    private static TimeSpan BackoffAfter(int failures) =>
+        ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
 
     private sealed record Work(PartitionCompaction Owner, CompactionPass Pass, long KeyMapBytes, long Began);
 }

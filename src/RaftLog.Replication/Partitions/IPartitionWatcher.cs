@@ -4,10 +4,12 @@ namespace RaftLog.Replication.Partitions;
 public interface IPartitionWatcher
 {
     /// <summary>
-    /// The high watermark rose, leadership changed, the log start moved or the partition closed. Called outside the group's pump; must not
-    /// block. May be called once more after <see cref="Partition.Unwatch"/> when the two race.
+    /// The high watermark rose, leadership changed, the log start moved or the partition closed. Called outside the
+    /// group's pump; must not block. May be called once more after <see cref="Partition.Unwatch"/> when the two race.
     /// </summary>
     /// <param name="partition">The partition that changed.</param>
-    /// <param name="isOnlyWatcher">True for the only watcher, which may do a few microseconds of work inline to avoid a costlier thread wake-up.</param>
+    /// <param name="isOnlyWatcher">
+    /// True for the only watcher, which may do a few microseconds of work inline to avoid a costlier thread wake-up.
+    /// </param>
     void PartitionChanged(Partition partition, bool isOnlyWatcher);
 }

@@ -4,10 +4,15 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Checks that an idempotent producer's batch is next in sequence, using the producer state and the rejected batches that the client may retry. Used
-/// only on the pump.
+/// Checks that an idempotent producer's batch is next in sequence, using the producer state and the rejected batches
+/// that the client may retry. Used only on the pump.
 /// </summary>
-internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable producers, ReplicationServices services, UnopenedPartitionRejections unopened)
+internal sealed class IdempotenceCheck(
+    RaftReplica replica,
+    ProducerTable producers,
+    ReplicationServices services,
+    UnopenedPartitionRejections unopened
+)
 {
     private static readonly Term FirstTerm = new(1);
 
@@ -15,39 +20,74 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     private long _leaderSince;
 
     /// <summary>
-    /// True if another replica may have been leader since this replica was opened. Even a sole voter may just have taken over in a reassignment.
+    /// True if another replica may have been leader since this replica was opened. Even a sole voter may just have
+    /// taken over in a reassignment.
     /// </summary>
     private bool _hasHadOtherMembers = !replica.Node.IsLoneVoter();
 
-    /// <summary>Loaded at the first produce, to include the batches that the broker rejected before this replica was open.</summary>
+    /// <summary>
+    /// Loaded at the first produce, to include the batches that the broker rejected before this replica was open.
+    /// </summary>
     private RejectedBatches Rejections => _rejected ??= unopened.Take(replica.Id);
 
     /// <summary>Checks a batch that is about to be appended.</summary>
     /// <param name="batch">A batch with a producer id.</param>
     /// <param name="nowMs">The leader's wall clock.</param>
     /// <param name="original">For <see cref="ProducerCheck.Duplicate"/>: the original batch.</param>
-    /// <param name="inheritedStatus">For <see cref="ProducerCheck.FollowsRejectedBatch"/>: the error returned for the preceding batch.</param>
-    internal ProducerCheck Check(in ProducedBatch batch, long nowMs, out BatchMetadata original, out ProduceStatus inheritedStatus)
+    /// <param name="inheritedStatus">
+    /// For <see cref="ProducerCheck.FollowsRejectedBatch"/>: the error returned for the preceding batch.
+    /// </param>
+    internal ProducerCheck Check(
+        in ProducedBatch batch,
+        long nowMs,
+        out BatchMetadata original,
+        out ProduceStatus inheritedStatus
+    )
     {
         (original, inheritedStatus) = (default, ProduceStatus.Ok);
         if (batch.Marker is { } marker)
         {
-            // A duplicate marker waits for the current log end to commit, which covers the entry that ended its transaction.
-            original = new BatchMetadata(-1, -1, ProducerStateEntry.NoOffset, replica.Node.LastIndex, replica.Node.Term, -1);
+            // A duplicate marker waits for the current log end to commit, which covers the entry that ended its
+            // transaction.
+            original = new BatchMetadata(
+                -1,
+                -1,
+                ProducerStateEntry.NoOffset,
+                replica.Node.LastIndex,
+                replica.Node.Term,
+                -1
+            );
             return marker.Check(producers.Find(batch.ProducerId));
         }
 
-        if (batch.IsTransactional && batch.BaseSequence < 0) return producers.CheckTransaction(batch, nowMs);
+        if (batch.IsTransactional && batch.BaseSequence < 0)
+            return producers.CheckTransaction(batch, nowMs);
         var isRepeated = !Rejections.IsEmpty && Rejections.Has(batch);
-        if (!Rejections.IsEmpty && Rejections.RejectionOf(batch, producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs)) is { } rejection)
+        if (
+            !Rejections.IsEmpty
+            && Rejections.RejectionOf(batch, producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs))
+                is { } rejection
+        )
         {
             inheritedStatus = rejection;
             return ProducerCheck.FollowsRejectedBatch;
         }
 
-        var check = producers.Check(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, batch.RecordSpan, nowMs, out original);
-        if (check == ProducerCheck.Accept) check = IsFirstBatchMissing(batch, nowMs) ? ProducerCheck.OutOfOrder : producers.CheckTransaction(batch, nowMs);
-        return (check is ProducerCheck.Accept or ProducerCheck.OutOfOrder) && IsAheadOfItsPredecessor(batch, isRepeated, nowMs)
+        var check = producers.Check(
+            batch.ProducerId,
+            batch.ProducerEpoch,
+            batch.BaseSequence,
+            batch.RecordSpan,
+            nowMs,
+            out original
+        );
+        if (check == ProducerCheck.Accept)
+            check = IsFirstBatchMissing(batch, nowMs)
+                ? ProducerCheck.OutOfOrder
+                : producers.CheckTransaction(batch, nowMs);
+        return
+            (check is ProducerCheck.Accept or ProducerCheck.OutOfOrder)
+            && IsAheadOfItsPredecessor(batch, isRepeated, nowMs)
             ? ProducerCheck.AheadOfPredecessor
             : check;
     }
@@ -55,7 +95,8 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     /// <summary>Records a rejection that the client will retry.</summary>
     internal void RecordRejection(in ProducedBatch batch, ProduceStatus status)
     {
-        if (batch.BaseSequence >= 0) Rejections.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
+        if (batch.BaseSequence >= 0)
+            Rejections.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
     }
 
     internal void RoleChanged()
@@ -65,26 +106,31 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     }
 
     /// <summary>
-    /// Detects a missing first batch, which may have been rejected as too large before reaching the partition and will be split and resent.
+    /// Detects a missing first batch, which may have been rejected as too large before reaching the partition and will
+    /// be split and resent.
     /// </summary>
     private bool IsFirstBatchMissing(in ProducedBatch batch, long nowMs) =>
         batch is { Verifier.IsProtocolV2: true, BaseSequence: not 0 } && !producers.IsKnown(batch.ProducerId, nowMs);
 
     /// <summary>
-    /// True if a sequence gap may still be filled, because this replica has only just become leader. A client may send new batches to a new leader
-    /// before it retries the batches that the old leader rejected: librdkafka counts a rejected request as finished before it requeues the records.
+    /// True if a sequence gap may still be filled, because this replica has only just become leader. A client may send
+    /// new batches to a new leader before it retries the batches that the old leader rejected: librdkafka counts a
+    /// rejected request as finished before it requeues the records.
     /// </summary>
     /// <remarks>
-    /// An unknown producer may validly start at a nonzero sequence, because it keeps counting when its topic is deleted and recreated. A partition's
-    /// first leader accepts such a batch immediately, since no earlier leader can have rejected a predecessor. A later leader rejects the batch once.
-    /// Clients retry in order, so if the same batch arrives first again, nothing is missing.
+    /// An unknown producer may validly start at a nonzero sequence, because it keeps counting when its topic is deleted
+    /// and recreated. A partition's first leader accepts such a batch immediately, since no earlier leader can have
+    /// rejected a predecessor. A later leader rejects the batch once. Clients retry in order, so if the same batch
+    /// arrives first again, nothing is missing.
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)
     {
-        if (!_hasHadOtherMembers || services.Time.GetElapsedTime(_leaderSince) > RejectedBatches.Expiration) return false;
+        if (!_hasHadOtherMembers || services.Time.GetElapsedTime(_leaderSince) > RejectedBatches.Expiration)
+            return false;
         if (producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs) is { } last)
             return RejectedBatches.IsAfter(batch.BaseSequence, ProducerTable.NextSequence(last));
-        if (batch.BaseSequence == 0) return false;
+        if (batch.BaseSequence == 0)
+            return false;
         return producers.IsKnown(batch.ProducerId, nowMs) || (!isRepeated && replica.Node.Term > FirstTerm);
     }
 }

@@ -2,5 +2,8 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The offset of a producer's last marker and its coordinator's last decision. Used to detect duplicate or delayed markers.</summary>
+/// <summary>
+/// The offset of a producer's last marker and its coordinator's last decision. Used to detect duplicate or delayed
+/// markers.
+/// </summary>
 internal sealed record MarkerMetadata(Offset Offset, short ProducerEpoch, int CoordinatorEpoch, long TimestampMs);

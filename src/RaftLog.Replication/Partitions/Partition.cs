@@ -12,12 +12,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// This broker's replica of one topic partition: a Raft group whose log holds record batches. This is the API for request handlers. Members are
-/// thread-safe unless noted.
+/// This broker's replica of one topic partition: a Raft group whose log holds record batches. This is the API for
+/// request handlers. Members are thread-safe unless noted.
 /// </summary>
 /// <remarks>
-/// A facade: each responsibility has a helper class that owns its state. This class forwards calls to the helpers and defines the order in which they
-/// receive replica events.
+/// A facade: each responsibility has a helper class that owns its state. This class forwards calls to the helpers and
+/// defines the order in which they receive replica events.
 /// </remarks>
 public sealed class Partition : IReplicaListener
 {
@@ -48,7 +48,8 @@ public sealed class Partition : IReplicaListener
         PartitionServices partitionServices,
         RecoveredReplica recovered,
         PartitionState state,
-        IReadOnlyList<Member> initialVoters)
+        IReadOnlyList<Member> initialVoters
+    )
     {
         Id = id;
         InitialVoters = initialVoters;
@@ -88,7 +89,9 @@ public sealed class Partition : IReplicaListener
         internal set => Volatile.Write(ref _settings, value);
     }
 
-    /// <summary>Completes when this replica can serve as leader, learns of another leader, or becomes unusable.</summary>
+    /// <summary>
+    /// Completes when this replica can serve as leader, learns of another leader, or becomes unusable.
+    /// </summary>
     public Task Settled => _settled.Task;
 
     /// <summary>The number of segment files in the log.</summary>
@@ -98,7 +101,8 @@ public sealed class Partition : IReplicaListener
     public long SizeInBytes => _log.Bytes;
 
     /// <summary>
-    /// True while this replica may have lost acknowledged entries and its leader is refilling it. Until then it votes as a suspect.
+    /// True while this replica may have lost acknowledged entries and its leader is refilling it. Until then it votes
+    /// as a suspect.
     /// </summary>
     public bool IsRefilling => Volatile.Read(ref _isRefilling);
 
@@ -106,39 +110,46 @@ public sealed class Partition : IReplicaListener
     public LogCorruption? Corruption => Replica.Corruption.Detected;
 
     /// <summary>
-    /// The leader's report for the controller. Null unless this replica is the leader and has committed an entry in its term, because only then is
-    /// the newest committed configuration certain.
+    /// The leader's report for the controller. Null unless this replica is the leader and has committed an entry in its
+    /// term, because only then is the newest committed configuration certain.
     /// </summary>
     public PartitionReport? Report => _reporter.Report;
 
     /// <summary>
-    /// The ISR size as seen by the leader; 0 on a non-leader. Produces with acks=all are rejected immediately while it is below
-    /// <see cref="InSyncReplicasMin"/>.
+    /// The ISR size as seen by the leader; 0 on a non-leader. Produces with acks=all are rejected immediately while it
+    /// is below <see cref="InSyncReplicasMin"/>.
     /// </summary>
     public int InSyncCount => _reporter.InSyncCount;
 
     /// <summary>
-    /// The effective <c>min.insync.replicas</c>, capped at the replica count. Otherwise a default of two would reject every acks=all produce to a
-    /// single-replica topic.
+    /// The effective <c>min.insync.replicas</c>, capped at the replica count. Otherwise a default of two would reject
+    /// every acks=all produce to a single-replica topic.
     /// </summary>
     public int InSyncReplicasMin => Math.Min(Settings.MinInSyncReplicas, _reporter.ReplicaCount);
 
-    /// <summary>True when a witness is suspect, or does not respond to this leader. Valid while there is a <see cref="Report"/>.</summary>
+    /// <summary>
+    /// True when a witness is suspect, or does not respond to this leader. Valid while there is a <see cref="Report"/>.
+    /// </summary>
     public bool HasUnhealthyWitness => _reporter.HasUnhealthyWitness;
 
     /// <summary>True if this replica is the leader and rejects acks=all because the ISR is too small.</summary>
     public bool LacksInSyncReplicas => Status.CanServe && InSyncCount < InSyncReplicasMin;
 
     /// <summary>
-    /// The reason that this replica rejects produces: <see cref="DiskFailure.Full"/>, or <see cref="DiskFailure.Resources"/> for a lack of file descriptors
-    /// or kernel memory. Null while the storage accepts them.
+    /// The reason that this replica rejects produces: <see cref="DiskFailure.Full"/>, or
+    /// <see cref="DiskFailure.Resources"/> for a lack of file descriptors or kernel memory. Null while the storage
+    /// accepts them.
     /// </summary>
-    public DiskFailure? StorageShortage => Replica.Backlog.StallCause?.Failure ?? (_services.IsOutOfDiskSpace ? DiskFailure.Full : null);
+    public DiskFailure? StorageShortage =>
+        Replica.Backlog.StallCause?.Failure ?? (_services.IsOutOfDiskSpace ? DiskFailure.Full : null);
 
     /// <summary>This replica's compaction progress.</summary>
     public CompactionProgress CompactionProgress => Compaction.Progress;
 
-    /// <summary>The offset below which tombstones and markers may be removed at any time. The records they canceled are already gone.</summary>
+    /// <summary>
+    /// The offset below which tombstones and markers may be removed at any time. The records they canceled are already
+    /// gone.
+    /// </summary>
     public Offset CompactionHorizon => Compaction.Horizon;
 
     internal PartitionCompaction Compaction { get; }
@@ -153,23 +164,35 @@ public sealed class Partition : IReplicaListener
     /// <summary>The first readable offset, as of now; pump only.</summary>
     internal Offset LogStartOffset => Offset.Max(_state.LogStartOffset, _log.FirstOffset);
 
-    /// <summary>Appends a validated batch and takes ownership of its payload reference. Batches posted by one thread are appended in order.</summary>
+    /// <summary>
+    /// Appends a validated batch and takes ownership of its payload reference. Batches posted by one thread are
+    /// appended in order.
+    /// </summary>
     /// <param name="batch">A batch that <c>BatchValidator</c> accepted.</param>
     /// <param name="acks">The required acknowledgement level.</param>
     /// <param name="observer">Receives the outcome once. May be null only for <see cref="AckLevel.None"/>.</param>
     /// <param name="slot">Handed back to the observer.</param>
-    public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot) => _produces.Post(batch, acks, observer, slot);
+    public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot) =>
+        _produces.Post(batch, acks, observer, slot);
 
-    /// <summary>Ends a producer's transaction in this partition, in order with <see cref="Produce"/>. Idempotent.</summary>
+    /// <summary>
+    /// Ends a producer's transaction in this partition, in order with <see cref="Produce"/>. Idempotent.
+    /// </summary>
     /// <param name="marker">The commit or abort marker.</param>
     /// <param name="kind">Determines how the marker is matched to its transaction.</param>
     /// <param name="observer">
-    /// Receives Ok once the transaction's end is committed. If no marker was needed, the outcome is a duplicate without an offset.
+    /// Receives Ok once the transaction's end is committed. If no marker was needed, the outcome is a duplicate without
+    /// an offset.
     /// </param>
     /// <param name="slot">Handed back to the observer.</param>
     /// <param name="onlyInTerm">See <see cref="ProducedBatch.OnlyInTerm"/>.</param>
-    public void AppendMarker(in TransactionMarker marker, MarkerKind kind, IProduceObserver observer, int slot, Term? onlyInTerm = null) =>
-        _produces.Post(new MarkerRequest(marker, kind), onlyInTerm, observer, slot);
+    public void AppendMarker(
+        in TransactionMarker marker,
+        MarkerKind kind,
+        IProduceObserver observer,
+        int slot,
+        Term? onlyInTerm = null
+    ) => _produces.Post(new MarkerRequest(marker, kind), onlyInTerm, observer, slot);
 
     /// <summary>The task-based form of <see cref="AppendMarker"/>.</summary>
     public Task<ProduceOutcome> AppendMarkerAsync(TransactionMarker marker, MarkerKind kind)
@@ -180,115 +203,145 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>
-    /// Returns the aborted transactions that overlap a range of stable offsets; <paramref name="end"/> is exclusive. Blocks if evicted transactions
-    /// must be read from the log.
+    /// Returns the aborted transactions that overlap a range of stable offsets; <paramref name="end"/> is exclusive.
+    /// Blocks if evicted transactions must be read from the log.
     /// </summary>
     /// <exception cref="StorageFailedException">A disk read failed.</exception>
     /// <exception cref="LogCorruptException">The outcome of a transaction is lost.</exception>
     public AbortedTransactions AbortedBetween(Offset from, Offset end) => _reader.AbortedBetween(from, end);
 
     /// <summary>
-    /// Reports that compaction has permanently removed this replica's aborted records below <paramref name="before"/> from disk and memory.
+    /// Reports that compaction has permanently removed this replica's aborted records below <paramref name="before"/>
+    /// from disk and memory.
     /// </summary>
     public void ForgetAborted(Offset before) => _producers.ForgetAborted(before);
 
     /// <summary>
-    /// Reads whole batches from <paramref name="from"/> up to the high watermark or last stable offset. Never blocks: returns
-    /// <see cref="ReadStatus.NotInMemory"/> if the batches are only on disk.
+    /// Reads whole batches from <paramref name="from"/> up to the high watermark or last stable offset. Never blocks:
+    /// returns <see cref="ReadStatus.NotInMemory"/> if the batches are only on disk.
     /// </summary>
     /// <param name="from">The start offset. An offset inside a batch returns that whole batch (KP-29).</param>
     /// <param name="bytesMax">Soft limit in bytes.</param>
     /// <param name="atLeastOne">True to return the first batch even if it is larger than the limit (KIP-74).</param>
     /// <param name="onlyStable">True for read_committed.</param>
-    public PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable) => _reader.Read(from, bytesMax, atLeastOne, onlyStable);
+    public PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable) =>
+        _reader.Read(from, bytesMax, atLeastOne, onlyStable);
 
     /// <summary>Like <c>Read</c>, but reads from disk. Blocks.</summary>
     public PartitionRead ReadFromDisk(Offset from, int bytesMax, bool atLeastOne, bool onlyStable) =>
         _reader.ReadFromDisk(from, bytesMax, atLeastOne, onlyStable);
 
-    /// <summary>Returns the end offset of a leader epoch (KIP-320), or the log end offset for the current epoch (KP-19).</summary>
+    /// <summary>
+    /// Returns the end offset of a leader epoch (KIP-320), or the log end offset for the current epoch (KP-19).
+    /// </summary>
     public EpochEnd EndOfEpoch(Term epoch) => _log.Epochs.EndOf(epoch, Status.LogEndOffset);
 
-    /// <summary>Returns the leader epoch of the batch that contains <paramref name="offset"/>, or the current epoch at the log end.</summary>
+    /// <summary>
+    /// Returns the leader epoch of the batch that contains <paramref name="offset"/>, or the current epoch at the log
+    /// end.
+    /// </summary>
     public Term EpochAt(Offset offset) => _log.Epochs.At(offset);
 
     /// <summary>
-    /// The first record at or after <paramref name="timestampMs"/> below the high watermark (or last stable offset); null when there is
-    /// none. Blocks.
+    /// The first record at or after <paramref name="timestampMs"/> below the high watermark (or last stable offset);
+    /// null when there is none. Blocks.
     /// </summary>
     /// <exception cref="StorageFailedException">A disk read failed.</exception>
     /// <exception cref="LogCorruptException">The log is corrupt.</exception>
     public TimestampLookup? FindByTimestamp(long timestampMs, bool onlyStable = false)
     {
         var status = Status;
-        return new TimestampSearch(_log, status.LogStartOffset, onlyStable ? status.LastStableOffset : status.HighWatermark).FindFirst(timestampMs);
+        return new TimestampSearch(
+            _log,
+            status.LogStartOffset,
+            onlyStable ? status.LastStableOffset : status.HighWatermark
+        ).FindFirst(timestampMs);
     }
 
     /// <summary>
-    /// Finds the first record with the largest timestamp below offset <paramref name="end"/> (KIP-734). Returns null if there is none. Blocks.
+    /// Finds the first record with the largest timestamp below offset <paramref name="end"/> (KIP-734). Returns null if
+    /// there is none. Blocks.
     /// </summary>
     /// <exception cref="StorageFailedException">A disk read failed.</exception>
     /// <exception cref="LogCorruptException">The log is corrupt.</exception>
-    public TimestampLookup? FindMaxTimestamp(Offset end) => new TimestampSearch(_log, Status.LogStartOffset, end).FindMax();
+    public TimestampLookup? FindMaxTimestamp(Offset end) =>
+        new TimestampSearch(_log, Status.LogStartOffset, end).FindMax();
 
     /// <summary>Lists the tracked idempotent producers, for DescribeProducers. Runs on the pump.</summary>
     public Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync() => _producers.DescribeAsync();
 
     /// <summary>
-    /// Subscribes <paramref name="watcher"/> to partition changes. Recheck <see cref="Status"/> afterwards, so as not to miss a concurrent change.
+    /// Subscribes <paramref name="watcher"/> to partition changes. Recheck <see cref="Status"/> afterwards, so as not
+    /// to miss a concurrent change.
     /// </summary>
     public void Watch(IPartitionWatcher watcher) => _watchers.Add(watcher);
 
     /// <summary>Undoes <see cref="Watch"/>.</summary>
     public void Unwatch(IPartitionWatcher watcher) => _watchers.Remove(watcher);
 
-    /// <summary>Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37).</summary>
+    /// <summary>
+    /// Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37).
+    /// </summary>
     public Task<TrimOutcome> TrimAsync(Offset before) => _trims.TrimAsync(before);
 
     /// <summary>
-    /// Returns a leader-confirmed high watermark that covers every write acknowledged before this call, or null if confirmation fails or times out.
-    /// Works on any replica.
+    /// Returns a leader-confirmed high watermark that covers every write acknowledged before this call, or null if
+    /// confirmation fails or times out. Works on any replica.
     /// </summary>
     public Task<Offset?> ConfirmReadAsync() => Replica.Reads.ConfirmAsync();
 
-    /// <summary>Proposes a membership change on the leader. <c>Accepted</c> means that the change has started.</summary>
-    public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) => Replica.Members.ChangeAsync(change);
+    /// <summary>
+    /// Proposes a membership change on the leader. <c>Accepted</c> means that the change has started.
+    /// </summary>
+    public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) =>
+        Replica.Members.ChangeAsync(change);
 
-    /// <summary>Transfers leadership from this leader to another voter. <c>Accepted</c> means that the transfer has started.</summary>
+    /// <summary>
+    /// Transfers leadership from this leader to another voter. <c>Accepted</c> means that the transfer has started.
+    /// </summary>
     public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.Handover.TransferAsync(target);
 
     /// <summary>Returns the progress of all members, including the leader. Empty on a non-leader.</summary>
     public Task<IReadOnlyList<PeerProgress>> DescribeReplicasAsync() => Replica.Members.DescribeAsync();
 
-    /// <summary>Lists the corrupt ranges found since this replica was opened, by offset. Also requests them from the other replicas again.</summary>
+    /// <summary>
+    /// Lists the corrupt ranges found since this replica was opened, by offset. Also requests them from the other
+    /// replicas again.
+    /// </summary>
     public Task<IReadOnlyList<CorruptRange>> DescribeCorruptionAsync() => Replica.Repair.DescribeAsync();
 
     /// <summary>
-    /// Replaces lost ranges, identified by offset, with gap entries, and rewrites their segments. Followers with the same corruption copy the gaps.
+    /// Replaces lost ranges, identified by offset, with gap entries, and rewrites their segments. Followers with the
+    /// same corruption copy the gaps.
     /// </summary>
-    public Task<DiscardOutcome> DiscardCorruptAsync(IReadOnlyList<CorruptRange> ranges) => Replica.Repair.DiscardAsync(ranges);
+    public Task<DiscardOutcome> DiscardCorruptAsync(IReadOnlyList<CorruptRange> ranges) =>
+        Replica.Repair.DiscardAsync(ranges);
 
     /// <summary>Captures this replica's diagnostic state on the pump.</summary>
     public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services, _reassignment);
 
     /// <summary>
-    /// Sets the target voters of a reassignment. Null keeps the current voters, which cancels a reassignment and removes its learners. Call this on
-    /// every replica after it opens and whenever the target changes. Only the leader acts on the target.
+    /// Sets the target voters of a reassignment. Null keeps the current voters, which cancels a reassignment and
+    /// removes its learners. Call this on every replica after it opens and whenever the target changes. Only the leader
+    /// acts on the target.
     /// </summary>
     public void SetTarget(ImmutableArray<Member>? target)
     {
-        if (target is { IsDefaultOrEmpty: true }) throw new ArgumentException("A partition needs at least one replica.", nameof(target));
+        if (target is { IsDefaultOrEmpty: true })
+            throw new ArgumentException("A partition needs at least one replica.", nameof(target));
         _reassignment.SetTarget(target);
     }
 
     /// <summary>
-    /// Sets the preferred leader, or <see cref="NodeId.None"/> for none. Call this on every replica. Any other leader periodically tries to transfer
-    /// leadership once the preferred replica is in sync and its broker is stable. A changed preference does not wait for that stability.
+    /// Sets the preferred leader, or <see cref="NodeId.None"/> for none. Call this on every replica. Any other leader
+    /// periodically tries to transfer leadership once the preferred replica is in sync and its broker is stable. A
+    /// changed preference does not wait for that stability.
     /// </summary>
     public void PreferLeader(NodeId node) => Replica.Handover.Prefer(node);
 
     /// <summary>
-    /// While true, this leader postpones the automatic transfer to the preferred replica, for at most <see cref="ReplicationOptions.PreferredLeaderDeferralMax"/>.
+    /// While true, this leader postpones the automatic transfer to the preferred replica, for at most
+    /// <see cref="ReplicationOptions.PreferredLeaderDeferralMax"/>.
     /// </summary>
     public bool DeferPreferredLeader
     {
@@ -297,7 +350,8 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>
-    /// Copies the reassignment target and leader information from <paramref name="earlier"/>, this replica's instance before it was reopened.
+    /// Copies the reassignment target and leader information from <paramref name="earlier"/>, this replica's instance
+    /// before it was reopened.
     /// </summary>
     internal void Inherit(Partition earlier)
     {
@@ -336,7 +390,8 @@ public sealed class Partition : IReplicaListener
 
     void IReplicaListener.Ticked()
     {
-        if (Replica.Node.IsLeader) _reporter.RequestRefresh();
+        if (Replica.Node.IsLeader)
+            _reporter.RequestRefresh();
         _lags.Ticked();
         _reassignment.TakeStep();
         _produces.Ticked();
@@ -349,7 +404,8 @@ public sealed class Partition : IReplicaListener
         _hasChanged = true;
         _reporter.RequestRefresh();
         _produces.RoleChanged();
-        if (Replica.Node.IsLeader) return;
+        if (Replica.Node.IsLeader)
+            return;
         _lags.Clear();
         _reassignment.LeadershipEnded();
     }
@@ -370,37 +426,50 @@ public sealed class Partition : IReplicaListener
         _producers.RoundEnded();
         AdvanceTransactions();
         Volatile.Write(ref _isRefilling, Replica.Node.IsSuspect && Replica.Health < ReplicaHealth.Failed);
-        if (!Replica.LeaderId.IsNone) _newestLeader = (Replica.LeaderId, Replica.Node.Term);
+        if (!Replica.LeaderId.IsNone)
+            _newestLeader = (Replica.LeaderId, Replica.Node.Term);
         var current = CurrentStatus();
         _status.Write(current);
-        if (!_settled.Task.IsCompleted && (current.CanServe || current.Health > ReplicaHealth.DiskFull || (!current.IsLeader && !current.Leader.IsNone)))
+        if (
+            !_settled.Task.IsCompleted
+            && (
+                current.CanServe
+                || current.Health > ReplicaHealth.DiskFull
+                || (!current.IsLeader && !current.Leader.IsNone)
+            )
+        )
             _settled.TrySetResult();
-        if (!_hasChanged) return;
+        if (!_hasChanged)
+            return;
         _hasChanged = false;
         _watchers.NotifyChanged(Replica);
     }
 
-    /// <summary>Skips a failed replica, which may have stopped during replay and so may not know every open transaction.</summary>
+    /// <summary>
+    /// Skips a failed replica, which may have stopped during replay and so may not know every open transaction.
+    /// </summary>
     private void AdvanceTransactions()
     {
-        if (Replica.Health < ReplicaHealth.Failed) _state.Transactions.Advance(Replica.CommitIndex, Replica.HighWatermark, LogStartOffset);
+        if (Replica.Health < ReplicaHealth.Failed)
+            _state.Transactions.Advance(Replica.CommitIndex, Replica.HighWatermark, LogStartOffset);
     }
 
-    private PartitionStatus CurrentStatus() => new()
-    {
-        Health = Replica.Health,
-        IsLeader = Replica.IsLeader,
-        CanServe = Replica.CanServe,
-        Leader = Replica.LeaderId,
-        LeaderEpoch = Replica.Node.Term,
-        NewestLeader = _newestLeader.Leader,
-        NewestLeaderEpoch = _newestLeader.Epoch,
-        LogStartOffset = LogStartOffset,
-        HighWatermark = Replica.HighWatermark,
-        LastStableOffset = _state.Transactions.LastStableOffset,
-        Aborted = _state.Transactions.StableAborted,
-        CompactionEnd = _state.CompactionEnd,
-        Undecided = _state.Transactions.Undecided,
-        LogEndOffset = _log.EndOffset,
-    };
+    private PartitionStatus CurrentStatus() =>
+        new()
+        {
+            Health = Replica.Health,
+            IsLeader = Replica.IsLeader,
+            CanServe = Replica.CanServe,
+            Leader = Replica.LeaderId,
+            LeaderEpoch = Replica.Node.Term,
+            NewestLeader = _newestLeader.Leader,
+            NewestLeaderEpoch = _newestLeader.Epoch,
+            LogStartOffset = LogStartOffset,
+            HighWatermark = Replica.HighWatermark,
+            LastStableOffset = _state.Transactions.LastStableOffset,
+            Aborted = _state.Transactions.StableAborted,
+            CompactionEnd = _state.CompactionEnd,
+            Undecided = _state.Transactions.Undecided,
+            LogEndOffset = _log.EndOffset,
+        };
 }

@@ -6,12 +6,15 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Drives compaction for one replica. The leader proposes compaction orders, and every replica passes committed orders to the <see cref="Cleaner"/>.
-/// Used only on the pump unless noted. A quiesced group wakes only when an order is proposed.
+/// Drives compaction for one replica. The leader proposes compaction orders, and every replica passes committed orders
+/// to the <see cref="Cleaner"/>. Used only on the pump unless noted. A quiesced group wakes only when an order is
+/// proposed.
 /// </summary>
 internal sealed class PartitionCompaction : IDeferred
 {
-    /// <summary>Retention deletes whole segments, so a merged segment spans at most the retention time divided by this number.</summary>
+    /// <summary>
+    /// Retention deletes whole segments, so a merged segment spans at most the retention time divided by this number.
+    /// </summary>
     private const int RetentionParts = 8;
 
     private readonly RaftReplica _replica;
@@ -24,10 +27,25 @@ internal sealed class PartitionCompaction : IDeferred
     private volatile Assignment? _assignment;
 
     /// <summary>Blocks on a disk read if the partition has ever been compacted.</summary>
-    internal PartitionCompaction(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services, Cleaner cleaner)
+    internal PartitionCompaction(
+        Partition partition,
+        RaftReplica replica,
+        PartitionState state,
+        ReplicationServices services,
+        Cleaner cleaner
+    )
     {
-        (Partition, _replica, _log, _state, _services, _cleaner) = (partition, replica, replica.Store, state, services, cleaner);
-        _progress = state.Compaction.Last.IsEmpty ? CompactionProgress.None : CompactionProgress.Read(_log.Rewriter.ReadProgress());
+        (Partition, _replica, _log, _state, _services, _cleaner) = (
+            partition,
+            replica,
+            replica.Store,
+            state,
+            services,
+            cleaner
+        );
+        _progress = state.Compaction.Last.IsEmpty
+            ? CompactionProgress.None
+            : CompactionProgress.Read(_log.Rewriter.ReadProgress());
         replica.CompactionTracker.End = _progress.End;
     }
 
@@ -42,21 +60,27 @@ internal sealed class PartitionCompaction : IDeferred
     /// <summary>True until this replica has executed the last committed order. Thread-safe.</summary>
     internal bool IsPending => !_progress.Satisfies(_order);
 
-    /// <summary>The number of consecutive failed passes and the time of the last failure. Used only by the cleaner.</summary>
+    /// <summary>
+    /// The number of consecutive failed passes and the time of the last failure. Used only by the cleaner.
+    /// </summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
     /// <summary>Resumes pending work or, on a leader, checks whether a new order is due. Thread-safe.</summary>
     internal void Check(bool mayOrder)
     {
-        if (_cleaner.Options.IsPaused) return;
-        if (IsPending || _progress.BeforeCorruption is not null) _replica.Post(new AssignOperation(this));
-        if (!IsPending && mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe) _replica.Commands.Submit(new CompactionCommand(this));
+        if (_cleaner.Options.IsPaused)
+            return;
+        if (IsPending || _progress.BeforeCorruption is not null)
+            _replica.Post(new AssignOperation(this));
+        if (!IsPending && mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe)
+            _replica.Commands.Submit(new CompactionCommand(this));
     }
 
     /// <summary>Called when the commit index advances.</summary>
     internal void Committed()
     {
-        if (ReferenceEquals(_order, _state.Compaction.LastCommitted)) return;
+        if (ReferenceEquals(_order, _state.Compaction.LastCommitted))
+            return;
         _order = _state.Compaction.LastCommitted;
         _replica.Post(new AssignOperation(this));
     }
@@ -65,13 +89,27 @@ internal sealed class PartitionCompaction : IDeferred
     internal CompactionPass? BeginPass(KeyMap keys, int keyMapBytes)
     {
         var before = _progress;
-        if (_assignment is not var (order, rewritableEnd, generation) || before.Satisfies(order) || Partition.Status.Health != ReplicaHealth.Healthy) return null;
-        if (_log.Repairer.IsRepairing) return null;
-        before = before with { End = Offset.Max(before.End, Offset.Min(_log.SegmentBoundaries[0].BaseOffset, order.End)) };
+        if (
+            _assignment is not var (order, rewritableEnd, generation)
+            || before.Satisfies(order)
+            || Partition.Status.Health != ReplicaHealth.Healthy
+        )
+            return null;
+        if (_log.Repairer.IsRepairing)
+            return null;
+        before = before with
+        {
+            End = Offset.Max(before.End, Offset.Min(_log.SegmentBoundaries[0].BaseOffset, order.End)),
+        };
         keys.Reset(before.End, order.End, keyMapBytes);
         var settings = Partition.Settings;
-        var mergeSpanMs = settings is { DeletesOldSegments: true, RetentionMs: >= 0 } ? settings.RetentionMs / RetentionParts : long.MaxValue;
-        var filter = new CompactionFilter(order, before, Partition.AbortedBetween(before.End, order.End), keys) { Undecided = Partition.Status.Undecided ?? [] };
+        var mergeSpanMs = settings is { DeletesOldSegments: true, RetentionMs: >= 0 }
+            ? settings.RetentionMs / RetentionParts
+            : long.MaxValue;
+        var filter = new CompactionFilter(order, before, Partition.AbortedBetween(before.End, order.End), keys)
+        {
+            Undecided = Partition.Status.Undecided ?? [],
+        };
         return new CompactionPass(_log, filter, rewritableEnd, generation, mergeSpanMs, _replica.ReportCorruption);
     }
 
@@ -88,20 +126,32 @@ internal sealed class PartitionCompaction : IDeferred
     private void Assign()
     {
         var progress = _progress;
-        if (progress.BeforeCorruption is { } complete && _replica.Repair.Corruption is null && _state.Transactions.Undecided.Length == 0) _progress = progress = complete;
+        if (
+            progress.BeforeCorruption is { } complete
+            && _replica.Repair.Corruption is null
+            && _state.Transactions.Undecided.Length == 0
+        )
+            _progress = progress = complete;
 
         // A skipped segment may hold values of deleted keys, so their tombstones have to wait for it.
         _replica.CompactionTracker.End = progress.Complete.End;
 
         // Use the horizon, not the end: an in-flight fetch may have read aborted records just before they were removed.
         Partition.ForgetAborted(progress.Complete.Horizon);
-        if (progress.Satisfies(_order) || _replica.Health != ReplicaHealth.Healthy || Partition.Status.LastStableOffset < _order.End) return;
+        if (
+            progress.Satisfies(_order)
+            || _replica.Health != ReplicaHealth.Healthy
+            || Partition.Status.LastStableOffset < _order.End
+        )
+            return;
 
         // Segment boundaries differ between replicas, so the order may end inside the active segment.
         var segments = _log.SegmentBoundaries;
-        if (!Array.Exists(segments, segment => segment.HasSnapshot && segment.BaseOffset >= _order.End)) _replica.Roll();
+        if (!Array.Exists(segments, segment => segment.HasSnapshot && segment.BaseOffset >= _order.End))
+            _replica.Roll();
         var rewritableEnd = _log.Rewriter.RewritableEnd(_replica.CommitIndex);
-        if (!Array.Exists(segments, segment => segment.FirstIndex <= rewritableEnd && segment.BaseOffset >= _order.End)) return;
+        if (!Array.Exists(segments, segment => segment.FirstIndex <= rewritableEnd && segment.BaseOffset >= _order.End))
+            return;
         _assignment = new Assignment(_order, rewritableEnd, _log.Generation);
         _replica.Defer(this);
     }
@@ -109,21 +159,35 @@ internal sealed class PartitionCompaction : IDeferred
     private CompactionOrder? Decide(long nowMs)
     {
         var (settings, progress) = (Partition.Settings, _progress);
-        if (settings.Compaction is not { } compaction || _state.Compaction.HasUncommitted || !progress.Satisfies(_order)) return null;
+        if (
+            settings.Compaction is not { } compaction
+            || _state.Compaction.HasUncommitted
+            || !progress.Satisfies(_order)
+        )
+            return null;
 
         // A trim into an open transaction raises the last stable offset to the log start offset.
-        var stableEnd = Offset.Min(Partition.Status.LastStableOffset, _state.Producers.FirstOpenOffset ?? _log.EndOffset);
-        if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs)) _replica.Roll();
-        var cleanedByAll = CompactionPlanner.WantsMark(_order, progress) ? _replica.CompactionTracker.PollCleanedByAll() : Offset.Zero;
+        var stableEnd = Offset.Min(
+            Partition.Status.LastStableOffset,
+            _state.Producers.FirstOpenOffset ?? _log.EndOffset
+        );
+        if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs))
+            _replica.Roll();
+        var cleanedByAll = CompactionPlanner.WantsMark(_order, progress)
+            ? _replica.CompactionTracker.PollCleanedByAll()
+            : Offset.Zero;
         var next = Planner().Next(_order, progress, cleanedByAll);
 
-        // Replicas that executed the last order skip an order that only adds a mark, so that order must keep the same batches.
-        if (next is null || progress.Satisfies(next)) return next;
+        // Replicas that executed the last order skip an order that only adds a mark, so that order must keep the same
+        // batches.
+        if (next is null || progress.Satisfies(next))
+            return next;
         var retained = new List<Offset>();
         _state.Producers.ListRetainedOffsets(retained);
         return next with { RetainedBatchOffsets = [.. retained.Where(offset => offset < next.End).Order()] };
 
-        CompactionPlanner Planner() => new(compaction, _log.SegmentBoundaries, stableEnd, _services.IsClockTrusted ? nowMs : null);
+        CompactionPlanner Planner() =>
+            new(compaction, _log.SegmentBoundaries, stableEnd, _services.IsClockTrusted ? nowMs : null);
     }
 
     private sealed record Assignment(CompactionOrder Order, LogIndex RewritableEnd, long Generation);
@@ -132,18 +196,15 @@ internal sealed class PartitionCompaction : IDeferred
     {
         internal override void Execute(RaftReplica replica) => compaction.Assign();
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class CompactionCommand(PartitionCompaction compaction) : ReplicatedCommand
     {
-        protected internal override Payload? Decide(long nowMs) => compaction.Decide(nowMs) is { } order ? compaction._services.Payloads.Copy(order.ToBytes()) : null;
+        protected internal override Payload? Decide(long nowMs) =>
+            compaction.Decide(nowMs) is { } order ? compaction._services.Payloads.Copy(order.ToBytes()) : null;
 
         /// <summary>Ignores the outcome, because the next check decides again.</summary>
-        protected internal override void Completed(CommandOutcome outcome)
-        {
-        }
+        protected internal override void Completed(CommandOutcome outcome) { }
     }
 }

@@ -4,7 +4,12 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>Provides thread-safe access to a partition's producer state.</summary>
-internal sealed class PartitionProducers(RaftReplica replica, ProducerTable producers, PartitionTransactions transactions, ReplicationServices services)
+internal sealed class PartitionProducers(
+    RaftReplica replica,
+    ProducerTable producers,
+    PartitionTransactions transactions,
+    ReplicationServices services
+)
 {
     private int _count;
 
@@ -22,7 +27,8 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
     /// <summary>Removes expired producers. Appends normally do this, so it is needed for idle partitions.</summary>
     internal void RemoveExpired()
     {
-        if (Count > 0) replica.Post(new RemoveExpiredOperation(producers, services));
+        if (Count > 0)
+            replica.Post(new RemoveExpiredOperation(producers, services));
     }
 
     /// <summary>See <see cref="Partition.ForgetAborted"/>.</summary>
@@ -31,31 +37,30 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
     /// <summary>Called on the pump at the end of each round.</summary>
     internal void RoundEnded() => Volatile.Write(ref _count, producers.Count);
 
-    private sealed class RemoveExpiredOperation(ProducerTable producers, ReplicationServices services) : ReplicaOperation
+    private sealed class RemoveExpiredOperation(ProducerTable producers, ReplicationServices services)
+        : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (services.IsClockTrusted) producers.RemoveExpired(replica.NowMs);
+            if (services.IsClockTrusted)
+                producers.RemoveExpired(replica.NowMs);
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class ForgetAbortedOperation(PartitionTransactions transactions, Offset before) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => transactions.ForgetAborted(before);
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class DescribeOperation(ProducerTable producers) : ReplicaOperation, IDeferred
     {
-        private readonly TaskCompletionSource<IReadOnlyList<ProducerDescription>> _completion =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<IReadOnlyList<ProducerDescription>> _completion = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
 
         private IReadOnlyList<ProducerDescription> _found = [];
 

@@ -15,22 +15,31 @@ public readonly record struct PartitionRead(ReadStatus Status, PartitionStatus P
     public Offset CorruptRangeEnd { get; init; }
 
     /// <summary>
-    /// For read_committed: lists the aborted transactions that have a batch or marker in <see cref="Batches"/>, in order of appearance.
+    /// For read_committed: lists the aborted transactions that have a batch or marker in <see cref="Batches"/>, in
+    /// order of appearance.
     /// </summary>
     /// <remarks>
-    /// Other overlapping transactions are omitted. A client drops a producer's records from the listed first offset until it sees the marker, which
-    /// compaction may have removed with the rest of the transaction.
+    /// Other overlapping transactions are omitted. A client drops a producer's records from the listed first offset
+    /// until it sees the marker, which compaction may have removed with the rest of the transaction.
     /// </remarks>
     public IReadOnlyList<AbortedTransaction> ListAborted()
     {
-        if (Batches is null || Partition.AbortedBetween(Batches.FirstOffset, Batches.EndOffset) is not { Count: > 0 } overlapping) return [];
+        if (
+            Batches is null
+            || Partition.AbortedBetween(Batches.FirstOffset, Batches.EndOffset) is not { Count: > 0 } overlapping
+        )
+            return [];
         var isListed = new bool[overlapping.Count];
         List<AbortedTransaction> listed = [];
         for (var i = 0; i < Batches.Batches.Count; i++)
         {
             var header = new RecordBatchHeader(Batches.Batches[i].Span);
-            var index = header.IsTransactional && header.RecordsCount > 0 ? overlapping.IndexOf(header.ProducerId, header.BaseOffset) : -1;
-            if (index < 0 || isListed[index]) continue;
+            var index =
+                header.IsTransactional && header.RecordsCount > 0
+                    ? overlapping.IndexOf(header.ProducerId, header.BaseOffset)
+                    : -1;
+            if (index < 0 || isListed[index])
+                continue;
             isListed[index] = true;
             listed.Add(overlapping[index]);
         }

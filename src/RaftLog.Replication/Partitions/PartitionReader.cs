@@ -14,7 +14,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     internal PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
     {
         var status = partition.Status;
-        if (!IsWithin(status, from, onlyStable, out var end, out var read)) return read;
+        if (!IsWithin(status, from, onlyStable, out var end, out var read))
+            return read;
         return onlyStable && (FindUndecided(status, from, ref end) is not null || IsEvicted(status, from))
             ? new PartitionRead(ReadStatus.NotInMemory, status, null)
             : ReadTail(status, from, end, bytesMax, atLeastOne);
@@ -24,7 +25,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     internal AbortedTransactions AbortedBetween(Offset from, Offset end)
     {
         var status = partition.Status;
-        if (!IsEvicted(status, from)) return status.AbortedBetween(from, end);
+        if (!IsEvicted(status, from))
+            return status.AbortedBetween(from, end);
         var found = Scan.Run(status, from, end, partition.CompactionHorizon);
         return found.Loss is { } loss ? throw new LogCorruptException(loss) : new AbortedTransactions(found.Aborted);
     }
@@ -36,11 +38,16 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         var batches = new BatchLease();
         switch (log.TryReadTail(from, end, bytesMax, atLeastOne, batches))
         {
-            case LogReadStatus.Hit: return new PartitionRead(ReadStatus.Ok, status, batches);
-            case LogReadStatus.Empty: return new PartitionRead(ReadStatus.Ok, status, null);
-            case LogReadStatus.NotInMemory: return new PartitionRead(ReadStatus.NotInMemory, status, null);
-            case LogReadStatus.BelowStart: return new PartitionRead(ReadStatus.OffsetOutOfRange, status, null);
-            default: throw new InvariantBrokenException("Unknown outcome of a read from memory.");
+            case LogReadStatus.Hit:
+                return new PartitionRead(ReadStatus.Ok, status, batches);
+            case LogReadStatus.Empty:
+                return new PartitionRead(ReadStatus.Ok, status, null);
+            case LogReadStatus.NotInMemory:
+                return new PartitionRead(ReadStatus.NotInMemory, status, null);
+            case LogReadStatus.BelowStart:
+                return new PartitionRead(ReadStatus.OffsetOutOfRange, status, null);
+            default:
+                throw new InvariantBrokenException("Unknown outcome of a read from memory.");
         }
     }
 
@@ -48,12 +55,15 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     internal PartitionRead ReadFromDisk(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
     {
         var status = partition.Status;
-        if (!IsWithin(status, from, onlyStable, out var end, out var read)) return read;
-        if (onlyStable && FindUndecided(status, from, ref end) is { } undecided) return Reject(undecided);
+        if (!IsWithin(status, from, onlyStable, out var end, out var read))
+            return read;
+        if (onlyStable && FindUndecided(status, from, ref end) is { } undecided)
+            return Reject(undecided);
         var batches = new BatchLease();
         try
         {
-            if (onlyStable && IsEvicted(status, from)) return ReadEvicted(status, from, end, bytesMax, atLeastOne, batches);
+            if (onlyStable && IsEvicted(status, from))
+                return ReadEvicted(status, from, end, bytesMax, atLeastOne, batches);
             return log.Read(from, end, bytesMax, atLeastOne, batches) switch
             {
                 LogReadStatus.Hit => new PartitionRead(ReadStatus.Ok, status, batches),
@@ -75,63 +85,109 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             partition.Replica.ReportCorruption(e.Corruption);
 
             // If another replica has the records, the client's retry finds either a repaired log or a new leader.
-            var isLost = (partition.Replica.Corruption.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Corruption)) && e.Corruption.HidesRecords;
-            return new PartitionRead(isLost ? ReadStatus.Corrupt : ReadStatus.StorageError, status, null) { CorruptRangeEnd = e.Corruption.EndOffset };
+            var isLost =
+                (partition.Replica.Corruption.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Corruption))
+                && e.Corruption.HidesRecords;
+            return new PartitionRead(isLost ? ReadStatus.Corrupt : ReadStatus.StorageError, status, null)
+            {
+                CorruptRangeEnd = e.Corruption.EndOffset,
+            };
         }
     }
 
     /// <summary>
-    /// Serves a read_committed read of offsets that the aborted history has evicted. The returned status holds the batches' aborted transactions.
+    /// Serves a read_committed read of offsets that the aborted history has evicted. The returned status holds the
+    /// batches' aborted transactions.
     /// </summary>
-    private PartitionRead ReadEvicted(in PartitionStatus status, Offset from, Offset end, int bytesMax, bool atLeastOne, BatchLease batches)
+    private PartitionRead ReadEvicted(
+        in PartitionStatus status,
+        Offset from,
+        Offset end,
+        int bytesMax,
+        bool atLeastOne,
+        BatchLease batches
+    )
     {
         while (true)
         {
             var horizon = partition.CompactionHorizon;
             var outcome = log.TryReadTail(from, end, bytesMax, atLeastOne, batches);
-            if (outcome == LogReadStatus.NotInMemory) outcome = log.Read(from, end, bytesMax, atLeastOne, batches);
-            if (outcome != LogReadStatus.Hit) return new PartitionRead(outcome == LogReadStatus.BelowStart ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok, status, null);
+            if (outcome == LogReadStatus.NotInMemory)
+                outcome = log.Read(from, end, bytesMax, atLeastOne, batches);
+            if (outcome != LogReadStatus.Hit)
+                return new PartitionRead(
+                    outcome == LogReadStatus.BelowStart ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok,
+                    status,
+                    null
+                );
             var first = batches.FirstOffset;
             var found = Scan.Run(status, first, batches.EndOffset, horizon, batches);
 
             // Retention or compaction may have removed a marker between the read and the scan.
             var isCurrent = horizon == partition.CompactionHorizon && log.FirstOffset <= first;
-            if (isCurrent && found.Loss is null) return new PartitionRead(ReadStatus.Ok, status with { Aborted = AbortedHistory.Of(found.Aborted) }, batches);
+            if (isCurrent && found.Loss is null)
+                return new PartitionRead(
+                    ReadStatus.Ok,
+                    status with
+                    {
+                        Aborted = AbortedHistory.Of(found.Aborted),
+                    },
+                    batches
+                );
             batches.Dispose();
-            if (!isCurrent || found.Loss is not { } loss) continue;
+            if (!isCurrent || found.Loss is not { } loss)
+                continue;
 
             // The records before the first undecided transaction can be served.
-            if (found.DecidedEnd > first && found.DecidedEnd < end) end = found.DecidedEnd;
-            else if (loss.Kind == CorruptionKind.Missing) return new PartitionRead(ReadStatus.Corrupt, status, null) { CorruptRangeEnd = loss.EndOffset };
-            else throw new LogCorruptException(loss);
+            if (found.DecidedEnd > first && found.DecidedEnd < end)
+                end = found.DecidedEnd;
+            else if (loss.Kind == CorruptionKind.Missing)
+                return new PartitionRead(ReadStatus.Corrupt, status, null) { CorruptRangeEnd = loss.EndOffset };
+            else
+                throw new LogCorruptException(loss);
         }
     }
 
     /// <summary>
-    /// Returns the undecided range that contains <paramref name="from"/>. Otherwise returns null and caps <paramref name="end"/> at the next such
-    /// range.
+    /// Returns the undecided range that contains <paramref name="from"/>. Otherwise returns null and caps
+    /// <paramref name="end"/> at the next such range.
     /// </summary>
     private static UndecidedRange? FindUndecided(in PartitionStatus status, Offset from, ref Offset end)
     {
         foreach (var range in status.Undecided.AsSpan())
         {
-            if (range.FirstOffset > from) end = Offset.Min(end, range.FirstOffset);
-            else if (range.EndOffset > from) return range;
+            if (range.FirstOffset > from)
+                end = Offset.Min(end, range.FirstOffset);
+            else if (range.EndOffset > from)
+                return range;
         }
 
         return null;
     }
 
-    /// <summary>Fails the read with the status of the corruption that follows the range. Reading that corruption also starts its repair.</summary>
+    /// <summary>
+    /// Fails the read with the status of the corruption that follows the range. Reading that corruption also starts its
+    /// repair.
+    /// </summary>
     private PartitionRead Reject(UndecidedRange range)
     {
         var read = ReadFromDisk(range.EndOffset, 1, atLeastOne: true, onlyStable: false);
         read.Batches?.Dispose();
-        return read.Status == ReadStatus.Ok ? new PartitionRead(ReadStatus.Corrupt, read.Partition, null) { CorruptRangeEnd = range.EndOffset } : read;
+        return read.Status == ReadStatus.Ok
+            ? new PartitionRead(ReadStatus.Corrupt, read.Partition, null) { CorruptRangeEnd = range.EndOffset }
+            : read;
     }
 
-    /// <summary>Returns false if <paramref name="read"/> is already the final result: an error, or no data yet.</summary>
-    private static bool IsWithin(in PartitionStatus status, Offset from, bool onlyStable, out Offset end, out PartitionRead read)
+    /// <summary>
+    /// Returns false if <paramref name="read"/> is already the final result: an error, or no data yet.
+    /// </summary>
+    private static bool IsWithin(
+        in PartitionStatus status,
+        Offset from,
+        bool onlyStable,
+        out Offset end,
+        out PartitionRead read
+    )
     {
         end = onlyStable ? status.LastStableOffset : status.HighWatermark;
         var check = Check(status, from);
@@ -141,10 +197,14 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
 
     private static ReadStatus Check(in PartitionStatus status, Offset from)
     {
-        if (status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged) return ReadStatus.StorageError;
-        if (status.Health == ReplicaHealth.Closed) return ReadStatus.Closed;
-        if (!status.IsLeader) return ReadStatus.NotLeader;
-        if (!status.CanServe) return ReadStatus.NotYetServing;
+        if (status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged)
+            return ReadStatus.StorageError;
+        if (status.Health == ReplicaHealth.Closed)
+            return ReadStatus.Closed;
+        if (!status.IsLeader)
+            return ReadStatus.NotLeader;
+        if (!status.CanServe)
+            return ReadStatus.NotYetServing;
         return from < status.LogStartOffset || from > status.LogEndOffset ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok;
     }
 }

@@ -4,7 +4,9 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Computes the ISR on the leader and builds its reports to the controller. Used only on the pump unless noted.</summary>
+/// <summary>
+/// Computes the ISR on the leader and builds its reports to the controller. Used only on the pump unless noted.
+/// </summary>
 internal sealed class PartitionReporter(Partition partition, RaftReplica replica, PendingReports pendingReports)
 {
     private PartitionReport? _report;
@@ -15,7 +17,9 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     private int _replicaCount = 1;
     private volatile bool _hasUnhealthyWitness;
 
-    /// <summary>The last report; null unless this replica is the leader and has committed in its term. Thread-safe.</summary>
+    /// <summary>
+    /// The last report; null unless this replica is the leader and has committed in its term. Thread-safe.
+    /// </summary>
     internal PartitionReport? Report => Volatile.Read(ref _report);
 
     /// <summary>The ISR size; 0 on a non-leader. Thread-safe.</summary>
@@ -30,7 +34,8 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     /// <summary>Queues the report again, even if it is unchanged. Thread-safe.</summary>
     internal void ReportAgain()
     {
-        if (Report is not null) pendingReports.Add(partition);
+        if (Report is not null)
+            pendingReports.Add(partition);
     }
 
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group. Thread-safe.</summary>
@@ -46,33 +51,50 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         Volatile.Write(ref _replicaCount, node.CommittedConfiguration.SmallestVoterSet);
         if (!replica.CanServe)
         {
-            // The ISR is an estimate until the term's first entry is committed, but an empty ISR would cause produces to be rejected.
+            // The ISR is an estimate until the term's first entry is committed, but an empty ISR would cause produces
+            // to be rejected.
             Volatile.Write(ref _inSyncCount, node.IsLeader ? CountInSync() : 0);
-            if (_report is not null) Volatile.Write(ref _report, null);
+            if (_report is not null)
+                Volatile.Write(ref _report, null);
             return;
         }
 
         // Recompute once on quiescing: ticks stop, and a member may have responded since the last tick.
-        if (node.IsAsleep && !_wasQuiesced) _isDue = true;
+        if (node.IsAsleep && !_wasQuiesced)
+            _isDue = true;
         _wasQuiesced = node.IsAsleep;
-        if (!_isDue && _report is { } known && known.Term == node.Term && known.ConfigurationIndex == node.CommittedConfigurationIndex) return;
+        if (
+            !_isDue
+            && _report is { } known
+            && known.Term == node.Term
+            && known.ConfigurationIndex == node.CommittedConfigurationIndex
+        )
+            return;
         _isDue = false;
         _hasUnhealthyWitness = FindsUnhealthyWitness();
         var inSync = ListInSync();
         Volatile.Write(ref _inSyncCount, inSync.Length);
-        if (_report is { } last && last.Term == node.Term && last.ConfigurationIndex == node.CommittedConfigurationIndex
-            && last.InSync.SequenceEqual(inSync))
+        if (
+            _report is { } last
+            && last.Term == node.Term
+            && last.ConfigurationIndex == node.CommittedConfigurationIndex
+            && last.InSync.SequenceEqual(inSync)
+        )
             return;
         var configuration = node.CommittedConfiguration;
-        Volatile.Write(ref _report, new PartitionReport(
-            replica.Id,
-            node.SelfId,
-            node.Term,
-            inSync,
-            [.. configuration.AllMembers().Where(configuration.IsVoter)],
-            [.. configuration.Learners],
-            node.CommittedConfigurationIndex,
-            ++_number));
+        Volatile.Write(
+            ref _report,
+            new PartitionReport(
+                replica.Id,
+                node.SelfId,
+                node.Term,
+                inSync,
+                [.. configuration.AllMembers().Where(configuration.IsVoter)],
+                [.. configuration.Learners],
+                node.CommittedConfigurationIndex,
+                ++_number
+            )
+        );
         replica.Defer(new ReportChanged(partition, pendingReports));
     }
 
@@ -80,7 +102,8 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     {
         foreach (ref readonly var peer in replica.Members.CopyProgress())
         {
-            if (peer.IsWitness && peer.IsVoter && (peer.IsSuspect || !peer.IsInSync)) return true;
+            if (peer.IsWitness && peer.IsVoter && (peer.IsSuspect || !peer.IsInSync))
+                return true;
         }
 
         return false;
@@ -91,7 +114,8 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         var count = 0;
         foreach (ref readonly var peer in replica.Members.CopyProgress())
         {
-            if (replica.Members.IsInSync(peer)) count++;
+            if (replica.Members.IsInSync(peer))
+                count++;
         }
 
         return count;
@@ -102,7 +126,8 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         var inSync = ImmutableArray.CreateBuilder<NodeId>();
         foreach (ref readonly var peer in replica.Members.CopyProgress())
         {
-            if (replica.Members.IsInSync(peer)) inSync.Add(peer.Member.Node);
+            if (replica.Members.IsInSync(peer))
+                inSync.Add(peer.Member.Node);
         }
 
         return inSync.ToImmutable();
@@ -117,8 +142,6 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     {
         internal override void Execute(RaftReplica replica) => reporter.RequestRefresh();
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 }

@@ -3,10 +3,14 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The part of a topic's configuration that its partitions act on. Replaced as a whole when the topic is altered.</summary>
+/// <summary>
+/// The part of a topic's configuration that its partitions act on. Replaced as a whole when the topic is altered.
+/// </summary>
 public sealed record PartitionSettings
 {
-    /// <summary>The replicas required to acknowledge acks=all, if more than a majority. Capped at the replica count.</summary>
+    /// <summary>
+    /// The replicas required to acknowledge acks=all, if more than a majority. Capped at the replica count.
+    /// </summary>
     public int MinInSyncReplicas { get; init; } = 1;
 
     /// <summary>The age in ms after which whole segments are deleted; -1 for no limit.</summary>
@@ -19,14 +23,18 @@ public sealed record PartitionSettings
     public bool DeletesOldSegments { get; init; } = true;
 
     /// <summary>
-    /// The compaction settings. Null if the topic is not compacted, or while some broker in the cluster cannot read compacted logs.
+    /// The compaction settings. Null if the topic is not compacted, or while some broker in the cluster cannot read
+    /// compacted logs.
     /// </summary>
     public CompactionSettings? Compaction { get; init; }
 
     /// <summary>The size in bytes at which a segment is rolled.</summary>
     public int SegmentBytes { get; init; } = 1 << 30;
 
-    /// <summary>The span of record timestamps, in ms, at which a segment is rolled. Uses the wall clock if the records have no timestamps.</summary>
+    /// <summary>
+    /// The span of record timestamps, in ms, at which a segment is rolled. Uses the wall clock if the records have no
+    /// timestamps.
+    /// </summary>
     public long SegmentMs { get; init; } = 7L * 24 * 3600 * 1000;
 
     /// <summary>The maximum jitter subtracted from <see cref="SegmentMs"/>, chosen per segment.</summary>
@@ -35,25 +43,30 @@ public sealed record PartitionSettings
     /// <summary>Bytes of log between two entries of the sparse index.</summary>
     public int IndexIntervalBytes { get; init; } = 4096;
 
-    /// <summary>True when acknowledgements wait for fsync (quorum-fsync), false for the page cache (quorum-memory).</summary>
+    /// <summary>
+    /// True when acknowledgements wait for fsync (quorum-fsync), false for the page cache (quorum-memory).
+    /// </summary>
     public bool SyncsBeforeAck { get; init; } = true;
 
     /// <summary>
-    /// True for a coordinator's topic. Its writes do not throttle backlogged logs, or a bulk load would be throttled by its own commits (ADR 0023).
+    /// True for a coordinator's topic. Its writes do not throttle backlogged logs, or a bulk load would be throttled by
+    /// its own commits (ADR 0023).
     /// </summary>
     public bool IsInternal { get; init; }
 
     /// <summary>Converts these settings to options for the partition's log.</summary>
-    internal LogOptions ToLogOptions() => new()
-    {
-        SegmentBytes = SegmentBytes,
-        SegmentAge = Duration(SegmentMs),
-        SegmentJitter = Duration(SegmentJitterMs),
-        IndexIntervalBytes = IndexIntervalBytes,
-        IsCompacted = Compaction is not null,
-        HasFsyncPriority = !IsInternal,
-        SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
-    };
+    internal LogOptions ToLogOptions() =>
+        new()
+        {
+            SegmentBytes = SegmentBytes,
+            SegmentAge = Duration(SegmentMs),
+            SegmentJitter = Duration(SegmentJitterMs),
+            IndexIntervalBytes = IndexIntervalBytes,
+            IsCompacted = Compaction is not null,
+            HasFsyncPriority = !IsInternal,
+            SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
+        };
 
-    private static TimeSpan Duration(long ms) => TimeSpan.FromMilliseconds(Math.Min(ms, (long)TimeSpan.MaxValue.TotalMilliseconds));
+    private static TimeSpan Duration(long ms) =>
+        TimeSpan.FromMilliseconds(Math.Min(ms, (long)TimeSpan.MaxValue.TotalMilliseconds));
 }

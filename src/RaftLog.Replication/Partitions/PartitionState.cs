@@ -9,13 +9,14 @@ using RaftLog.Replication.Transactions;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// A partition's replicated state: producer state, transactions and the log start offset. It is derived from the log, so a snapshot plus replay gives
-/// the same state on every replica.
+/// A partition's replicated state: producer state, transactions and the log start offset. It is derived from the log,
+/// so a snapshot plus replay gives the same state on every replica.
 /// </summary>
 /// <remarks>
-/// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table (<see cref="ProducerTable.WriteTo"/>). Version 2 is written only
-/// when sections follow: <c>u8 tag, i32 length, bytes</c>. Tag 1 holds the aborted transactions (<see cref="AbortedHistory.WriteTo"/>), and tag 2 the
-/// last compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat.
+/// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table
+/// (<see cref="ProducerTable.WriteTo"/>). Version 2 is written only when sections follow: <c>u8 tag, i32 length,
+/// bytes</c>. Tag 1 holds the aborted transactions (<see cref="AbortedHistory.WriteTo"/>), and tag 2 the last
+/// compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat.
 /// </remarks>
 internal sealed class PartitionState : IReplicatedState
 {
@@ -62,9 +63,12 @@ internal sealed class PartitionState : IReplicatedState
             case EntryKind.Data:
                 var header = new RecordBatchHeader(payload);
                 var stampedMs = header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : -1;
-                if (header.IsControl) Transactions.ReplayMarker(entry, payload);
-                else if (header.IsTransactional) Transactions.ReplayBatch(entry, header, stampedMs);
-                else Producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, stampedMs);
+                if (header.IsControl)
+                    Transactions.ReplayMarker(entry, payload);
+                else if (header.IsTransactional)
+                    Transactions.ReplayBatch(entry, header, stampedMs);
+                else
+                    Producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, stampedMs);
                 break;
             case EntryKind.Command:
                 ReplayCommand(entry.LastIndex, payload);
@@ -78,16 +82,23 @@ internal sealed class PartitionState : IReplicatedState
 
     /// <inheritdoc/>
     public bool TrimsWholeLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
-        kind == EntryKind.Command && payload is [TrimCommand.Type, ..] && TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart;
+        kind == EntryKind.Command
+        && payload is [TrimCommand.Type, ..]
+        && TrimCommand.Read(payload) >= endOffset
+        && endOffset > _appendedStart;
 
-    /// <summary>Replay tolerates lost entries: a batch's producer state is lost with its records, and retention repeats a lost trim.</summary>
+    /// <summary>
+    /// Replay tolerates lost entries: a batch's producer state is lost with its records, and retention repeats a lost
+    /// trim.
+    /// </summary>
     public bool MayLackEntries => true;
 
     /// <inheritdoc/>
     public void OnRecordsSkipped(Offset from) => Transactions.SkipCorruptRange(from);
 
     /// <inheritdoc/>
-    public bool HasSkippedRecords(Offset from) => Array.Exists(Transactions.Undecided, range => range.EndOffset == from);
+    public bool HasSkippedRecords(Offset from) =>
+        Array.Exists(Transactions.Undecided, range => range.EndOffset == from);
 
     /// <inheritdoc/>
     public void Committed(LogIndex index)
@@ -122,7 +133,8 @@ internal sealed class PartitionState : IReplicatedState
             }
         }
 
-        if (Compaction.Last.IsEmpty) return;
+        if (Compaction.Last.IsEmpty)
+            return;
         BeginSection(output, CompactionSection, Compaction.Last.Length);
         output.Write(Compaction.Last.Span);
     }
@@ -135,20 +147,26 @@ internal sealed class PartitionState : IReplicatedState
         Transactions.Clear();
         Compaction.Clear();
         _appendedStart = default;
-        if (snapshot.IsEmpty) return;
+        if (snapshot.IsEmpty)
+            return;
         if (snapshot.Length < 9 || snapshot[0] is not (SnapshotVersion or SnapshotVersionWithSections))
             throw new InvalidDataException("The partition's snapshot was written by another version of RaftLog.");
 
         // A snapshot may contain uncommitted state, which becomes visible when its last index commits.
         _appendedStart = new Offset(BinaryPrimitives.ReadInt64LittleEndian(snapshot[1..]));
-        if (_appendedStart > LogStartOffset) _uncommittedStarts.Enqueue((lastIndex, _appendedStart));
+        if (_appendedStart > LogStartOffset)
+            _uncommittedStarts.Enqueue((lastIndex, _appendedStart));
         var read = Producers.ReadFrom(snapshot[9..]);
-        if (snapshot[0] == SnapshotVersionWithSections) RestoreSections(lastIndex, snapshot[(9 + read)..]);
-        else if (9 + read != snapshot.Length) throw new InvalidDataException("The partition's snapshot has trailing bytes.");
+        if (snapshot[0] == SnapshotVersionWithSections)
+            RestoreSections(lastIndex, snapshot[(9 + read)..]);
+        else if (9 + read != snapshot.Length)
+            throw new InvalidDataException("The partition's snapshot has trailing bytes.");
     }
 
     /// <summary>Dispatches on the command's type, which is its first byte.</summary>
-    /// <exception cref="InvalidDataException">The type is unknown. The replica stops rather than skip the command.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The type is unknown. The replica stops rather than skip the command.
+    /// </exception>
     private void ReplayCommand(LogIndex index, ReadOnlySpan<byte> command)
     {
         switch (command)
@@ -160,13 +178,16 @@ internal sealed class PartitionState : IReplicatedState
                 Transactions.EndTransactionsBefore(Compaction.Replay(index, command).End);
                 break;
             default:
-                throw new InvalidDataException($"Unsupported partition command at index {index}: it was written by an unknown version of RaftLog.");
+                throw new InvalidDataException(
+                    $"Unsupported partition command at index {index}: it was written by an unknown version of RaftLog."
+                );
         }
     }
 
     private void ReplayTrim(LogIndex index, Offset start)
     {
-        if (start <= _appendedStart) return;
+        if (start <= _appendedStart)
+            return;
         _appendedStart = start;
         _uncommittedStarts.Enqueue((index, start));
     }
@@ -183,15 +204,22 @@ internal sealed class PartitionState : IReplicatedState
     {
         do
         {
-            var length = sections.Length < SectionHeadBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(sections[1..]);
-            if (length < 0 || length > sections.Length - SectionHeadBytes) throw new InvalidDataException("The partition's snapshot is truncated.");
+            var length =
+                sections.Length < SectionHeadBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(sections[1..]);
+            if (length < 0 || length > sections.Length - SectionHeadBytes)
+                throw new InvalidDataException("The partition's snapshot is truncated.");
             var section = sections.Slice(SectionHeadBytes, length);
-            if (sections[0] == TransactionsSection) Transactions.Restore(lastIndex, section);
-            else if (sections[0] == CompactionSection) Compaction.Replay(lastIndex, section);
-            else if (sections[0] == UndecidedSection) Transactions.AddUndecided(UndecidedRange.Read(section));
-            else throw new InvalidDataException($"Section {sections[0]} of the partition's snapshot was written by another version of RaftLog.");
+            if (sections[0] == TransactionsSection)
+                Transactions.Restore(lastIndex, section);
+            else if (sections[0] == CompactionSection)
+                Compaction.Replay(lastIndex, section);
+            else if (sections[0] == UndecidedSection)
+                Transactions.AddUndecided(UndecidedRange.Read(section));
+            else
+                throw new InvalidDataException(
+                    $"Section {sections[0]} of the partition's snapshot was written by another version of RaftLog."
+                );
             sections = sections[(SectionHeadBytes + length)..];
-        }
-        while (!sections.IsEmpty);
+        } while (!sections.IsEmpty);
     }
 }

@@ -14,8 +14,8 @@ public readonly record struct PartitionStatus
     public required bool IsLeader { get; init; }
 
     /// <summary>
-    /// True if this leader has committed an entry in its term, so its high watermark covers every acknowledged write (Raft §8).
-    /// Until then reads return no data (KP-23).
+    /// True if this leader has committed an entry in its term, so its high watermark covers every acknowledged write
+    /// (Raft §8). Until then reads return no data (KP-23).
     /// </summary>
     public required bool CanServe { get; init; }
 
@@ -26,8 +26,8 @@ public readonly record struct PartitionStatus
     public required Term LeaderEpoch { get; init; }
 
     /// <summary>
-    /// The last known leader since this replica was opened, or <see cref="NodeId.None"/>. Keeps its value during elections and after the replica
-    /// stops.
+    /// The last known leader since this replica was opened, or <see cref="NodeId.None"/>. Keeps its value during
+    /// elections and after the replica stops.
     /// </summary>
     public required NodeId NewestLeader { get; init; }
 
@@ -40,27 +40,32 @@ public readonly record struct PartitionStatus
     /// <summary>The exclusive end of the committed prefix; never moves back.</summary>
     public required Offset HighWatermark { get; init; }
 
-    /// <summary>The exclusive end of the offsets visible to read_committed consumers; at most <see cref="HighWatermark"/>.</summary>
+    /// <summary>
+    /// The exclusive end of the offsets visible to read_committed consumers; at most <see cref="HighWatermark"/>.
+    /// </summary>
     public required Offset LastStableOffset { get; init; }
 
     /// <summary>The offset the next record will get.</summary>
     public required Offset LogEndOffset { get; init; }
 
     /// <summary>
-    /// The aborted transactions from <see cref="AbortedHistory.CompleteFrom"/> to <see cref="LastStableOffset"/>. Null unless a partition created
-    /// this status.
+    /// The aborted transactions from <see cref="AbortedHistory.CompleteFrom"/> to <see cref="LastStableOffset"/>. Null
+    /// unless a partition created this status.
     /// </summary>
     internal AbortedHistory? Aborted { get; init; }
 
-    /// <summary>The ranges not served to read_committed, in offset order. Null unless a partition created this status.</summary>
+    /// <summary>
+    /// The ranges not served to read_committed, in offset order. Null unless a partition created this status.
+    /// </summary>
     internal UndecidedRange[]? Undecided { get; init; }
 
     /// <summary>Compaction may have removed records below this offset.</summary>
     internal Offset CompactionEnd { get; init; }
 
     /// <summary>
-    /// Returns the aborted transactions that overlap a range; <paramref name="end"/> is exclusive. Valid for the batches of the read_committed read
-    /// that returned this status.
+    /// Returns the aborted transactions that overlap a range; <paramref name="end"/> is exclusive. Valid for the
+    /// batches of the read_committed read that returned this status.
     /// </summary>
-    public AbortedTransactions AbortedBetween(Offset from, Offset end) => Aborted?.Between(from, end) ?? AbortedTransactions.None;
+    public AbortedTransactions AbortedBetween(Offset from, Offset end) =>
+        Aborted?.Between(from, end) ?? AbortedTransactions.None;
 }

@@ -5,17 +5,18 @@ using RaftLog.Replication.Transactions;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Tracks the last stable offset and the aborted transactions (docs/internals/offsets.md). The <see cref="ProducerTable"/> tracks open transactions.
-/// Used only on the pump.
+/// Tracks the last stable offset and the aborted transactions (docs/internals/offsets.md). The
+/// <see cref="ProducerTable"/> tracks open transactions. Used only on the pump.
 /// </summary>
 /// <remarks>
-/// Replay does no validation, because the leader validated before appending. Every marker in the log ends its producer's open transaction.
+/// Replay does no validation, because the leader validated before appending. Every marker in the log ends its
+/// producer's open transaction.
 /// </remarks>
 internal sealed class PartitionTransactions(ProducerTable producers, int abortedMax)
 {
     /// <summary>
-    /// A snapshot stores the evicted part of the history as an undecided range that starts here. Release 0.1.0 can read that, and rejects read_committed
-    /// fetches in the range instead of serving aborted records.
+    /// A snapshot stores the evicted part of the history as an undecided range that starts here. Release 0.1.0 can read
+    /// that, and rejects read_committed fetches in the range instead of serving aborted records.
     /// </summary>
     private static readonly Offset EvictedRangeStart = new(-1);
 
@@ -23,14 +24,17 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     private readonly Queue<(Offset Marker, Offset StableBefore)> _uncommittedEnds = new();
 
     /// <summary>
-    /// The restored snapshot's last index. Its markers may be uncommitted, so the last stable offset is held until this index commits.
+    /// The restored snapshot's last index. Its markers may be uncommitted, so the last stable offset is held until this
+    /// index commits.
     /// </summary>
     private LogIndex _restoredIndex;
 
     /// <summary>As of the last <see cref="Advance"/>; never moves back.</summary>
     internal Offset LastStableOffset { get; private set; }
 
-    /// <summary>The aborted history that matches <see cref="LastStableOffset"/>, even if a replay fails partway.</summary>
+    /// <summary>
+    /// The aborted history that matches <see cref="LastStableOffset"/>, even if a replay fails partway.
+    /// </summary>
     internal AbortedHistory StableAborted { get; private set; } = AbortedHistory.Empty;
 
     /// <summary>The aborted history, including uncommitted markers.</summary>
@@ -42,46 +46,68 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     /// <summary>Applies a transactional batch.</summary>
     internal void ReplayBatch(in LogEntry entry, RecordBatchHeader header, long logAppendTimeMs)
     {
-        // A leader never appends a new epoch during an open transaction, so compaction must have removed the marker. The transaction's remaining
-        // records are committed, because aborted records are removed from every replica before their marker is.
-        if (producers.Find(header.ProducerId) is { IsInTransaction: true } producer && producer.Epoch != header.ProducerEpoch)
+        // A leader never appends a new epoch during an open transaction, so compaction must have removed the marker.
+        // The transaction's remaining records are committed, because aborted records are removed from every replica
+        // before their marker is.
+        if (
+            producers.Find(header.ProducerId) is { IsInTransaction: true } producer
+            && producer.Epoch != header.ProducerEpoch
+        )
             End(producer, entry.BaseOffset - 1, isAborted: false);
 
-        // Compaction keeps an empty batch to preserve sequence numbers. That batch may outlive its marker, so it opens no transaction.
-        producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, logAppendTimeMs, isInTransaction: header.RecordsCount > 0);
+        // Compaction keeps an empty batch to preserve sequence numbers. That batch may outlive its marker, so it opens
+        // no transaction.
+        producers.Append(
+            entry,
+            header.ProducerId,
+            header.ProducerEpoch,
+            header.BaseSequence,
+            logAppendTimeMs,
+            isInTransaction: header.RecordsCount > 0
+        );
     }
 
     /// <summary>Applies a control batch, unless compaction has emptied it.</summary>
     internal void ReplayMarker(in LogEntry entry, ReadOnlySpan<byte> batch)
     {
-        if (!ControlBatch.TryRead(batch, out var marker)) return;
+        if (!ControlBatch.TryRead(batch, out var marker))
+            return;
         producers.AppendMarker(entry, marker);
-        if (producers.Find(marker.ProducerId) is { IsInTransaction: true } producer) End(producer, entry.BaseOffset, marker.Type == ControlRecordType.Abort);
+        if (producers.Find(marker.ProducerId) is { IsInTransaction: true } producer)
+            End(producer, entry.BaseOffset, marker.Type == ControlRecordType.Abort);
     }
 
     /// <summary>
-    /// Handles entries that replay skips, starting at <paramref name="offset"/>. Open transactions end there as undecided. Otherwise they could stay
-    /// open forever, or take the outcome of the producer's next transaction.
+    /// Handles entries that replay skips, starting at <paramref name="offset"/>. Open transactions end there as
+    /// undecided. Otherwise they could stay open forever, or take the outcome of the producer's next transaction.
     /// </summary>
     internal void SkipCorruptRange(Offset offset)
     {
-        if (producers.FirstOpenOffset is { } first) AddUndecided(new UndecidedRange(first, offset));
-        while (producers.FirstInTransaction is { } producer) End(producer, offset, isAborted: false);
+        if (producers.FirstOpenOffset is { } first)
+            AddUndecided(new UndecidedRange(first, offset));
+        while (producers.FirstInTransaction is { } producer)
+            End(producer, offset, isAborted: false);
     }
 
-    /// <summary>Returns the ranges to store in a snapshot. One may represent the evicted part of <see cref="Aborted"/>.</summary>
-    internal UndecidedRange[] StoredRanges() => Aborted.CompleteFrom == Offset.Zero ? Undecided : [new(EvictedRangeStart, Aborted.CompleteFrom), .. Undecided];
+    /// <summary>
+    /// Returns the ranges to store in a snapshot. One may represent the evicted part of <see cref="Aborted"/>.
+    /// </summary>
+    internal UndecidedRange[] StoredRanges() =>
+        Aborted.CompleteFrom == Offset.Zero ? Undecided : [new(EvictedRangeStart, Aborted.CompleteFrom), .. Undecided];
 
     /// <summary>Adds an undecided range, or restores a range from <see cref="StoredRanges"/>.</summary>
     internal void AddUndecided(UndecidedRange range)
     {
-        if (range.FirstOffset == EvictedRangeStart) Aborted = Aborted.EvictBefore(range.EndOffset);
-        else Undecided = [.. Undecided, range];
+        if (range.FirstOffset == EvictedRangeStart)
+            Aborted = Aborted.EvictBefore(range.EndOffset);
+        else
+            Undecided = [.. Undecided, range];
     }
 
     /// <summary>
-    /// Applies the leader's guarantee that no transaction is open below <paramref name="end"/>. A replica restored from a snapshot may still track a
-    /// transaction whose records and marker were since compacted away, and may have merged the producer's next transaction into it.
+    /// Applies the leader's guarantee that no transaction is open below <paramref name="end"/>. A replica restored from
+    /// a snapshot may still track a transaction whose records and marker were since compacted away, and may have merged
+    /// the producer's next transaction into it.
     /// </summary>
     internal void EndTransactionsBefore(Offset end)
     {
@@ -89,26 +115,38 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
         while (next is { } producer && producer.TransactionFirstOffset < end)
         {
             next = producer.Next;
-            if (producer.TransactionLastOffset < end) producers.EndTransaction(producer);
-            else producer.TransactionFirstOffset = end;
+            if (producer.TransactionLastOffset < end)
+                producers.EndTransaction(producer);
+            else
+                producer.TransactionFirstOffset = end;
         }
     }
 
-    /// <summary>Updates the last stable offset. An open transaction whose first records were trimmed holds it at the log start offset.</summary>
+    /// <summary>
+    /// Updates the last stable offset. An open transaction whose first records were trimmed holds it at the log start
+    /// offset.
+    /// </summary>
     internal void Advance(LogIndex commitIndex, Offset highWatermark, Offset logStartOffset)
     {
-        while (_uncommittedEnds.TryPeek(out var end) && end.Marker < highWatermark) _uncommittedEnds.Dequeue();
-        var stable = _uncommittedEnds.TryPeek(out var next) ? next.StableBefore : producers.FirstOpenOffset ?? highWatermark;
-        if (commitIndex < _restoredIndex) stable = LastStableOffset;
+        while (_uncommittedEnds.TryPeek(out var end) && end.Marker < highWatermark)
+            _uncommittedEnds.Dequeue();
+        var stable = _uncommittedEnds.TryPeek(out var next)
+            ? next.StableBefore
+            : producers.FirstOpenOffset ?? highWatermark;
+        if (commitIndex < _restoredIndex)
+            stable = LastStableOffset;
         LastStableOffset = Offset.Max(LastStableOffset, Offset.Min(Offset.Max(stable, logStartOffset), highWatermark));
         StableAborted = Aborted = Aborted.From(logStartOffset);
-        while (Undecided is [var oldest, ..] && oldest.EndOffset <= logStartOffset) Undecided = Undecided[1..];
+        while (Undecided is [var oldest, ..] && oldest.EndOffset <= logStartOffset)
+            Undecided = Undecided[1..];
     }
 
     /// <summary>Drops the history below <paramref name="before"/>, where no aborted record remains.</summary>
     internal void ForgetAborted(Offset before) => Aborted = Aborted.From(before);
 
-    /// <summary>Clears the replayed state. The last stable offset is kept, because it covers only committed entries.</summary>
+    /// <summary>
+    /// Clears the replayed state. The last stable offset is kept, because it covers only committed entries.
+    /// </summary>
     internal void Clear()
     {
         _uncommittedEnds.Clear();
@@ -116,14 +154,21 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     }
 
     /// <summary>Restores the aborted transactions from a snapshot. Call <see cref="Clear"/> first.</summary>
-    internal void Restore(LogIndex lastIndex, ReadOnlySpan<byte> aborted) => (_restoredIndex, Aborted) = (lastIndex, AbortedHistory.Read(aborted).KeepNewest(abortedMax));
+    internal void Restore(LogIndex lastIndex, ReadOnlySpan<byte> aborted) =>
+        (_restoredIndex, Aborted) = (lastIndex, AbortedHistory.Read(aborted).KeepNewest(abortedMax));
 
     private void End(ProducerStateEntry producer, Offset lastOffset, bool isAborted)
     {
         var firstOffset = producer.TransactionFirstOffset;
         _uncommittedEnds.Enqueue((lastOffset, producers.FirstOpenOffset ?? firstOffset));
         producers.EndTransaction(producer);
-        if (!isAborted) return;
-        Aborted = Aborted.Add(new AbortedTransaction(producer.Id, firstOffset, lastOffset), producers.FirstOpenOffset ?? lastOffset + 1).KeepNewest(abortedMax);
+        if (!isAborted)
+            return;
+        Aborted = Aborted
+            .Add(
+                new AbortedTransaction(producer.Id, firstOffset, lastOffset),
+                producers.FirstOpenOffset ?? lastOffset + 1
+            )
+            .KeepNewest(abortedMax);
     }
 }

@@ -5,10 +5,15 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Advances the log start offset through committed trim entries, so that every replica drops the same records (ADR 0007), and deletes the segments
-/// below it. Used only on the pump unless noted.
+/// Advances the log start offset through committed trim entries, so that every replica drops the same records (ADR
+/// 0007), and deletes the segments below it. Used only on the pump unless noted.
 /// </summary>
-internal sealed class PartitionTrims(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services)
+internal sealed class PartitionTrims(
+    Partition partition,
+    RaftReplica replica,
+    PartitionState state,
+    ReplicationServices services
+)
 {
     /// <summary>The tolerated clock skew; Kafka's default for <c>message.timestamp.after.max.ms</c>.</summary>
     internal const long FutureMsMax = 3600 * 1000;
@@ -20,7 +25,9 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     // The log start and last segment at the last complete check. No more segments can be deleted until either changes.
     private (Offset LogStart, LogIndex LastSegment) _settled;
 
-    /// <summary>Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37). Thread-safe.</summary>
+    /// <summary>
+    /// Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37). Thread-safe.
+    /// </summary>
     internal Task<TrimOutcome> TrimAsync(Offset before)
     {
         var command = new DeleteRecordsCommand(partition, services.Payloads, before);
@@ -28,7 +35,9 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
         return command.Task;
     }
 
-    /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits. Thread-safe.</summary>
+    /// <summary>
+    /// On the leader, proposes a trim of the whole segments that exceed the retention limits. Thread-safe.
+    /// </summary>
     /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()
     {
@@ -38,50 +47,66 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     }
 
     /// <summary>
-    /// Deletes the committed segments that are entirely below the log start offset, up to the last segment boundary with a snapshot.
+    /// Deletes the committed segments that are entirely below the log start offset, up to the last segment boundary
+    /// with a snapshot.
     /// </summary>
     internal void DropSegments()
     {
         _isDeletionPending = false;
-        if (state.LogStartOffset <= _log.FirstOffset) return;
+        if (state.LogStartOffset <= _log.FirstOffset)
+            return;
         var current = (state.LogStartOffset, _log.LastSegmentIndex);
-        if (_settled == current) return;
+        if (_settled == current)
+            return;
         var boundary = _log.FirstIndex;
         var awaitsCommit = false;
         foreach (var segment in _log.SegmentBoundaries)
         {
-            if (segment.BaseOffset > state.LogStartOffset) break;
+            if (segment.BaseOffset > state.LogStartOffset)
+                break;
             awaitsCommit = segment.FirstIndex - 1 > replica.CommitIndex;
-            if (awaitsCommit) break;
-            if (!segment.HasSnapshot) continue;
+            if (awaitsCommit)
+                break;
+            if (!segment.HasSnapshot)
+                continue;
 
             // A segment's snapshot is guaranteed to be on disk only once a later entry is.
             _isDeletionPending = segment.FirstIndex > _log.AckableIndex;
-            if (_isDeletionPending) break;
+            if (_isDeletionPending)
+                break;
             boundary = segment.FirstIndex;
         }
 
-        if (boundary > _log.FirstIndex) _log.TrimTo(boundary);
-        if (!_isDeletionPending && !awaitsCommit) _settled = current;
+        if (boundary > _log.FirstIndex)
+            _log.TrimTo(boundary);
+        if (!_isDeletionPending && !awaitsCommit)
+            _settled = current;
     }
 
     /// <summary>Retries a deletion that was waiting for a flush. Called at the end of each pump round.</summary>
     internal void RoundEnded()
     {
-        if (_isDeletionPending && replica.Health < ReplicaHealth.Failed) DropSegments();
+        if (_isDeletionPending && replica.Health < ReplicaHealth.Failed)
+            DropSegments();
     }
 
-    /// <summary>Logs once for each segment why retention by age stops there, so that an operator can find the reason.</summary>
+    /// <summary>
+    /// Logs once for each segment why retention by age stops there, so that an operator can find the reason.
+    /// </summary>
     private void WarnOfFutureTimestamp(in SegmentBoundary segment, long nowMs)
     {
-        if (segment.NewestTimeMs - nowMs <= FutureMsMax || segment.FirstIndex == _warnedOfFuture) return;
+        if (segment.NewestTimeMs - nowMs <= FutureMsMax || segment.FirstIndex == _warnedOfFuture)
+            return;
         _warnedOfFuture = segment.FirstIndex;
         Log.RecordsOfTheFuture(services.Logger, partition.Name, segment.BaseOffset, segment.NewestTimeMs);
     }
 
-    private sealed class DeleteRecordsCommand(Partition partition, PayloadPool payloads, Offset before) : ReplicatedCommand
+    private sealed class DeleteRecordsCommand(Partition partition, PayloadPool payloads, Offset before)
+        : ReplicatedCommand
     {
-        private readonly TaskCompletionSource<TrimOutcome> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<TrimOutcome> _completion = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
         private bool _isOutOfRange;
 
         internal Task<TrimOutcome> Task => _completion.Task;
@@ -91,7 +116,8 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
             var highWatermark = partition.Replica.HighWatermark;
             var target = before.Value == -1 ? highWatermark : before;
             _isOutOfRange = target > highWatermark || target.Value < 0;
-            if (_isOutOfRange || target <= partition.Status.LogStartOffset) return null;
+            if (_isOutOfRange || target <= partition.Status.LogStartOffset)
+                return null;
             return TrimCommand.Write(payloads, target);
         }
 
@@ -110,11 +136,13 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     }
 
     /// <summary>
-    /// Applies size- and time-based retention to whole segments. Time-based retention includes the active segment once all its records have expired.
-    /// A segment's age is the leader's clock minus its newest timestamp, so a future timestamp also retains all later segments. Time-based retention
-    /// is skipped while the clock is untrusted (<see cref="ReplicationServices.IsClockTrusted"/>).
+    /// Applies size- and time-based retention to whole segments. Time-based retention includes the active segment once
+    /// all its records have expired. A segment's age is the leader's clock minus its newest timestamp, so a future
+    /// timestamp also retains all later segments. Time-based retention is skipped while the clock is untrusted
+    /// (<see cref="ReplicationServices.IsClockTrusted"/>).
     /// </summary>
-    private sealed class RetentionCommand(PartitionTrims trims, Partition partition, ReplicationServices services) : ReplicatedCommand
+    private sealed class RetentionCommand(PartitionTrims trims, Partition partition, ReplicationServices services)
+        : ReplicatedCommand
     {
         private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -123,7 +151,8 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
         protected internal override Payload? Decide(long nowMs)
         {
             var settings = partition.Settings;
-            if (!settings.DeletesOldSegments) return null;
+            if (!settings.DeletesOldSegments)
+                return null;
             var newStart = RetentionStart(settings, nowMs);
             return newStart > partition.Status.LogStartOffset ? TrimCommand.Write(services.Payloads, newStart) : null;
         }
@@ -146,15 +175,19 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
                 var end = isActive ? log.EndOffset : segments[i + 1].BaseOffset;
 
                 // On a full disk the last records may commit only together with a trim.
-                if (partition.Replica.Health == ReplicaHealth.DiskFull) end = Offset.Min(end, highWatermark);
-                if (end > highWatermark) break;
-                var isTooOld = checksAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
+                if (partition.Replica.Health == ReplicaHealth.DiskFull)
+                    end = Offset.Min(end, highWatermark);
+                if (end > highWatermark)
+                    break;
+                var isTooOld =
+                    checksAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
                 var exceedsSize = !isActive && excess >= segment.Bytes && segment.Bytes > 0;
 
                 // A segment without records was started by a trim and does not block retention.
                 if (!isTooOld && !exceedsSize && end > segment.BaseOffset)
                 {
-                    if (checksAge && !isActive) trims.WarnOfFutureTimestamp(segment, nowMs);
+                    if (checksAge && !isActive)
+                        trims.WarnOfFutureTimestamp(segment, nowMs);
                     break;
                 }
 

@@ -10,12 +10,14 @@ internal sealed class PartitionWatchers(Partition partition)
 
     internal void Add(IPartitionWatcher watcher)
     {
-        lock (_gate) _watchers.Add(watcher);
+        lock (_gate)
+            _watchers.Add(watcher);
     }
 
     internal void Remove(IPartitionWatcher watcher)
     {
-        lock (_gate) _watchers.Remove(watcher);
+        lock (_gate)
+            _watchers.Remove(watcher);
     }
 
     /// <summary>Notifies the watchers after this round. Call on the pump, after publishing the new status.</summary>
@@ -23,15 +25,18 @@ internal sealed class PartitionWatchers(Partition partition)
     {
         // The lock ensures that a watcher added concurrently is either notified or sees the new status.
         IPartitionWatcher[] watchers;
-        lock (_gate) watchers = [.. _watchers];
-        if (watchers.Length > 0) replica.Defer(new ChangeNotification(partition, watchers));
+        lock (_gate)
+            watchers = [.. _watchers];
+        if (watchers.Length > 0)
+            replica.Defer(new ChangeNotification(partition, watchers));
     }
 
     private sealed class ChangeNotification(Partition partition, IPartitionWatcher[] watchers) : IDeferred
     {
         public void Deliver()
         {
-            foreach (var watcher in watchers) watcher.PartitionChanged(partition, watchers.Length == 1);
+            foreach (var watcher in watchers)
+                watcher.PartitionChanged(partition, watchers.Length == 1);
         }
     }
 }

@@ -4,7 +4,9 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Tracks one produced batch from the mailbox to its response. Pooled, so that steady traffic does not allocate.</summary>
+/// <summary>
+/// Tracks one produced batch from the mailbox to its response. Pooled, so that steady traffic does not allocate.
+/// </summary>
 internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDeferred
 {
     private IProduceObserver? _observer;
@@ -71,7 +73,9 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         LogAppendTimeMs = timeMs;
     }
 
-    /// <summary>Records the append, and stamps the base offset and leader epoch into the batch, outside its CRC.</summary>
+    /// <summary>
+    /// Records the append, and stamps the base offset and leader epoch into the batch, outside its CRC.
+    /// </summary>
     internal void Appended(in LogEntry entry)
     {
         (Index, BaseOffset) = (entry.Index, entry.BaseOffset);
@@ -81,12 +85,18 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     }
 
     internal void MarkDuplicate(in BatchMetadata original) =>
-        (IsDuplicate, Index, BaseOffset, LogAppendTimeMs) = (true, original.Index, original.BaseOffset, original.LogAppendTimeMs);
+        (IsDuplicate, Index, BaseOffset, LogAppendTimeMs) = (
+            true,
+            original.Index,
+            original.BaseOffset,
+            original.LogAppendTimeMs
+        );
 
     /// <summary>Pauses or resumes reading from the producer's connection.</summary>
     internal void Pause(bool isPaused)
     {
-        if (isPaused == _isPaused) return;
+        if (isPaused == _isPaused)
+            return;
         _isPaused = isPaused;
         _observer?.Paused(_slot, isPaused);
     }
@@ -110,11 +120,15 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     internal override void Execute(RaftReplica replica) => queue.Arrived(this);
 
     internal override void Abandon(RaftReplica replica) =>
-        queue.Respond(this, replica.Health == ReplicaHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError);
+        queue.Respond(
+            this,
+            replica.Health == ReplicaHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError
+        );
 
     internal override void OnException(RaftReplica replica)
     {
-        if (!HasResponse) Abandon(replica);
+        if (!HasResponse)
+            Abandon(replica);
     }
 
     public void Deliver()

@@ -18,16 +18,21 @@ internal sealed class PendingReports
             _dirty.Add(partition);
         }
 
-        if (isFirst) Pending?.Invoke();
+        if (isFirst)
+            Pending?.Invoke();
     }
 
-    /// <summary>Drains the set and adds each partition's current report to <paramref name="reports"/>. Returns false if none was added.</summary>
+    /// <summary>
+    /// Drains the set and adds each partition's current report to <paramref name="reports"/>. Returns false if none was
+    /// added.
+    /// </summary>
     internal bool Take(List<PartitionReport> reports)
     {
         HashSet<Partition> taken;
         lock (_gate)
         {
-            if (_dirty.Count == 0) return false;
+            if (_dirty.Count == 0)
+                return false;
             (taken, _dirty) = (_dirty, []);
         }
 
@@ -35,7 +40,8 @@ internal sealed class PendingReports
         foreach (var partition in taken)
         {
             // Skip partitions that lost leadership; their new leaders report instead.
-            if (partition.Report is { } report) reports.Add(report);
+            if (partition.Report is { } report)
+                reports.Add(report);
         }
 
         return reports.Count > before;

@@ -6,14 +6,15 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Handles a partition's produced batches from arrival to response. Only this class decides whether a batch is appended, queued or rejected. Used
-/// only on the pump unless noted.
+/// Handles a partition's produced batches from arrival to response. Only this class decides whether a batch is
+/// appended, queued or rejected. Used only on the pump unless noted.
 /// </summary>
 /// <remarks>
-/// A batch is held <em>before</em> its append during a leadership transfer, and while too many bytes are uncommitted or unwritten. Rejecting it would
-/// cost more than waiting. During a transfer the client would refresh its metadata, find the old leader and keep backing off. Later batches could
-/// also be written before the retry. After its append, a batch is parked until its entry (same term and index) commits. The first batch of a
-/// transaction also waits for the coordinator, in the <see cref="VerificationGuard"/>.
+/// A batch is held <em>before</em> its append during a leadership transfer, and while too many bytes are uncommitted or
+/// unwritten. Rejecting it would cost more than waiting. During a transfer the client would refresh its metadata, find
+/// the old leader and keep backing off. Later batches could also be written before the retry. After its append, a batch
+/// is parked until its entry (same term and index) commits. The first batch of a transaction also waits for the
+/// coordinator, in the <see cref="VerificationGuard"/>.
 /// </remarks>
 internal sealed class ProduceQueue
 {
@@ -46,16 +47,33 @@ internal sealed class ProduceQueue
     private bool _isBetweenLeaders;
     private int _ticksBetweenLeaders;
 
-    internal ProduceQueue(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services, UnopenedPartitionRejections unopened)
+    internal ProduceQueue(
+        Partition partition,
+        RaftReplica replica,
+        PartitionState state,
+        ReplicationServices services,
+        UnopenedPartitionRejections unopened
+    )
     {
-        (_partition, _replica, _node, _producers, _services) = (partition, replica, replica.Node, state.Producers, services);
+        (_partition, _replica, _node, _producers, _services) = (
+            partition,
+            replica,
+            replica.Node,
+            state.Producers,
+            services
+        );
         _idempotence = new IdempotenceCheck(replica, state.Producers, services, unopened);
         _guard = new VerificationGuard(partition, this, state.Producers);
         _syncs = new LocalFsyncTimes(services.Time);
     }
 
     /// <summary>True if no batch is waiting.</summary>
-    internal bool IsEmpty => _awaitingCommit.Count == 0 && _duplicatesAwaitingCommit.Count == 0 && _held.Count == 0 && _awaitingNewLeader.Count == 0 && _guard.IsEmpty;
+    internal bool IsEmpty =>
+        _awaitingCommit.Count == 0
+        && _duplicatesAwaitingCommit.Count == 0
+        && _held.Count == 0
+        && _awaitingNewLeader.Count == 0
+        && _guard.IsEmpty;
 
     /// <summary>Ticks are needed to detect held batches that their producers have abandoned.</summary>
     internal bool NeedsTicks => _held.Count > 0;
@@ -63,9 +81,11 @@ internal sealed class ProduceQueue
     /// <summary>Submits a batch. Thread-safe.</summary>
     internal void Post(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
     {
-        if (!_pool.TryDequeue(out var produce)) produce = new PendingProduce(this);
+        if (!_pool.TryDequeue(out var produce))
+            produce = new PendingProduce(this);
         produce.Start(batch, acks, observer, slot);
-        if (_services.Observer is not null) produce.PostedAt = _services.Time.GetTimestamp();
+        if (_services.Observer is not null)
+            produce.PostedAt = _services.Time.GetTimestamp();
         _replica.Post(produce);
     }
 
@@ -76,7 +96,8 @@ internal sealed class ProduceQueue
     /// <summary>Returns a completed produce to the pool. Thread-safe.</summary>
     internal void Recycle(PendingProduce produce)
     {
-        if (_pool.Count < PooledMax) _pool.Enqueue(produce);
+        if (_pool.Count < PooledMax)
+            _pool.Enqueue(produce);
     }
 
     /// <summary>Appends a client's batch, or queues it in arrival order.</summary>
@@ -91,19 +112,27 @@ internal sealed class ProduceQueue
 
         // Leadership transfers are short, so keep reading the connection. Pause it only if the partition is overloaded.
         _held.Enqueue(produce);
-        if (!_isBetweenLeaders) produce.Pause(true);
+        if (!_isBetweenLeaders)
+            produce.Pause(true);
     }
 
-    /// <summary>Handles the coordinator's response. Batches from another epoch, or that raced with a marker, are verified again.</summary>
+    /// <summary>
+    /// Handles the coordinator's response. Batches from another epoch, or that raced with a marker, are verified again.
+    /// </summary>
     internal void Verified(TransactionVerification verification, ProduceStatus status)
     {
-        if (!_guard.TryEnd(verification)) return;
+        if (!_guard.TryEnd(verification))
+            return;
         foreach (var produce in verification.Waiting)
         {
-            if (produce.Batch.ProducerEpoch != verification.ProducerEpoch) continue;
-            if (status == ProduceStatus.Unverified) Reject(produce, status);
-            else if (status != ProduceStatus.Ok) Respond(produce, status);
-            else if (!verification.IsStale) produce.VerifiedIn = verification.Term;
+            if (produce.Batch.ProducerEpoch != verification.ProducerEpoch)
+                continue;
+            if (status == ProduceStatus.Unverified)
+                Reject(produce, status);
+            else if (status != ProduceStatus.Ok)
+                Respond(produce, status);
+            else if (!verification.IsStale)
+                produce.VerifiedIn = verification.Term;
         }
 
         verification.Waiting.RemoveAll(static produce => produce.HasResponse);
@@ -114,27 +143,46 @@ internal sealed class ProduceQueue
     /// <summary>Fails the batch whose append threw, because it is no longer in any queue.</summary>
     internal void OnReleaseException() => _released?.OnException(_replica);
 
-    internal void Respond(PendingProduce produce, ProduceStatus status) => produce.Respond(_replica, new ProduceOutcome(
-        status, produce.BaseOffset, produce.LogAppendTimeMs, _partition.LogStartOffset, _node.LeaderId, _node.Term, produce.IsDuplicate)
-    {
-        Times = produce.Times,
-    });
+    internal void Respond(PendingProduce produce, ProduceStatus status) =>
+        produce.Respond(
+            _replica,
+            new ProduceOutcome(
+                status,
+                produce.BaseOffset,
+                produce.LogAppendTimeMs,
+                _partition.LogStartOffset,
+                _node.LeaderId,
+                _node.Term,
+                produce.IsDuplicate
+            )
+            {
+                Times = produce.Times,
+            }
+        );
 
     /// <summary>
-    /// Completes committed batches. No term check is needed: only a leader parks batches, and it fails them all when its term ends.
+    /// Completes committed batches. No term check is needed: only a leader parks batches, and it fails them all when
+    /// its term ends.
     /// </summary>
     internal void Committed(LogIndex commitIndex)
     {
-        while (_awaitingCommit.TryPeek(out var produce) && produce.Index <= commitIndex && HasEnoughReplicas(produce.Index))
+        while (
+            _awaitingCommit.TryPeek(out var produce) && produce.Index <= commitIndex && HasEnoughReplicas(produce.Index)
+        )
         {
             _awaitingCommit.Dequeue();
-            if (_services.Observer is { } observer) TimeCommit(produce, observer);
+            if (_services.Observer is { } observer)
+                TimeCommit(produce, observer);
             Respond(produce, ProduceStatus.Ok);
         }
 
         for (var i = _duplicatesAwaitingCommit.Count - 1; i >= 0; i--)
         {
-            if (_duplicatesAwaitingCommit[i].Index > commitIndex || !HasEnoughReplicas(_duplicatesAwaitingCommit[i].Index)) continue;
+            if (
+                _duplicatesAwaitingCommit[i].Index > commitIndex
+                || !HasEnoughReplicas(_duplicatesAwaitingCommit[i].Index)
+            )
+                continue;
             Respond(_duplicatesAwaitingCommit[i], ProduceStatus.Ok);
             _duplicatesAwaitingCommit.RemoveAt(i);
         }
@@ -143,24 +191,28 @@ internal sealed class ProduceQueue
     internal void RoleChanged()
     {
         _idempotence.RoleChanged();
-        if (_node.IsLeader) return;
+        if (_node.IsLeader)
+            return;
         UpdateHandoverState();
-        if (_isBetweenLeaders) AwaitNewLeader();
-        else FailUncommitted(ProduceStatus.NotLeader);
+        if (_isBetweenLeaders)
+            AwaitNewLeader();
+        else
+            FailUncommitted(ProduceStatus.NotLeader);
         HoldFirst(_guard.TakeAll());
     }
 
     internal void Ticked()
     {
-        if (_isBetweenLeaders && !_node.IsLeader) _ticksBetweenLeaders++;
+        if (_isBetweenLeaders && !_node.IsLeader)
+            _ticksBetweenLeaders++;
         FailUncommittedOnFullDisk();
         RejectAbandoned();
     }
 
     /// <summary>
-    /// Fails parked batches with a retriable error while the local disk is full. Other voters, if any, first get an election timeout to commit
-    /// without this replica. The records may still be written once space is freed, so the outcome is unknown; an idempotent producer's retry is
-    /// deduplicated.
+    /// Fails parked batches with a retriable error while the local disk is full. Other voters, if any, first get an
+    /// election timeout to commit without this replica. The records may still be written once space is freed, so the
+    /// outcome is unknown; an idempotent producer's retry is deduplicated.
     /// </summary>
     internal void FailUncommittedOnFullDisk()
     {
@@ -170,20 +222,29 @@ internal sealed class ProduceQueue
             return;
         }
 
-        if (_node.IsLoneVoter() || ++_diskFullTicks > _replica.Settings.Raft.ElectionTimeoutTicks) FailUncommitted(ProduceStatus.StorageError);
+        if (_node.IsLoneVoter() || ++_diskFullTicks > _replica.Settings.Raft.ElectionTimeoutTicks)
+            FailUncommitted(ProduceStatus.StorageError);
     }
 
-    /// <summary>Updates the broker's uncommitted byte count and resumes held batches. Called at the end of each pump round.</summary>
+    /// <summary>
+    /// Updates the broker's uncommitted byte count and resumes held batches. Called at the end of each pump round.
+    /// </summary>
     internal void RoundEnded()
     {
-        // An acknowledgement beyond the majority does not advance the commit index, but may satisfy min.insync.replicas.
-        if (_partition.Settings.MinInSyncReplicas > 1 && _node.IsLeader) Committed(_replica.CommitIndex);
-        if (_services.Observer is not null) _syncs.RoundEnded(_node.AckableIndex, _awaitingCommit.Count > 0 ? _lastAwaitedIndex : null);
+        // An acknowledgement beyond the majority does not advance the commit index, but may satisfy
+        // min.insync.replicas.
+        if (_partition.Settings.MinInSyncReplicas > 1 && _node.IsLeader)
+            Committed(_replica.CommitIndex);
+        if (_services.Observer is not null)
+            _syncs.RoundEnded(_node.AckableIndex, _awaitingCommit.Count > 0 ? _lastAwaitedIndex : null);
         CountUncommitted();
         UpdateHandoverState();
-        if (_isBetweenLeaders) return;
-        while (_awaitingNewLeader.TryDequeue(out var produce)) Reject(produce, ProduceStatus.NotLeader);
-        if (_isReleasing || !_held.TryPeek(out var next) || HasToWait(next)) return;
+        if (_isBetweenLeaders)
+            return;
+        while (_awaitingNewLeader.TryDequeue(out var produce))
+            Reject(produce, ProduceStatus.NotLeader);
+        if (_isReleasing || !_held.TryPeek(out var next) || HasToWait(next))
+            return;
 
         // Append in a separate operation, because the pump must execute the Raft effects afterwards.
         _isReleasing = true;
@@ -195,9 +256,11 @@ internal sealed class ProduceQueue
     {
         FailUncommitted(status);
         EndHandover();
-        while (_awaitingNewLeader.TryDequeue(out var produce)) Reject(produce, status);
+        while (_awaitingNewLeader.TryDequeue(out var produce))
+            Reject(produce, status);
         HoldFirst(_guard.TakeAll());
-        while (_held.Count > 0) Reject(TakeHeld(), status);
+        while (_held.Count > 0)
+            Reject(TakeHeld(), status);
     }
 
     private void Append(PendingProduce produce)
@@ -213,7 +276,8 @@ internal sealed class ProduceQueue
         var batch = produce.Batch;
         if (batch.ProducerId >= 0 || batch.Marker is not null)
         {
-            if (batch.Verifier is { } verifier && _guard.TryHold(produce, verifier, nowMs)) return;
+            if (batch.Verifier is { } verifier && _guard.TryHold(produce, verifier, nowMs))
+                return;
             var check = _idempotence.Check(batch, nowMs, out var original, out var inheritedStatus);
             if (check != ProducerCheck.Accept)
             {
@@ -224,26 +288,34 @@ internal sealed class ProduceQueue
 
         if (batch.UsesLogAppendTime)
         {
-            // Keep append times monotonic if the clock stepped back slightly or lags the previous leader's. A time far in the future was wrong, and
-            // must not propagate to later batches.
+            // Keep append times monotonic if the clock stepped back slightly or lags the previous leader's. A time far
+            // in the future was wrong, and must not propagate to later batches.
             var lastMs = _producers.LastAppendTimeMs;
-            if (lastMs > nowMs && lastMs - nowMs <= PartitionTrims.FutureMsMax) nowMs = lastMs;
+            if (lastMs > nowMs && lastMs - nowMs <= PartitionTrims.FutureMsMax)
+                nowMs = lastMs;
             produce.StampAppendTime(nowMs);
         }
 
         var result = _replica.Propose(EntryKind.Data, batch.RecordSpan, nowMs, produce.TakePayload(), out var entry);
         if (result != ProposeResult.Accepted)
         {
-            Reject(produce, result == ProposeResult.TooManyUncommitted ? ProduceStatus.Overloaded : ProduceStatus.NotLeader);
+            Reject(
+                produce,
+                result == ProposeResult.TooManyUncommitted ? ProduceStatus.Overloaded : ProduceStatus.NotLeader
+            );
             return;
         }
 
         produce.Appended(entry);
         _services.UseDiskSpace(entry.PayloadLength);
-        if (batch.Marker is { } request) _guard.MarkerAppended(request.Marker, request.Kind);
-        if (_services.Observer is not null) TimeAppend(produce);
-        if (produce.Acks == AckLevel.Quorum) AwaitCommit(produce);
-        else Respond(produce, ProduceStatus.Ok);
+        if (batch.Marker is { } request)
+            _guard.MarkerAppended(request.Marker, request.Kind);
+        if (_services.Observer is not null)
+            TimeAppend(produce);
+        if (produce.Acks == AckLevel.Quorum)
+            AwaitCommit(produce);
+        else
+            Respond(produce, ProduceStatus.Ok);
     }
 
     private void AwaitCommit(PendingProduce produce)
@@ -255,31 +327,45 @@ internal sealed class ProduceQueue
     private void TimeAppend(PendingProduce produce)
     {
         produce.AppendedAt = _services.Time.GetTimestamp();
-        produce.Times = new ProduceTimes(_services.Time.GetElapsedTime(produce.PostedAt, produce.AppendedAt), TimeSpan.Zero, TimeSpan.Zero);
+        produce.Times = new ProduceTimes(
+            _services.Time.GetElapsedTime(produce.PostedAt, produce.AppendedAt),
+            TimeSpan.Zero,
+            TimeSpan.Zero
+        );
     }
 
     private void TimeCommit(PendingProduce produce, IReplicationObserver observer)
     {
         var whole = _services.Time.GetElapsedTime(produce.AppendedAt);
-        var disk = _syncs.TakeUpTo(produce.Index) is { } syncedAt ? _services.Time.GetElapsedTime(produce.AppendedAt, syncedAt) : whole;
+        var disk = _syncs.TakeUpTo(produce.Index) is { } syncedAt
+            ? _services.Time.GetElapsedTime(produce.AppendedAt, syncedAt)
+            : whole;
         produce.Times = produce.Times with { Disk = disk, Followers = whole - disk };
         observer.Committed(whole);
     }
 
     private ProduceStatus CheckWritable(PendingProduce produce)
     {
-        if (!_node.IsLeader) return ProduceStatus.NotLeader;
-        if (produce.Batch.OnlyInTerm is { } term && term != _node.Term) return ProduceStatus.NotLeader;
-        if (_replica.Health != ReplicaHealth.Healthy) return ProduceStatus.StorageError;
+        if (!_node.IsLeader)
+            return ProduceStatus.NotLeader;
+        if (produce.Batch.OnlyInTerm is { } term && term != _node.Term)
+            return ProduceStatus.NotLeader;
+        if (_replica.Health != ReplicaHealth.Healthy)
+            return ProduceStatus.StorageError;
 
-        // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep reading, and reads must keep
-        // working on a full disk.
-        if (_services.IsOutOfDiskSpace && produce.Batch is { OnlyInTerm: null, Marker: null }) return ProduceStatus.StorageError;
+        // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep
+        // reading, and reads must keep working on a full disk.
+        if (_services.IsOutOfDiskSpace && produce.Batch is { OnlyInTerm: null, Marker: null })
+            return ProduceStatus.StorageError;
         var requiredCount = RequiredReplicas();
-        return produce.Acks == AckLevel.Quorum && requiredCount > 1 && _partition.InSyncCount < requiredCount ? ProduceStatus.NotEnoughReplicas : ProduceStatus.Ok;
+        return produce.Acks == AckLevel.Quorum && requiredCount > 1 && _partition.InSyncCount < requiredCount
+            ? ProduceStatus.NotEnoughReplicas
+            : ProduceStatus.Ok;
     }
 
-    /// <summary>Fails a batch with a retriable error. The producer's later batches are rejected until the retry arrives.</summary>
+    /// <summary>
+    /// Fails a batch with a retriable error. The producer's later batches are rejected until the retry arrives.
+    /// </summary>
     internal void Reject(PendingProduce produce, ProduceStatus status)
     {
         _idempotence.RecordRejection(produce.Batch, status);
@@ -287,10 +373,15 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// A duplicate gets the original's offset and timestamp. With acks=all the response waits for the original to commit, because a failover could
-    /// still lose it (KP-9).
+    /// A duplicate gets the original's offset and timestamp. With acks=all the response waits for the original to
+    /// commit, because a failover could still lose it (KP-9).
     /// </summary>
-    private void RespondToFailedCheck(PendingProduce produce, ProducerCheck check, in BatchMetadata original, ProduceStatus inheritedStatus)
+    private void RespondToFailedCheck(
+        PendingProduce produce,
+        ProducerCheck check,
+        in BatchMetadata original,
+        ProduceStatus inheritedStatus
+    )
     {
         produce.ReleasePayload();
         switch (check)
@@ -315,8 +406,13 @@ internal sealed class ProduceQueue
                 break;
             case ProducerCheck.Duplicate:
                 produce.MarkDuplicate(original);
-                if (produce.Acks == AckLevel.Quorum && (original.Index > _replica.CommitIndex || !HasEnoughReplicas(original.Index))) _duplicatesAwaitingCommit.Add(produce);
-                else Respond(produce, ProduceStatus.Ok);
+                if (
+                    produce.Acks == AckLevel.Quorum
+                    && (original.Index > _replica.CommitIndex || !HasEnoughReplicas(original.Index))
+                )
+                    _duplicatesAwaitingCommit.Add(produce);
+                else
+                    Respond(produce, ProduceStatus.Ok);
                 break;
             default:
                 throw new InvariantBrokenException($"Unexpected check {check}.");
@@ -324,13 +420,15 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// Returns a non-retriable error only after confirming leadership, like a linearizable read. A stale leader lacks newer records, so it could
-    /// otherwise permanently reject a batch that the new leader would accept.
+    /// Returns a non-retriable error only after confirming leadership, like a linearizable read. A stale leader lacks
+    /// newer records, so it could otherwise permanently reject a batch that the new leader would accept.
     /// </summary>
     private void RespondWhenConfirmed(PendingProduce produce, ProduceStatus rejection)
     {
-        if (_node.TryLeaseRead(out _)) Respond(produce, rejection);
-        else _replica.Reads.Confirm(new RejectionWaiter(this, produce, rejection));
+        if (_node.TryLeaseRead(out _))
+            Respond(produce, rejection);
+        else
+            _replica.Reads.Confirm(new RejectionWaiter(this, produce, rejection));
     }
 
     /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
@@ -341,45 +439,64 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>Computes <see cref="Partition.InSyncReplicasMin"/> from the current committed configuration.</summary>
-    private int RequiredReplicas() => Math.Min(_partition.Settings.MinInSyncReplicas, _node.CommittedConfiguration.SmallestVoterSet);
+    private int RequiredReplicas() =>
+        Math.Min(_partition.Settings.MinInSyncReplicas, _node.CommittedConfiguration.SmallestVoterSet);
 
     private void FailUncommitted(ProduceStatus status)
     {
-        // Record the rejections: these entries may be truncated before this replica leads again, leaving a sequence gap for later batches.
-        while (_awaitingCommit.TryDequeue(out var produce)) Reject(produce, status);
-        foreach (var produce in _duplicatesAwaitingCommit) Reject(produce, status);
+        // Record the rejections: these entries may be truncated before this replica leads again, leaving a sequence gap
+        // for later batches.
+        while (_awaitingCommit.TryDequeue(out var produce))
+            Reject(produce, status);
+        foreach (var produce in _duplicatesAwaitingCommit)
+            Reject(produce, status);
         _duplicatesAwaitingCommit.Clear();
     }
 
     /// <summary>After stepping down, delays the responses to parked batches until the new leader is known.</summary>
     private void AwaitNewLeader()
     {
-        while (_awaitingCommit.TryDequeue(out var produce)) _awaitingNewLeader.Enqueue(produce);
-        foreach (var produce in _duplicatesAwaitingCommit) _awaitingNewLeader.Enqueue(produce);
+        while (_awaitingCommit.TryDequeue(out var produce))
+            _awaitingNewLeader.Enqueue(produce);
+        foreach (var produce in _duplicatesAwaitingCommit)
+            _awaitingNewLeader.Enqueue(produce);
         _duplicatesAwaitingCommit.Clear();
     }
 
     /// <summary>
-    /// Tracks the handover period. It starts with a leadership transfer, and ends when a leader is known or an election timeout after stepping down.
-    /// A deposed leader has no such period, because it may not learn of its successor for a long time.
+    /// Tracks the handover period. It starts with a leadership transfer, and ends when a leader is known or an election
+    /// timeout after stepping down. A deposed leader has no such period, because it may not learn of its successor for
+    /// a long time.
     /// </summary>
     private void UpdateHandoverState()
     {
-        if (_node.IsTransferring) _isBetweenLeaders = true;
-        else if (_isBetweenLeaders && (_node.IsLeader || !_node.LeaderId.IsNone || _ticksBetweenLeaders > _replica.Settings.Raft.ElectionTimeoutTicks)) EndHandover();
+        if (_node.IsTransferring)
+            _isBetweenLeaders = true;
+        else if (
+            _isBetweenLeaders
+            && (
+                _node.IsLeader
+                || !_node.LeaderId.IsNone
+                || _ticksBetweenLeaders > _replica.Settings.Raft.ElectionTimeoutTicks
+            )
+        )
+            EndHandover();
     }
 
     private void EndHandover() => (_isBetweenLeaders, _ticksBetweenLeaders) = (false, 0);
 
     /// <summary>
-    /// True if the partition or the broker has too many uncommitted bytes. Coordinators are exempt, because they have their own limit.
+    /// True if the partition or the broker has too many uncommitted bytes. Coordinators are exempt, because they have
+    /// their own limit.
     /// </summary>
     private bool HasToWait(PendingProduce produce)
     {
         var inFlightBytes = _node.UncommittedBytes;
-        if (produce.Batch.OnlyInTerm is not null) return false;
+        if (produce.Batch.OnlyInTerm is not null)
+            return false;
         var length = produce.Batch.Payload.Length;
-        var exceedsLimit = (inFlightBytes > 0 && inFlightBytes + length > _replica.Settings.Raft.MaxUncommittedBytes)
+        var exceedsLimit =
+            (inFlightBytes > 0 && inFlightBytes + length > _replica.Settings.Raft.MaxUncommittedBytes)
             || !_services.Uncommitted.Admits(inFlightBytes - _countedBytes + length, isGroupIdle: inFlightBytes == 0);
 
         // Do not delay a batch that will be rejected anyway.
@@ -389,19 +506,23 @@ internal sealed class ProduceQueue
     private void CountUncommitted()
     {
         var bytes = _replica.IsLeader ? _node.UncommittedBytes : 0;
-        if (bytes == _countedBytes) return;
+        if (bytes == _countedBytes)
+            return;
         _services.Uncommitted.Add(bytes - _countedBytes);
         _countedBytes = bytes;
     }
 
     /// <summary>
-    /// Puts earlier batches at the front of the held queue, so that nothing, especially a marker, comes between their verification and append.
+    /// Puts earlier batches at the front of the held queue, so that nothing, especially a marker, comes between their
+    /// verification and append.
     /// </summary>
     private void HoldFirst(List<PendingProduce> earlier)
     {
         var later = _held.Count;
-        foreach (var produce in earlier) _held.Enqueue(produce);
-        for (; later > 0; later--) _held.Enqueue(_held.Dequeue());
+        foreach (var produce in earlier)
+            _held.Enqueue(produce);
+        for (; later > 0; later--)
+            _held.Enqueue(_held.Dequeue());
     }
 
     private PendingProduce TakeHeld()
@@ -441,7 +562,8 @@ internal sealed class ProduceQueue
         }
     }
 
-    private sealed class RejectionWaiter(ProduceQueue queue, PendingProduce produce, ProduceStatus rejection) : IReadWaiter
+    private sealed class RejectionWaiter(ProduceQueue queue, PendingProduce produce, ProduceStatus rejection)
+        : IReadWaiter
     {
         public void Confirmed(Offset highWatermark) => queue.Respond(produce, rejection);
 

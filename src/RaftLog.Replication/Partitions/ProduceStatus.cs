@@ -6,10 +6,14 @@ public enum ProduceStatus : byte
     /// <summary>Appended at the requested acks level.</summary>
     Ok,
 
-    /// <summary>This replica is not the leader, or lost leadership before the commit. The outcome is unknown; retry.</summary>
+    /// <summary>
+    /// This replica is not the leader, or lost leadership before the commit. The outcome is unknown; retry.
+    /// </summary>
     NotLeader,
 
-    /// <summary>Fewer replicas are in sync than <see cref="Partition.InSyncReplicasMin"/>; nothing was appended.</summary>
+    /// <summary>
+    /// Fewer replicas are in sync than <see cref="Partition.InSyncReplicasMin"/>; nothing was appended.
+    /// </summary>
     NotEnoughReplicas,
 
     /// <summary>The producer's epoch is older than one already seen (fenced).</summary>
@@ -27,10 +31,14 @@ public enum ProduceStatus : byte
     /// <summary>The topic was deleted meanwhile.</summary>
     Deleted,
 
-    /// <summary>The coordinator could not verify that the partition is in the transaction. Nothing was appended; retry.</summary>
+    /// <summary>
+    /// The coordinator could not verify that the partition is in the transaction. Nothing was appended; retry.
+    /// </summary>
     Unverified,
 
-    /// <summary>The partition is not in the producer's transaction, or the batch is not part of the producer's open transaction.</summary>
+    /// <summary>
+    /// The partition is not in the producer's transaction, or the batch is not part of the producer's open transaction.
+    /// </summary>
     InvalidTransactionState,
 
     /// <summary>The transactional id is unknown to the coordinator, or is mapped to another producer id.</summary>

@@ -10,17 +10,23 @@ internal sealed class ProducerChain
     internal void Add(ProducerStateEntry producer)
     {
         (producer.Previous, producer.Next) = (_last, null);
-        if (_last is null) First = producer;
-        else _last.Next = producer;
+        if (_last is null)
+            First = producer;
+        else
+            _last.Next = producer;
         _last = producer;
     }
 
     internal void Remove(ProducerStateEntry producer)
     {
-        if (producer.Previous is null) First = producer.Next;
-        else producer.Previous.Next = producer.Next;
-        if (producer.Next is null) _last = producer.Previous;
-        else producer.Next.Previous = producer.Previous;
+        if (producer.Previous is null)
+            First = producer.Next;
+        else
+            producer.Previous.Next = producer.Next;
+        if (producer.Next is null)
+            _last = producer.Previous;
+        else
+            producer.Next.Previous = producer.Previous;
     }
 
     internal void Clear() => First = _last = null;

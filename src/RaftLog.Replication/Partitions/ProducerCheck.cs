@@ -6,7 +6,10 @@ internal enum ProducerCheck : byte
     /// <summary>The batch is next in sequence, or its producer is unknown. Append it.</summary>
     Accept,
 
-    /// <summary>A retry of one of the last five batches, which gets the original's offset, or a marker whose transaction has ended.</summary>
+    /// <summary>
+    /// A retry of one of the last five batches, which gets the original's offset, or a marker whose transaction has
+    /// ended.
+    /// </summary>
     Duplicate,
 
     /// <summary>A sequence gap, or a batch older than the deduplication window.</summary>
@@ -21,7 +24,9 @@ internal enum ProducerCheck : byte
     /// <summary>This replica has just become leader, and an earlier batch may still be in flight.</summary>
     AheadOfPredecessor,
 
-    /// <summary>The batch is not part of the producer's open transaction, or an operator's marker found no open transaction.</summary>
+    /// <summary>
+    /// The batch is not part of the producer's open transaction, or an operator's marker found no open transaction.
+    /// </summary>
     WrongTransaction,
 
     /// <summary>A marker from an older coordinator than one already seen.</summary>

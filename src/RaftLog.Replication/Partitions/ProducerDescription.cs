@@ -7,7 +7,12 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="ProducerEpoch">The newest epoch seen.</param>
 /// <param name="LastSequence">The last sequence number appended in that epoch (inclusive); -1 for none.</param>
 /// <param name="LastTimestampMs">The time of the last append by the leader's clock, in ms since the Unix epoch.</param>
-public readonly record struct ProducerDescription(long ProducerId, short ProducerEpoch, int LastSequence, long LastTimestampMs)
+public readonly record struct ProducerDescription(
+    long ProducerId,
+    short ProducerEpoch,
+    int LastSequence,
+    long LastTimestampMs
+)
 {
     /// <summary>The coordinator epoch of the producer's last marker, or -1.</summary>
     public int CoordinatorEpoch { get; init; } = -1;

@@ -4,7 +4,9 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>One producer's entry in a <see cref="ProducerTable"/>: its epoch, recent batches and transaction state.</summary>
+/// <summary>
+/// One producer's entry in a <see cref="ProducerTable"/>: its epoch, recent batches and transaction state.
+/// </summary>
 /// <remarks>Most producers write only one batch, so storage for more batches is allocated on demand.</remarks>
 internal sealed class ProducerStateEntry(long id)
 {
@@ -48,8 +50,12 @@ internal sealed class ProducerStateEntry(long id)
 
     internal MarkerMetadata? LastMarker { get; set; }
 
-    /// <summary>The sort key in a <see cref="ProducerChain"/>: the open transaction's first offset, or else the offset of the last write.</summary>
-    internal Offset ChainOffset => IsInTransaction ? TransactionFirstOffset : Offset.Max(_newest.BaseOffset, LastMarker?.Offset ?? NoOffset);
+    /// <summary>
+    /// The sort key in a <see cref="ProducerChain"/>: the open transaction's first offset, or else the offset of the
+    /// last write.
+    /// </summary>
+    internal Offset ChainOffset =>
+        IsInTransaction ? TransactionFirstOffset : Offset.Max(_newest.BaseOffset, LastMarker?.Offset ?? NoOffset);
 
     /// <summary>A list link, maintained by <c>ProducerChain</c>.</summary>
     internal ProducerStateEntry? Previous { get; set; }
@@ -64,8 +70,10 @@ internal sealed class ProducerStateEntry(long id)
         if (_count > 0)
         {
             _older ??= new BatchMetadata[WindowBatches - 1];
-            if (_count == WindowBatches) Array.Copy(_older, 1, _older, 0, WindowBatches - 2);
-            else _count++;
+            if (_count == WindowBatches)
+                Array.Copy(_older, 1, _older, 0, WindowBatches - 2);
+            else
+                _count++;
             _older[_count - 2] = _newest;
         }
         else
@@ -81,7 +89,8 @@ internal sealed class ProducerStateEntry(long id)
         for (var i = 0; i < _count; i++)
         {
             found = BatchAt(i);
-            if (found.BaseSequence == baseSequence && found.LastSequence == lastSequence) return true;
+            if (found.BaseSequence == baseSequence && found.LastSequence == lastSequence)
+                return true;
         }
 
         found = default;
@@ -90,15 +99,18 @@ internal sealed class ProducerStateEntry(long id)
 
     internal void ListOffsets(List<Offset> into)
     {
-        for (var i = 0; i < _count; i++) into.Add(BatchAt(i).BaseOffset);
-        if (LastMarker is { } marker) into.Add(marker.Offset);
+        for (var i = 0; i < _count; i++)
+            into.Add(BatchAt(i).BaseOffset);
+        if (LastMarker is { } marker)
+            into.Add(marker.Offset);
     }
 
-    internal ProducerDescription Describe() => new(id, Epoch, _newest.LastSequence, LastAppendTimeMs)
-    {
-        CoordinatorEpoch = LastMarker?.CoordinatorEpoch ?? MarkerRequest.NoCoordinator,
-        TransactionFirstOffset = IsInTransaction ? TransactionFirstOffset : null,
-    };
+    internal ProducerDescription Describe() =>
+        new(id, Epoch, _newest.LastSequence, LastAppendTimeMs)
+        {
+            CoordinatorEpoch = LastMarker?.CoordinatorEpoch ?? MarkerRequest.NoCoordinator,
+            TransactionFirstOffset = IsInTransaction ? TransactionFirstOffset : null,
+        };
 
     /// <summary>Writes this entry in the format documented on <see cref="ProducerTable.WriteTo"/>.</summary>
     internal void WriteTo(IBufferWriter<byte> output)
@@ -136,14 +148,18 @@ internal sealed class ProducerStateEntry(long id)
         output.Advance(TransactionBytes);
     }
 
-    /// <summary>Reads one entry and advances <paramref name="input"/> past it. Returns null if the bytes are invalid.</summary>
+    /// <summary>
+    /// Reads one entry and advances <paramref name="input"/> past it. Returns null if the bytes are invalid.
+    /// </summary>
     internal static ProducerStateEntry? TryRead(ref ReadOnlySpan<byte> input, bool hasTimes, bool hasTransactions)
     {
-        if (input.Length < HeadBytes) return null;
+        if (input.Length < HeadBytes)
+            return null;
         var batchBytes = hasTimes ? BatchBytes : BatchBytesWithoutTime;
         var count = input[18];
         var length = HeadBytes + (count * batchBytes) + (hasTransactions ? TransactionBytes : 0);
-        if ((count == 0 && !hasTransactions) || count > WindowBatches || input.Length < length) return null;
+        if ((count == 0 && !hasTransactions) || count > WindowBatches || input.Length < length)
+            return null;
         var producer = new ProducerStateEntry(BinaryPrimitives.ReadInt64LittleEndian(input))
         {
             Epoch = BinaryPrimitives.ReadInt16LittleEndian(input[8..]),
@@ -152,16 +168,20 @@ internal sealed class ProducerStateEntry(long id)
         for (var i = 0; i < count; i++)
         {
             var row = input[(HeadBytes + (i * batchBytes))..];
-            producer.Add(new BatchMetadata(
-                BinaryPrimitives.ReadInt32LittleEndian(row),
-                BinaryPrimitives.ReadInt32LittleEndian(row[4..]),
-                new Offset(BinaryPrimitives.ReadInt64LittleEndian(row[8..])),
-                new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(row[16..])),
-                new Term(BinaryPrimitives.ReadInt32LittleEndian(row[24..])),
-                hasTimes ? BinaryPrimitives.ReadInt64LittleEndian(row[28..]) : -1));
+            producer.Add(
+                new BatchMetadata(
+                    BinaryPrimitives.ReadInt32LittleEndian(row),
+                    BinaryPrimitives.ReadInt32LittleEndian(row[4..]),
+                    new Offset(BinaryPrimitives.ReadInt64LittleEndian(row[8..])),
+                    new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(row[16..])),
+                    new Term(BinaryPrimitives.ReadInt32LittleEndian(row[24..])),
+                    hasTimes ? BinaryPrimitives.ReadInt64LittleEndian(row[28..]) : -1
+                )
+            );
         }
 
-        if (hasTransactions) producer.ReadTransaction(input[(length - TransactionBytes)..]);
+        if (hasTransactions)
+            producer.ReadTransaction(input[(length - TransactionBytes)..]);
         input = input[length..];
         return producer;
     }
@@ -171,12 +191,14 @@ internal sealed class ProducerStateEntry(long id)
         TransactionFirstOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(input));
         TransactionLastOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(input[8..]));
         var markerOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(input[16..]));
-        if (markerOffset == NoOffset) return;
+        if (markerOffset == NoOffset)
+            return;
         LastMarker = new MarkerMetadata(
             markerOffset,
             BinaryPrimitives.ReadInt16LittleEndian(input[24..]),
             BinaryPrimitives.ReadInt32LittleEndian(input[26..]),
-            BinaryPrimitives.ReadInt64LittleEndian(input[30..]));
+            BinaryPrimitives.ReadInt64LittleEndian(input[30..])
+        );
     }
 
     private BatchMetadata BatchAt(int i) => i == _count - 1 ? _newest : _older![i]; // _older is set when _count > 1

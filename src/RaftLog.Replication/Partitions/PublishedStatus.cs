@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Publishes a <see cref="PartitionStatus"/> from one writer to any thread through a sequence lock. The writer makes the version odd, writes, and
-/// makes it even again. A reader retries if the version was odd or has changed.
+/// Publishes a <see cref="PartitionStatus"/> from one writer to any thread through a sequence lock. The writer makes
+/// the version odd, writes, and makes it even again. A reader retries if the version was odd or has changed.
 /// </summary>
 internal sealed class PublishedStatus
 {
@@ -24,7 +24,8 @@ internal sealed class PublishedStatus
             {
                 var copy = _status;
                 Interlocked.MemoryBarrier();
-                if (Volatile.Read(ref _version) == before) return copy;
+                if (Volatile.Read(ref _version) == before)
+                    return copy;
             }
 
             spin.SpinOnce(sleep1Threshold: -1);

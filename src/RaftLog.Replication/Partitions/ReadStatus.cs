@@ -6,7 +6,10 @@ public enum ReadStatus : byte
     /// <summary>Success. There are no batches if the reader has reached the end of the visible log.</summary>
     Ok,
 
-    /// <summary>The batches are no longer in memory: read again with <see cref="Partition.ReadFromDisk"/> on a thread that may block.</summary>
+    /// <summary>
+    /// The batches are no longer in memory: read again with <see cref="Partition.ReadFromDisk"/> on a thread that may
+    /// block.
+    /// </summary>
     NotInMemory,
 
     /// <summary>Below the log start or above the log end.</summary>
@@ -21,7 +24,9 @@ public enum ReadStatus : byte
     /// <summary>The disk failed or the log is corrupt.</summary>
     StorageError,
 
-    /// <summary>The records at this offset are corrupt, and no other replica has them. Other offsets are still readable.</summary>
+    /// <summary>
+    /// The records at this offset are corrupt, and no other replica has them. Other offsets are still readable.
+    /// </summary>
     Corrupt,
 
     /// <summary>The topic was deleted, or the broker is stopping.</summary>

@@ -8,74 +8,129 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="Change">For <see cref="ReassignmentStepKind.Change"/>: the change to propose.</param>
 internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, RaftConfigurationChange? Change = null)
 {
-    /// <summary>The unhealthy voters without which the step would leave no quorum; null when it does not wait for a quorum.</summary>
+    /// <summary>
+    /// The unhealthy voters without which the step would leave no quorum; null when it does not wait for a quorum.
+    /// </summary>
     internal IReadOnlyList<Member>? AwaitedVoters { get; init; }
 
     /// <summary>
-    /// Chooses the next step from a committed, non-joint configuration. New members join as learners. Once all have caught up, voters are added and
-    /// removed in one joint change. A departing leader transfers leadership, and its successor removes it.
+    /// Chooses the next step from a committed, non-joint configuration. New members join as learners. Once all have
+    /// caught up, voters are added and removed in one joint change. A departing leader transfers leadership, and its
+    /// successor removes it.
     /// </summary>
     /// <remarks>
-    /// A new witness is added first, because it stores no records (ADR 0012) and catches up at once, while full replicas may take hours. If the
-    /// witness is assigned to a broker with a full replica, that replica stays until its replacements have caught up.
+    /// A new witness is added first, because it stores no records (ADR 0012) and catches up at once, while full
+    /// replicas may take hours. If the witness is assigned to a broker with a full replica, that replica stays until
+    /// its replacements have caught up.
     /// </remarks>
     /// <param name="current">The active configuration.</param>
     /// <param name="target">The target voters; null cancels the reassignment and removes the learners.</param>
     /// <param name="self">The leader.</param>
     /// <param name="isCaughtUp">Whether a learner has caught up.</param>
-    /// <param name="isHealthy">Whether the new voters may depend on a member; null for all. A step that would leave them without a quorum waits.</param>
+    /// <param name="isHealthy">
+    /// Whether the new voters may depend on a member; null for all. A step that would leave them without a quorum
+    /// waits.
+    /// </param>
     /// <param name="isUnreachable">Whether a member is known to be down; null for none.</param>
     internal static ReassignmentStep Next(
-        RaftConfiguration current, IReadOnlyList<Member>? target, Member self, Func<Member, bool> isCaughtUp, Func<Member, bool>? isHealthy = null,
-        Func<Member, bool>? isUnreachable = null)
+        RaftConfiguration current,
+        IReadOnlyList<Member>? target,
+        Member self,
+        Func<Member, bool> isCaughtUp,
+        Func<Member, bool>? isHealthy = null,
+        Func<Member, bool>? isUnreachable = null
+    )
     {
         bool IsHealthy(Member member) => member == self || isHealthy?.Invoke(member) != false;
         var step = Plan(current, target, self, isCaughtUp, isUnreachable ?? (static _ => false));
         if (step.Change?.KeepsQuorum(current, IsHealthy) == false)
-            return new(ReassignmentStepKind.CatchUp) { AwaitedVoters = [.. (step.Change.TargetFrom(current)?.Voters ?? []).Where(voter => !IsHealthy(voter))] };
+            return new(ReassignmentStepKind.CatchUp)
+            {
+                AwaitedVoters = [.. (step.Change.TargetFrom(current)?.Voters ?? []).Where(voter => !IsHealthy(voter))],
+            };
 
         // The Raft core makes the same check before it transfers the leadership.
-        if (step.Kind != ReassignmentStepKind.HandOver) return step;
-        var result = ElectionQuorum.Evaluate(current, voter => IsHealthy(voter) ? VoterState.Clean : VoterState.Unavailable);
-        return result == QuorumResult.Complete ? step : step with { AwaitedVoters = [.. current.Voters.Where(voter => !IsHealthy(voter))] };
+        if (step.Kind != ReassignmentStepKind.HandOver)
+            return step;
+        var result = ElectionQuorum.Evaluate(current, voter =>
+            IsHealthy(voter) ? VoterState.Clean : VoterState.Unavailable
+        );
+        return result == QuorumResult.Complete
+            ? step
+            : step with
+            {
+                AwaitedVoters = [.. current.Voters.Where(voter => !IsHealthy(voter))],
+            };
     }
 
-    private static ReassignmentStep Plan(RaftConfiguration current, IReadOnlyList<Member>? target, Member self, Func<Member, bool> isCaughtUp, Func<Member, bool> isUnreachable)
+    private static ReassignmentStep Plan(
+        RaftConfiguration current,
+        IReadOnlyList<Member>? target,
+        Member self,
+        Func<Member, bool> isCaughtUp,
+        Func<Member, bool> isUnreachable
+    )
     {
         if (target is null)
-            return current.Learners.Count == 0 ? new(ReassignmentStepKind.Done) : Propose(remove: [.. current.Learners.Select(m => m.Node)]);
+            return current.Learners.Count == 0
+                ? new(ReassignmentStepKind.Done)
+                : Propose(remove: [.. current.Learners.Select(m => m.Node)]);
 
-        if (PlanWitnessStep(current, target, isCaughtUp) is { } first) return first;
+        if (PlanWitnessStep(current, target, isCaughtUp) is { } first)
+            return first;
 
-        // Remove a member with an outdated UUID (a wiped disk, or a witness becoming a full replica) before adding it with its new UUID.
-        var wrong = current.AllMembers()
-            .Where(m => target.Any(t => t.Node == m.Node && t != m && !IsDemotion(m, t)) || (current.Learners.Contains(m) && !target.Contains(m)))
+        // Remove a member with an outdated UUID (a wiped disk, or a witness becoming a full replica) before adding it
+        // with its new UUID.
+        var wrong = current
+            .AllMembers()
+            .Where(m =>
+                target.Any(t => t.Node == m.Node && t != m && !IsDemotion(m, t))
+                || (current.Learners.Contains(m) && !target.Contains(m))
+            )
             .Where(m => m != self)
             .ToList();
-        if (wrong.Count > 0 && current.Voters.Any(v => !wrong.Contains(v))) return Remove(current, target, wrong, isUnreachable);
+        if (wrong.Count > 0 && current.Voters.Any(v => !wrong.Contains(v)))
+            return Remove(current, target, wrong, isUnreachable);
         var newcomers = target.Where(t => current.Find(t.Node) is null).ToList();
-        if (newcomers.Count > 0) return Propose(addLearners: newcomers);
+        if (newcomers.Count > 0)
+            return Propose(addLearners: newcomers);
 
         // A leader that will rejoin with a different UUID must leave first.
         var entering = target.Where(t => !current.Voters.Contains(t) && current.Find(t.Node) == t).ToList();
-        if (!entering.TrueForAll(m => isCaughtUp(m))) return new(ReassignmentStepKind.CatchUp);
+        if (!entering.TrueForAll(m => isCaughtUp(m)))
+            return new(ReassignmentStepKind.CatchUp);
         var leaving = current.Voters.Where(v => v != self && !target.Contains(v)).Select(v => v.Node).ToList();
-        if (entering.Count > 0 || leaving.Count > 0) return Propose(remove: leaving, addVoters: entering);
+        if (entering.Count > 0 || leaving.Count > 0)
+            return Propose(remove: leaving, addVoters: entering);
         return target.Contains(self) ? new(ReassignmentStepKind.Done) : new(ReassignmentStepKind.HandOver);
     }
 
-    /// <summary>Returns the next step in adding a new witness and removing the old witness; null if none is needed or possible yet.</summary>
-    private static ReassignmentStep? PlanWitnessStep(RaftConfiguration current, IReadOnlyList<Member> target, Func<Member, bool> isCaughtUp)
+    /// <summary>
+    /// Returns the next step in adding a new witness and removing the old witness; null if none is needed or possible
+    /// yet.
+    /// </summary>
+    private static ReassignmentStep? PlanWitnessStep(
+        RaftConfiguration current,
+        IReadOnlyList<Member> target,
+        Func<Member, bool> isCaughtUp
+    )
     {
         // An odd number of full replicas needs no witness, and adding one would make the voter count even.
-        if (current.Voters.Count(static v => !v.IsWitness) % 2 == 1) return null;
+        if (current.Voters.Count(static v => !v.IsWitness) % 2 == 1)
+            return null;
         foreach (var witness in target)
         {
-            if (!witness.IsWitness || current.Voters.Contains(witness)) continue;
-            if (current.Find(witness.Node) is not { } present) return Propose(addLearners: [witness]);
-            if (present != witness) return null;
+            if (!witness.IsWitness || current.Voters.Contains(witness))
+                continue;
+            if (current.Find(witness.Node) is not { } present)
+                return Propose(addLearners: [witness]);
+            if (present != witness)
+                return null;
             return isCaughtUp(witness)
-                ? Propose(remove: [.. current.Voters.Where(static v => v.IsWitness).Select(static v => v.Node)], addVoters: [witness])
+                ? Propose(
+                    remove: [.. current.Voters.Where(static v => v.IsWitness).Select(static v => v.Node)],
+                    addVoters: [witness]
+                )
                 : new(ReassignmentStepKind.CatchUp);
         }
 
@@ -83,20 +138,43 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
     }
 
     /// <summary>
-    /// Removes members. If the remaining voters would have no quorum, also removes unreachable voters that are not in the target. With two full
-    /// replicas and a witness, this applies as soon as one full replica is lost.
+    /// Removes members. If the remaining voters would have no quorum, also removes unreachable voters that are not in
+    /// the target. With two full replicas and a witness, this applies as soon as one full replica is lost.
     /// </summary>
-    private static ReassignmentStep Remove(RaftConfiguration current, IReadOnlyList<Member> target, List<Member> leaving, Func<Member, bool> isUnreachable)
+    private static ReassignmentStep Remove(
+        RaftConfiguration current,
+        IReadOnlyList<Member> target,
+        List<Member> leaving,
+        Func<Member, bool> isUnreachable
+    )
     {
         var change = new RaftConfigurationChange { Remove = [.. leaving.Select(m => m.Node)] };
         return change.KeepsQuorum(current, voter => !isUnreachable(voter))
             ? new(ReassignmentStepKind.Change, change)
-            : Propose(remove: [.. leaving.Union(current.Voters.Where(v => !target.Contains(v) && isUnreachable(v))).Select(m => m.Node)]);
+            : Propose(
+                remove:
+                [
+                    .. leaving
+                        .Union(current.Voters.Where(v => !target.Contains(v) && isUnreachable(v)))
+                        .Select(m => m.Node),
+                ]
+            );
     }
 
     private static bool IsDemotion(Member present, Member wanted) => wanted.IsWitness && !present.IsWitness;
 
     private static ReassignmentStep Propose(
-        IReadOnlyList<NodeId>? remove = null, IReadOnlyList<Member>? addLearners = null, IReadOnlyList<Member>? addVoters = null) =>
-        new(ReassignmentStepKind.Change, new RaftConfigurationChange { Remove = remove ?? [], AddLearners = addLearners ?? [], AddVoters = addVoters ?? [] });
+        IReadOnlyList<NodeId>? remove = null,
+        IReadOnlyList<Member>? addLearners = null,
+        IReadOnlyList<Member>? addVoters = null
+    ) =>
+        new(
+            ReassignmentStepKind.Change,
+            new RaftConfigurationChange
+            {
+                Remove = remove ?? [],
+                AddLearners = addLearners ?? [],
+                AddVoters = addVoters ?? [],
+            }
+        );
 }

@@ -10,13 +10,26 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="InSync">The ISR; empty on a non-leader.</param>
 /// <param name="IsCatchUpThrottled">True if the leader is throttling learner catch-up.</param>
 /// <param name="Reassignments">The number of reassignments that share this broker's learner bandwidth.</param>
-public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex AckableIndex, IReadOnlyList<NodeId> InSync, bool IsCatchUpThrottled, int Reassignments)
+public sealed record ReplicaInspection(
+    bool Leads,
+    LogIndex LastIndex,
+    LogIndex AckableIndex,
+    IReadOnlyList<NodeId> InSync,
+    bool IsCatchUpThrottled,
+    int Reassignments
+)
 {
-    /// <summary>The brokers that a leader's reassignment waits for, because its next step would leave no quorum without them.</summary>
+    /// <summary>
+    /// The brokers that a leader's reassignment waits for, because its next step would leave no quorum without them.
+    /// </summary>
     public IReadOnlyList<NodeId> AwaitedVoters { get; init; } = [];
 
     /// <summary>Thread-safe.</summary>
-    internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services, ReassignmentDriver reassignment)
+    internal static Task<ReplicaInspection> TakeAsync(
+        RaftReplica replica,
+        ReplicationServices services,
+        ReassignmentDriver reassignment
+    )
     {
         var operation = new Operation(services, reassignment);
         replica.Post(operation);
@@ -25,7 +38,9 @@ public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex 
 
     private sealed class Operation(ReplicationServices services, ReassignmentDriver reassignment) : ReplicaOperation
     {
-        private readonly TaskCompletionSource<ReplicaInspection> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<ReplicaInspection> _completion = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
 
         internal Task<ReplicaInspection> Task => _completion.Task;
 
@@ -34,18 +49,29 @@ public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex 
             var (inSync, isThrottled) = (new List<NodeId>(), false);
             foreach (ref readonly var peer in replica.Members.CopyProgress())
             {
-                if (replica.Members.IsInSync(peer)) inSync.Add(peer.Member.Node);
+                if (replica.Members.IsInSync(peer))
+                    inSync.Add(peer.Member.Node);
                 isThrottled |= peer.IsHeldBack;
             }
 
             var node = replica.Node;
-            _completion.TrySetResult(new(replica.Members.IsLeaderWithLiveQuorum, node.LastIndex, node.AckableIndex, inSync, isThrottled, services.Reassignments)
-            {
-                AwaitedVoters = [.. reassignment.AwaitedVoters.Select(static voter => voter.Node)],
-            });
+            _completion.TrySetResult(
+                new(
+                    replica.Members.IsLeaderWithLiveQuorum,
+                    node.LastIndex,
+                    node.AckableIndex,
+                    inSync,
+                    isThrottled,
+                    services.Reassignments
+                )
+                {
+                    AwaitedVoters = [.. reassignment.AwaitedVoters.Select(static voter => voter.Node)],
+                }
+            );
         }
 
-        internal override void Abandon(RaftReplica replica) => _completion.TrySetResult(new(false, default, default, [], false, 0));
+        internal override void Abandon(RaftReplica replica) =>
+            _completion.TrySetResult(new(false, default, default, [], false, 0));
 
         internal override void OnException(RaftReplica replica) => Abandon(replica);
     }

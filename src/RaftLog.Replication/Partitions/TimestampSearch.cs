@@ -10,21 +10,24 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="end">The exclusive end of the offsets to search.</param>
 internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset end)
 {
-    /// <summary>The decompression limit for a search. Higher than the limit that batches were validated against when produced.</summary>
+    /// <summary>
+    /// The decompression limit for a search. Higher than the limit that batches were validated against when produced.
+    /// </summary>
     private const int DecompressedBytesMax = 128 << 20;
 
     /// <summary>The smallest possible timestamp, which means that the producer set none.</summary>
     private const long NoTimestampMs = -1;
 
     /// <summary>The first record at or after <paramref name="timestampMs"/>; null when there is none.</summary>
-    internal TimestampLookup? FindFirst(long timestampMs) => log.FindOffsetByTime(timestampMs, end) is { } candidate
-        ? Scan(Offset.Max(candidate.BaseOffset, start), timestampMs)
-        : null;
+    internal TimestampLookup? FindFirst(long timestampMs) =>
+        log.FindOffsetByTime(timestampMs, end) is { } candidate
+            ? Scan(Offset.Max(candidate.BaseOffset, start), timestampMs)
+            : null;
 
     /// <summary>Finds the first record with the largest timestamp (KIP-734), or null if there is none.</summary>
     /// <remarks>
-    /// Uses a few time index lookups instead of scanning segments. The log's largest timestamp is known. If its record is uncommitted, the search
-    /// works downward from that timestamp, because uncommitted records are recent.
+    /// Uses a few time index lookups instead of scanning segments. The log's largest timestamp is known. If its record
+    /// is uncommitted, the search works downward from that timestamp, because uncommitted records are recent.
     /// </remarks>
     internal TimestampLookup? FindMax()
     {
@@ -38,9 +41,11 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
                 : Math.Max(latestMs - backMs, NoTimestampMs);
             if (log.FindOffsetByTime(probeMs, end) is { } candidate)
             {
-                // No match means that the indexed record was trimmed. The index would keep returning it, so fall back to a scan.
+                // No match means that the indexed record was trimmed. The index would keep returning it, so fall back
+                // to a scan.
                 best = Scan(Offset.Max(candidate.BaseOffset, start), probeMs, batchesMax: 1);
-                if (best is null) return WalkToMax();
+                if (best is null)
+                    return WalkToMax();
             }
             else if (probeMs == NoTimestampMs)
             {
@@ -86,10 +91,12 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
         for (var i = 0; i < batchesMax && from < end; i++)
         {
             using var batches = ReadOne(from, end);
-            if (batches.Batches.Count == 0) return null;
+            if (batches.Batches.Count == 0)
+                return null;
             var batch = batches.Batches[0].Span;
             var fault = RecordSearch.FindFirstAtOrAfter(batch, timestampMs, from, DecompressedBytesMax, out var found);
-            if (fault == RecordFault.None && found is { } record) return Describe(batch, record);
+            if (fault == RecordFault.None && found is { } record)
+                return Describe(batch, record);
             from = batches.EndOffset;
         }
 
@@ -103,7 +110,8 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
         for (var i = segments.Length - 1; i >= 0; i--)
         {
             // Skip only a strictly smaller maximum: the scan runs backward, and on a tie the earlier record wins.
-            if (best is { } known && segments[i].MaxTimestampMs < known.TimestampMs) continue;
+            if (best is { } known && segments[i].MaxTimestampMs < known.TimestampMs)
+                continue;
             var segmentEnd = i + 1 < segments.Length ? Offset.Min(segments[i + 1].BaseOffset, end) : end;
             best = MaxIn(Offset.Max(segments[i].BaseOffset, start), segmentEnd, best);
         }
@@ -116,13 +124,22 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
         while (from < until)
         {
             using var batches = ReadOne(from, until);
-            if (batches.Batches.Count == 0) return best;
+            if (batches.Batches.Count == 0)
+                return best;
             var batch = batches.Batches[0].Span;
             var max = new RecordBatchHeader(batch).MaxTimestamp;
-            var isBetter = best is not { } known || max > known.TimestampMs || (max == known.TimestampMs && from < known.Offset);
-            if (isBetter && RecordSearch.FindMaxTimestamp(batch, from, DecompressedBytesMax, out var found) == RecordFault.None
-                && found is { } record && (best is not { } old || record.TimestampMs > old.TimestampMs
-                    || (record.TimestampMs == old.TimestampMs && record.Offset < old.Offset)))
+            var isBetter =
+                best is not { } known || max > known.TimestampMs || (max == known.TimestampMs && from < known.Offset);
+            if (
+                isBetter
+                && RecordSearch.FindMaxTimestamp(batch, from, DecompressedBytesMax, out var found) == RecordFault.None
+                && found is { } record
+                && (
+                    best is not { } old
+                    || record.TimestampMs > old.TimestampMs
+                    || (record.TimestampMs == old.TimestampMs && record.Offset < old.Offset)
+                )
+            )
             {
                 best = Describe(batch, record);
             }

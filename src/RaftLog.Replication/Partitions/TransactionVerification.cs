@@ -10,7 +10,13 @@ public sealed class TransactionVerification : IDeferred
     private readonly ProduceQueue _queue;
     private readonly ITransactionVerifier _verifier;
 
-    internal TransactionVerification(Partition partition, ProduceQueue queue, ITransactionVerifier verifier, long producerId, short producerEpoch)
+    internal TransactionVerification(
+        Partition partition,
+        ProduceQueue queue,
+        ITransactionVerifier verifier,
+        long producerId,
+        short producerEpoch
+    )
     {
         (_replica, _queue, _verifier) = (partition.Replica, queue, verifier);
         (Partition, ProducerId, ProducerEpoch, Term) = (partition.Name, producerId, producerEpoch, _replica.Node.Term);
@@ -25,7 +31,9 @@ public sealed class TransactionVerification : IDeferred
     /// <summary>The producer epoch of the waiting batch.</summary>
     public short ProducerEpoch { get; }
 
-    /// <summary>The only term in which the verification is valid, because another leader may append the marker.</summary>
+    /// <summary>
+    /// The only term in which the verification is valid, because another leader may append the marker.
+    /// </summary>
     internal Term Term { get; }
 
     /// <summary>The producer's batches in the order they came; pump only.</summary>
@@ -36,14 +44,15 @@ public sealed class TransactionVerification : IDeferred
 
     /// <summary>Completes the verification. Thread-safe; only the first call counts.</summary>
     /// <param name="status">
-    /// The error for the waiting batches, or <see cref="ProduceStatus.Ok"/>. Do not report Ok before the marker of the producer's previous
-    /// transaction is in the partition.
+    /// The error for the waiting batches, or <see cref="ProduceStatus.Ok"/>. Do not report Ok before the marker of the
+    /// producer's previous transaction is in the partition.
     /// </param>
     public void Complete(ProduceStatus status) => _replica.Post(new CompleteVerificationOperation(this, status));
 
     void IDeferred.Deliver() => _verifier.Verify(this);
 
-    private sealed class CompleteVerificationOperation(TransactionVerification verification, ProduceStatus status) : ReplicaOperation
+    private sealed class CompleteVerificationOperation(TransactionVerification verification, ProduceStatus status)
+        : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => verification._queue.Verified(verification, status);
 

@@ -25,11 +25,15 @@ internal static class TrimCommand
         return payload;
     }
 
-    /// <exception cref="InvalidDataException">A later version of RaftLog wrote the command. The replica stops rather than skip it.</exception>
+    /// <exception cref="InvalidDataException">
+    /// A later version of RaftLog wrote the command. The replica stops rather than skip it.
+    /// </exception>
     internal static Offset Read(ReadOnlySpan<byte> payload)
     {
         if (payload.Length != Length || payload[0] != Type || payload[1] != Version)
-            throw new InvalidDataException("Unsupported trim command: it was written by an unknown version of RaftLog.");
+            throw new InvalidDataException(
+                "Unsupported trim command: it was written by an unknown version of RaftLog."
+            );
         return new Offset(BinaryPrimitives.ReadInt64LittleEndian(payload[2..]));
     }
 }

@@ -3,14 +3,15 @@ using RaftLog.Records;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Prevents hanging transactions: a batch must not open a transaction unknown to the coordinator, because no marker would end it (KIP-890, KP-49).
-/// The batch and its producer's later batches are held until the coordinator responds. Other producers are unaffected. Used only on the pump.
+/// Prevents hanging transactions: a batch must not open a transaction unknown to the coordinator, because no marker
+/// would end it (KIP-890, KP-49). The batch and its producer's later batches are held until the coordinator responds.
+/// Other producers are unaffected. Used only on the pump.
 /// </summary>
 internal sealed class VerificationGuard(Partition partition, ProduceQueue queue, ProducerTable producers)
 {
     /// <summary>
-    /// The limit on held bytes per partition; one batch may exceed it. The in-flight request limit is not enough, because requests can time out while
-    /// their batches are still held.
+    /// The limit on held bytes per partition; one batch may exceed it. The in-flight request limit is not enough,
+    /// because requests can time out while their batches are still held.
     /// </summary>
     internal const int BytesMax = 16 << 20;
 
@@ -22,12 +23,15 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
 
     internal bool IsEmpty => _pending.Count == 0;
 
-    /// <summary>Returns true if the batch is now held for verification, or was rejected because too many bytes are held.</summary>
+    /// <summary>
+    /// Returns true if the batch is now held for verification, or was rejected because too many bytes are held.
+    /// </summary>
     internal bool TryHold(PendingProduce produce, ITransactionVerifier verifier, long nowMs)
     {
         var batch = produce.Batch;
         var isPending = _pending.TryGetValue(batch.ProducerId, out var verification);
-        if (!isPending && (produce.VerifiedIn == partition.Replica.Node.Term || !MayOpenTransaction(batch, nowMs))) return false;
+        if (!isPending && (produce.VerifiedIn == partition.Replica.Node.Term || !MayOpenTransaction(batch, nowMs)))
+            return false;
         if (_bytes >= BytesMax)
         {
             queue.Reject(produce, ProduceStatus.Unverified);
@@ -36,7 +40,13 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
 
         if (verification is null)
         {
-            verification = new TransactionVerification(partition, queue, verifier, batch.ProducerId, batch.ProducerEpoch);
+            verification = new TransactionVerification(
+                partition,
+                queue,
+                verifier,
+                batch.ProducerId,
+                batch.ProducerEpoch
+            );
             _pending.Add(batch.ProducerId, verification);
             partition.Replica.Defer(verification);
         }
@@ -48,20 +58,25 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
     }
 
     /// <summary>
-    /// Invalidates a pending verification, unless the marker bumps the epoch to at most the waiting batch's epoch. Such a marker ends the previous
-    /// transaction, which is normal in protocol v2 and needs no second verification.
+    /// Invalidates a pending verification, unless the marker bumps the epoch to at most the waiting batch's epoch. Such
+    /// a marker ends the previous transaction, which is normal in protocol v2 and needs no second verification.
     /// </summary>
     internal void MarkerAppended(in TransactionMarker marker, MarkerKind kind)
     {
-        if (!_pending.TryGetValue(marker.ProducerId, out var verification)) return;
+        if (!_pending.TryGetValue(marker.ProducerId, out var verification))
+            return;
         verification.IsStale |= kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > verification.ProducerEpoch;
     }
 
-    /// <summary>Ends a verification and passes its batches to the caller. Returns false if it was already completed or canceled.</summary>
+    /// <summary>
+    /// Ends a verification and passes its batches to the caller. Returns false if it was already completed or canceled.
+    /// </summary>
     internal bool TryEnd(TransactionVerification verification)
     {
-        if (_pending.GetValueOrDefault(verification.ProducerId) != verification) return false;
-        foreach (var produce in verification.Waiting) _bytes -= BytesOf(produce);
+        if (_pending.GetValueOrDefault(verification.ProducerId) != verification)
+            return false;
+        foreach (var produce in verification.Waiting)
+            _bytes -= BytesOf(produce);
         return _pending.Remove(verification.ProducerId);
     }
 

@@ -5,9 +5,9 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Switches a live replica between acknowledging after fsync and acknowledging from memory. After a power loss, the journal's memory-durability flag
-/// makes the replica suspect. The flag must therefore be durable before the first acknowledgement from memory, and stay set until all such entries
-/// are fsynced.
+/// Switches a live replica between acknowledging after fsync and acknowledging from memory. After a power loss, the
+/// journal's memory-durability flag makes the replica suspect. The flag must therefore be durable before the first
+/// acknowledgement from memory, and stay set until all such entries are fsynced.
 /// </summary>
 internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardState)
 {
@@ -20,18 +20,22 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardSta
     private LogIndex? _memoryEnd;
 
     /// <summary>Applies a topic configuration change before the next append. Thread-safe.</summary>
-    internal void Configure(LogOptions options, bool acksFromMemory) => replica.Post(new ConfigureOperation(this, options, acksFromMemory));
+    internal void Configure(LogOptions options, bool acksFromMemory) =>
+        replica.Post(new ConfigureOperation(this, options, acksFromMemory));
 
     /// <summary>
-    /// Clears the flag once all entries acknowledged from memory are fsynced; pump only. Also called at the switch, because the log reports an fsync
-    /// only if one was needed.
+    /// Clears the flag once all entries acknowledged from memory are fsynced; pump only. Also called at the switch,
+    /// because the log reports an fsync only if one was needed.
     /// </summary>
     internal void ClearMemoryFlagWhenSynced()
     {
-        if (_memoryEnd is not { } end) return;
-        var isSynced = _log.LastIndex == LogIndex.Zero
+        if (_memoryEnd is not { } end)
+            return;
+        var isSynced =
+            _log.LastIndex == LogIndex.Zero
             || (_log.TakeCheckpoint() is { } synced && synced.SyncedIndex >= LogIndex.Min(end, _log.LastIndex));
-        if (isSynced) (hardState.AcksFromMemory, _memoryEnd) = (false, null);
+        if (isSynced)
+            (hardState.AcksFromMemory, _memoryEnd) = (false, null);
     }
 
     private void Apply(LogOptions options, bool acksFromMemory)
@@ -50,33 +54,41 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardSta
         ClearMemoryFlagWhenSynced();
     }
 
-    private sealed class ConfigureOperation(AckDurability durability, LogOptions options, bool acksFromMemory) : ReplicaOperation
+    private sealed class ConfigureOperation(AckDurability durability, LogOptions options, bool acksFromMemory)
+        : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => durability.Apply(options, acksFromMemory);
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
-    private sealed class FlagDurableOperation(AckDurability durability, RaftReplica owner, LogOptions options) : ReplicaOperation, IStateSaveListener
+    private sealed class FlagDurableOperation(AckDurability durability, RaftReplica owner, LogOptions options)
+        : ReplicaOperation,
+            IStateSaveListener
     {
         public void OnStateSaved(RaftGroupId id, long ticket, StateJournalFailedException? failure)
         {
-            if (failure is null) owner.Post(this);
-            else owner.StorageFailed(new StorageFailedException(StateJournal.Path, "the change of durability could not be recorded", failure));
+            if (failure is null)
+                owner.Post(this);
+            else
+                owner.StorageFailed(
+                    new StorageFailedException(
+                        StateJournal.Path,
+                        "the change of durability could not be recorded",
+                        failure
+                    )
+                );
         }
 
         internal override void Execute(RaftReplica replica)
         {
             // Skip this if the topic was altered again in the meantime.
-            if (!ReferenceEquals(durability._pendingOptions, options)) return;
+            if (!ReferenceEquals(durability._pendingOptions, options))
+                return;
             durability._pendingOptions = null;
             durability._log.Configure(options);
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 }

@@ -1,7 +1,8 @@
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// The replicas that need ticks. Quiesced groups and single-replica leaders are excluded, so they add nothing to the cost of a tick. Thread-safe.
+/// The replicas that need ticks. Quiesced groups and single-replica leaders are excluded, so they add nothing to the
+/// cost of a tick. Thread-safe.
 /// </summary>
 internal sealed class AwakeReplicas
 {
@@ -12,7 +13,8 @@ internal sealed class AwakeReplicas
     {
         get
         {
-            lock (_gate) return _groups.Count;
+            lock (_gate)
+                return _groups.Count;
         }
     }
 
@@ -21,18 +23,24 @@ internal sealed class AwakeReplicas
     {
         lock (_gate)
         {
-            if (isAwake == replica.AwakeSlot >= 0) return;
-            if (isAwake) Add(replica);
-            else Remove(replica);
+            if (isAwake == replica.AwakeSlot >= 0)
+                return;
+            if (isAwake)
+                Add(replica);
+            else
+                Remove(replica);
         }
     }
 
-    /// <summary>Copies the replicas to <paramref name="destination"/>, growing it as needed, and returns the count.</summary>
+    /// <summary>
+    /// Copies the replicas to <paramref name="destination"/>, growing it as needed, and returns the count.
+    /// </summary>
     internal int CopyTo(ref RaftReplica[] destination)
     {
         lock (_gate)
         {
-            if (destination.Length < _groups.Count) destination = new RaftReplica[Math.Max(16, _groups.Count * 2)];
+            if (destination.Length < _groups.Count)
+                destination = new RaftReplica[Math.Max(16, _groups.Count * 2)];
             _groups.CopyTo(destination);
             return _groups.Count;
         }

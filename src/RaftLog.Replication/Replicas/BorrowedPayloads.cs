@@ -3,7 +3,9 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Holds payload references until the pump round ends, by which time the log has taken its own. Used only on the pump.</summary>
+/// <summary>
+/// Holds payload references until the pump round ends, by which time the log has taken its own. Used only on the pump.
+/// </summary>
 internal sealed class BorrowedPayloads
 {
     private readonly List<Payload> _payloads = [];
@@ -19,7 +21,8 @@ internal sealed class BorrowedPayloads
 
     internal void Release()
     {
-        foreach (var payload in _payloads) payload.Release();
+        foreach (var payload in _payloads)
+            payload.Release();
         _payloads.Clear();
         Bytes = 0;
     }

@@ -6,7 +6,9 @@ public enum CommandOutcome : byte
     /// <summary>The command and all state it depended on are committed.</summary>
     Committed,
 
-    /// <summary>This replica is not the leader, or lost leadership before the commit. The outcome is unknown; retry.</summary>
+    /// <summary>
+    /// This replica is not the leader, or lost leadership before the commit. The outcome is unknown; retry.
+    /// </summary>
     NotLeader,
 
     /// <summary>The disk is full or failed.</summary>

@@ -4,8 +4,8 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Tracks linearizable reads. Each read waits for the leader's read index, and then for the local commit index to reach it. Used only on the pump
-/// unless noted.
+/// Tracks linearizable reads. Each read waits for the leader's read index, and then for the local commit index to reach
+/// it. Used only on the pump unless noted.
 /// </summary>
 internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
 {
@@ -16,8 +16,8 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
     internal bool MayQuiesce => _pending.Count == 0 && _confirmed.Count == 0;
 
     /// <summary>
-    /// Returns a high watermark that covers every write acknowledged before this call, or null if no leader confirmed it. Works on any replica.
-    /// Thread-safe.
+    /// Returns a high watermark that covers every write acknowledged before this call, or null if no leader confirmed
+    /// it. Works on any replica. Thread-safe.
     /// </summary>
     internal Task<Offset?> ConfirmAsync()
     {
@@ -38,9 +38,12 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
     {
         foreach (ref readonly var state in states)
         {
-            if (!_pending.Remove(state.RequestId, out var reader)) continue;
-            if (state.Failed) reader.Failed();
-            else _confirmed.Enqueue((state.Index, reader));
+            if (!_pending.Remove(state.RequestId, out var reader))
+                continue;
+            if (state.Failed)
+                reader.Failed();
+            else
+                _confirmed.Enqueue((state.Index, reader));
         }
     }
 
@@ -50,23 +53,29 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
         for (var i = _confirmed.Count; i > 0; i--)
         {
             var (index, reader) = _confirmed.Dequeue();
-            if (index <= log.CommitIndex && log.KnowsHighWatermark) reader.Confirmed(log.HighWatermark);
-            else _confirmed.Enqueue((index, reader));
+            if (index <= log.CommitIndex && log.KnowsHighWatermark)
+                reader.Confirmed(log.HighWatermark);
+            else
+                _confirmed.Enqueue((index, reader));
         }
     }
 
     /// <summary>Fails all pending reads because the replica has stopped.</summary>
     internal void Fail()
     {
-        foreach (var (_, reader) in _pending) reader.Failed();
-        foreach (var (_, reader) in _confirmed) reader.Failed();
+        foreach (var (_, reader) in _pending)
+            reader.Failed();
+        foreach (var (_, reader) in _confirmed)
+            reader.Failed();
         _pending.Clear();
         _confirmed.Clear();
     }
 
     private sealed class ReadOperation(ConfirmedReads reads) : ReplicaOperation, IReadWaiter
     {
-        private readonly TaskCompletionSource<Offset?> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<Offset?> _completion = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
 
         internal Task<Offset?> Task => _completion.Task;
 

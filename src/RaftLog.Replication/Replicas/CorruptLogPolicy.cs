@@ -5,21 +5,25 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>Decides at startup whether a corrupt log is used anyway, quarantined or kept closed.</summary>
 /// <param name="initial">The members the group was created with.</param>
-/// <param name="reported">The membership reported by a leader or known before reopening; null if neither exists.</param>
+/// <param name="reported">
+/// The membership reported by a leader or known before reopening; null if neither exists.
+/// </param>
 /// <param name="self">The replica.</param>
 internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMembers? reported, Member self)
 {
     /// <summary>Opens the log despite its corruption.</summary>
     /// <param name="open">Opens the log with the given corruption tolerance.</param>
     /// <param name="corruption">The corruption that prevented a normal open.</param>
-    /// <returns>The log, closed and marked corrupt if it must not be used. It still has the configurations that were readable.</returns>
+    /// <returns>
+    /// The log, closed and marked corrupt if it must not be used. It still has the configurations that were readable.
+    /// </returns>
     internal RecoveredLog Open(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption corruption)
     {
         var log = open(CorruptionTolerance.KeepTail);
 
-        // A replica that lost its log tail may have acknowledged it, and could help elect a leader that lacks it. A sole replica continues after the
-        // lost range. Otherwise the replica drops the tail and continues as a suspect, because the other replicas may have lost their tails too, and
-        // then the longest remaining log must win.
+        // A replica that lost its log tail may have acknowledged it, and could help elect a leader that lacks it. A
+        // sole replica continues after the lost range. Otherwise the replica drops the tail and continues as a suspect,
+        // because the other replicas may have lost their tails too, and then the longest remaining log must win.
         if (log.Log.Corruption is { Kind: not CorruptionKind.UnreadableEnd })
         {
             var tolerance = IsAlone(log) ? CorruptionTolerance.ContinueAfterLostTail : CorruptionTolerance.DiscardTail;
@@ -27,25 +31,34 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
             log = open(tolerance);
         }
 
-        if (log.Log.Corruption is null && (log.HasDiscardedTail || KnowsMembers(log))) return log;
+        if (log.Log.Corruption is null && (log.HasDiscardedTail || KnowsMembers(log)))
+            return log;
         return Close(log, corruption);
     }
 
-    /// <summary>Reads only the membership and closes the log. Used for state machines that cannot tolerate missing entries.</summary>
+    /// <summary>
+    /// Reads only the membership and closes the log. Used for state machines that cannot tolerate missing entries.
+    /// </summary>
     /// <param name="open">Opens the log with the given corruption tolerance.</param>
     /// <param name="corruption">The corruption that prevented a normal open.</param>
-    internal static RecoveredLog ReadMembersAndClose(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption corruption) => Close(open(CorruptionTolerance.KeepTail), corruption);
+    internal static RecoveredLog ReadMembersAndClose(
+        Func<CorruptionTolerance, RecoveredLog> open,
+        LogCorruption corruption
+    ) => Close(open(CorruptionTolerance.KeepTail), corruption);
 
     /// <summary>True if the other replicas can refill this replica, so its log may be quarantined.</summary>
-    internal bool MayBeRefilled(RecoveredLog log) => log.HasSegments
-        ? RedundancyCheck.OthersFormMajority(Members(log), self)
-        : RedundancyCheck.HasOtherCopies(Members(log), self); // no segments remain, so no data can be lost
+    internal bool MayBeRefilled(RecoveredLog log) =>
+        log.HasSegments
+            ? RedundancyCheck.OthersFormMajority(Members(log), self)
+            : RedundancyCheck.HasOtherCopies(Members(log), self); // no segments remain, so no data can be lost
 
     /// <summary>A log that recovery could read to its end can be repaired while it is closed.</summary>
     private static RecoveredLog Close(RecoveredLog log, LogCorruption corruption)
     {
-        if (log.Log.Corruption is null) log.Log.Repairer.CloseLog(corruption);
-        else log.Log.Discard();
+        if (log.Log.Corruption is null)
+            log.Log.Repairer.CloseLog(corruption);
+        else
+            log.Log.Discard();
         return log;
     }
 
@@ -56,16 +69,26 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
         return (log.MayLackConfiguration ? reportedMembers ?? known : known ?? reportedMembers) ?? initial;
     }
 
-    /// <summary>True if neither the log nor the reported membership has another full replica. Both are checked because either may be stale.</summary>
+    /// <summary>
+    /// True if neither the log nor the reported membership has another full replica. Both are checked because either
+    /// may be stale.
+    /// </summary>
     private bool IsAlone(RecoveredLog log) =>
-        !RedundancyCheck.HasOtherCopies(Newest(log) ?? initial, self) && (reported?.NotBefore(log) is not { } reportedMembers || !RedundancyCheck.HasOtherCopies(reportedMembers, self));
+        !RedundancyCheck.HasOtherCopies(Newest(log) ?? initial, self)
+        && (
+            reported?.NotBefore(log) is not { } reportedMembers
+            || !RedundancyCheck.HasOtherCopies(reportedMembers, self)
+        );
 
     /// <summary>
-    /// False if the corruption may hide a membership change, since the replica would then hold elections with obsolete voters. A sole replica is
-    /// exempt.
+    /// False if the corruption may hide a membership change, since the replica would then hold elections with obsolete
+    /// voters. A sole replica is exempt.
     /// </summary>
     private bool KnowsMembers(RecoveredLog log) => !log.MayLackConfiguration || IsAlone(log);
 
     private static RaftConfiguration? Newest(RecoveredLog log) =>
-        log.Configurations.Count > 0 && RaftConfiguration.TryRead(log.Configurations[^1].Bytes.Span, out var configuration) ? configuration : null;
+        log.Configurations.Count > 0
+        && RaftConfiguration.TryRead(log.Configurations[^1].Bytes.Span, out var configuration)
+            ? configuration
+            : null;
 }

@@ -7,7 +7,5 @@ internal sealed class CorruptionFoundOperation(LogCorruption corruption) : Repli
 {
     internal override void Execute(RaftReplica replica) => replica.Corruption.Found(corruption);
 
-    internal override void Abandon(RaftReplica replica)
-    {
-    }
+    internal override void Abandon(RaftReplica replica) { }
 }

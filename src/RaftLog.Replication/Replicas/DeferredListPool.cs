@@ -14,6 +14,7 @@ internal sealed class DeferredListPool
     /// <summary>Returns an empty list to the pool.</summary>
     internal void Return(List<IDeferred> list)
     {
-        if (_idle.Count < KeptMax) _idle.Enqueue(list);
+        if (_idle.Count < KeptMax)
+            _idle.Enqueue(list);
     }
 }

@@ -4,8 +4,8 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Starts elections before the election timeout when the group is known to be leaderless: it is new, or the leader's broker is down. Used only on the
-/// pump unless noted.
+/// Starts elections before the election timeout when the group is known to be leaderless: it is new, or the leader's
+/// broker is down. Used only on the pump unless noted.
 /// </summary>
 internal sealed class EarlyCampaigns(RaftReplica replica)
 {
@@ -16,26 +16,34 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
     /// <summary>Campaigns immediately for a sole voter or the first replica of a new group.</summary>
     internal void Started(bool isInitialCandidate)
     {
-        if (isInitialCandidate) _firstElectionTicks = 0;
-        if (isInitialCandidate || _node.IsLoneVoter()) _node.Campaign();
+        if (isInitialCandidate)
+            _firstElectionTicks = 0;
+        if (isInitialCandidate || _node.IsLoneVoter())
+            _node.Campaign();
     }
 
     /// <summary>
-    /// Retries a new group's first campaign, because vote requests are dropped until the other brokers open their replicas. Retries back off, and
-    /// stop once there is a leader or a term above 1.
+    /// Retries a new group's first campaign, because vote requests are dropped until the other brokers open their
+    /// replicas. Retries back off, and stop once there is a leader or a term above 1.
     /// </summary>
     internal void Ticked()
     {
-        if (_firstElectionTicks < 0) return;
+        if (_firstElectionTicks < 0)
+            return;
         if (_node.IsLeader || !_node.LeaderId.IsNone || _node.Term > new Term(1))
         {
             _firstElectionTicks = -1;
             return;
         }
 
-        if (_firstElectionTicks++ < _firstElectionBackoff) return;
-        (_firstElectionTicks, _firstElectionBackoff) = (0, Math.Min(_firstElectionBackoff * 2, replica.Settings.Raft.ElectionTimeoutTicks));
-        if (_node.Role != RaftRole.Candidate) _node.Campaign();
+        if (_firstElectionTicks++ < _firstElectionBackoff)
+            return;
+        (_firstElectionTicks, _firstElectionBackoff) = (
+            0,
+            Math.Min(_firstElectionBackoff * 2, replica.Settings.Raft.ElectionTimeoutTicks)
+        );
+        if (_node.Role != RaftRole.Candidate)
+            _node.Campaign();
     }
 
     /// <summary>Schedules an early campaign if the lost broker led this group. Thread-safe.</summary>
@@ -45,8 +53,8 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
     internal void LeaderLost(NodeId broker) => _node.Wake(leaderLost: true, DelayTicks(broker));
 
     /// <summary>
-    /// Returns the campaign delay in ticks. A group's surviving replicas take turns to avoid split votes, and groups are staggered to avoid a
-    /// thundering herd.
+    /// Returns the campaign delay in ticks. A group's surviving replicas take turns to avoid split votes, and groups
+    /// are staggered to avoid a thundering herd.
     /// </summary>
     private int DelayTicks(NodeId lost)
     {
@@ -56,8 +64,10 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
         var (rank, survivors) = (0, 0);
         foreach (var voter in _node.Configuration.Voters)
         {
-            if (voter.Node == lost || voter.IsWitness) continue;
-            if (voter.Node == _node.SelfId) rank = survivors;
+            if (voter.Node == lost || voter.IsWitness)
+                continue;
+            if (voter.Node == _node.SelfId)
+                rank = survivors;
             survivors++;
         }
 
@@ -70,12 +80,11 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Node.IsLeader || replica.Node.LeaderId != broker || replica.Node.IsAsleep) return;
+            if (replica.Node.IsLeader || replica.Node.LeaderId != broker || replica.Node.IsAsleep)
+                return;
             campaigns.LeaderLost(broker);
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 }

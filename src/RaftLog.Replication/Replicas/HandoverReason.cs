@@ -15,7 +15,9 @@ internal enum HandoverReason : byte
     /// <summary>The log is corrupt, and other replicas may have the entries intact.</summary>
     Corrupt,
 
-    /// <summary>The log is corrupt and this leader has committed nothing, possibly because followers need the corrupt entries.</summary>
+    /// <summary>
+    /// The log is corrupt and this leader has committed nothing, possibly because followers need the corrupt entries.
+    /// </summary>
     Stuck,
 
     /// <summary>The disk is full.</summary>

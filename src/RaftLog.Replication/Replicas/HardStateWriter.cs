@@ -6,12 +6,14 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Persists a replica's term, vote and recovery flags. Until they are durable, outgoing messages and log writes are held. Used only on the pump.
+/// Persists a replica's term, vote and recovery flags. Until they are durable, outgoing messages and log writes are
+/// held. Used only on the pump.
 /// </summary>
 internal sealed class HardStateWriter
 {
     /// <summary>
-    /// Bounds the messages held while the journal's disk is full or hung. The oldest are dropped, since peers already treat them as lost.
+    /// Bounds the messages held while the journal's disk is full or hung. The oldest are dropped, since peers already
+    /// treat them as lost.
     /// </summary>
     internal const int HeldMessagesMax = 256;
 
@@ -33,7 +35,8 @@ internal sealed class HardStateWriter
         _savedFlags = recovered.Flags;
         _hasLog = (recovered.Flags & ReplicaFlags.HasLog) != 0;
         AcksFromMemory = group.Settings.AcksFromMemory;
-        if (recovered.IsPersisted && !HasNewSuspectFlags()) return;
+        if (recovered.IsPersisted && !HasNewSuspectFlags())
+            return;
 
         // Hold messages and writes until Started has persisted the state.
         (_isSavePending, _unpersistedHardStates, _log.HoldsWrites) = (true, 1, true);
@@ -51,7 +54,8 @@ internal sealed class HardStateWriter
     /// <summary>Persists the initial state if it is not known to be durable. Called when the replica starts.</summary>
     internal void Started()
     {
-        if (!_isSavePending) return;
+        if (!_isSavePending)
+            return;
         _isSavePending = false;
         Save(new DurableOperation(this, _hardState));
     }
@@ -69,52 +73,71 @@ internal sealed class HardStateWriter
     internal void Save(IStateSaveListener? listener)
     {
         _savedFlags = CurrentFlags();
-        _journal.Save(_log.Group, new JournaledReplica(_hardState.Term, _hardState.Vote, _hardState.ReplicaUuid, _savedFlags), listener);
-    }
-
-    /// <summary>Saves changed flags without waiting. Losing this write only makes the next startup more cautious than necessary.</summary>
-    internal void SaveChangedFlags()
-    {
-        if (CurrentFlags() != _savedFlags) Save(listener: null);
+        _journal.Save(
+            _log.Group,
+            new JournaledReplica(_hardState.Term, _hardState.Vote, _hardState.ReplicaUuid, _savedFlags),
+            listener
+        );
     }
 
     /// <summary>
-    /// Persists a change of the refilling flag. The flag must be durable before the replica writes a partial log that it must not campaign with.
-    /// Clearing it must be durable before the leader is notified: the leader may promote several such replicas, which could not form a quorum if a
-    /// crash restored their flags.
+    /// Saves changed flags without waiting. Losing this write only makes the next startup more cautious than necessary.
+    /// </summary>
+    internal void SaveChangedFlags()
+    {
+        if (CurrentFlags() != _savedFlags)
+            Save(listener: null);
+    }
+
+    /// <summary>
+    /// Persists a change of the refilling flag. The flag must be durable before the replica writes a partial log that
+    /// it must not campaign with. Clearing it must be durable before the leader is notified: the leader may promote
+    /// several such replicas, which could not form a quorum if a crash restored their flags.
     /// </summary>
     internal void PersistRefillingChange()
     {
-        if (((_savedFlags ^ CurrentFlags()) & ReplicaFlags.Refilling) != 0) Persist(_hardState);
+        if (((_savedFlags ^ CurrentFlags()) & ReplicaFlags.Refilling) != 0)
+            Persist(_hardState);
     }
 
     /// <summary>Saves the current flags, and holds messages until they are durable.</summary>
     internal void PersistFlags() => Persist(_hardState);
 
-    /// <summary>Records that the log has data on disk, so that a missing log at the next startup counts as data loss.</summary>
+    /// <summary>
+    /// Records that the log has data on disk, so that a missing log at the next startup counts as data loss.
+    /// </summary>
     internal void ExpectLog() => _hasLog = true;
 
     /// <summary>
-    /// Durably records that the log is empty before its file is truncated, so that a crash before the next append does not look like data loss.
+    /// Durably records that the log is empty before its file is truncated, so that a crash before the next append does
+    /// not look like data loss.
     /// </summary>
     internal void ExpectNoLog()
     {
-        if (!_hasLog) return;
+        if (!_hasLog)
+            return;
         _hasLog = false;
         Persist(_hardState);
     }
 
-    /// <summary>Holds the message while a hard state is pending, so that it never carries a term or vote that a crash could undo.</summary>
+    /// <summary>
+    /// Holds the message while a hard state is pending, so that it never carries a term or vote that a crash could
+    /// undo.
+    /// </summary>
     internal void SendOrHold(in RaftMessage message)
     {
-        if (_unpersistedHardStates > 0) _heldMessages.Enqueue(message);
-        else _group.Send(message);
-        if (_heldMessages.Count > HeldMessagesMax) _heldMessages.Dequeue();
+        if (_unpersistedHardStates > 0)
+            _heldMessages.Enqueue(message);
+        else
+            _group.Send(message);
+        if (_heldMessages.Count > HeldMessagesMax)
+            _heldMessages.Dequeue();
     }
 
     /// <summary>
-    /// True if a suspect, refilling or memory-durability flag is not yet in the journal. It must be durable before the first write. Otherwise, after
-    /// a crash, a partial log would look complete and the replica's vote would be trusted.
+    /// True if a suspect, refilling or memory-durability flag is not yet in the journal. It must be durable before the
+    /// first write. Otherwise, after a crash, a partial log would look complete and the replica's vote would be
+    /// trusted.
     /// </summary>
     private bool HasNewSuspectFlags()
     {
@@ -131,23 +154,29 @@ internal sealed class HardStateWriter
     private void Persisted(in HardState state)
     {
         _node.HardStatePersisted(state);
-        if (--_unpersistedHardStates > 0) return;
+        if (--_unpersistedHardStates > 0)
+            return;
         _log.HoldsWrites = false;
-        while (_heldMessages.TryDequeue(out var message)) _group.Send(message);
+        while (_heldMessages.TryDequeue(out var message))
+            _group.Send(message);
     }
 
-    private sealed class DurableOperation(HardStateWriter writer, HardState state) : ReplicaOperation, IStateSaveListener
+    private sealed class DurableOperation(HardStateWriter writer, HardState state)
+        : ReplicaOperation,
+            IStateSaveListener
     {
         public void OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure)
         {
-            if (failure is null) writer._group.Post(this);
-            else writer._group.StorageFailed(new StorageFailedException(StateJournal.Path, "the hard state could not be made durable", failure));
+            if (failure is null)
+                writer._group.Post(this);
+            else
+                writer._group.StorageFailed(
+                    new StorageFailedException(StateJournal.Path, "the hard state could not be made durable", failure)
+                );
         }
 
         internal override void Execute(RaftReplica group) => writer.Persisted(state);
 
-        internal override void Abandon(RaftReplica group)
-        {
-        }
+        internal override void Abandon(RaftReplica group) { }
     }
 }

@@ -5,8 +5,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// The temporary file that collects a snapshot's chunks. It need not survive a crash, because an interrupted transfer restarts. All calls block and
-/// must run on I/O threads, one at a time.
+/// The temporary file that collects a snapshot's chunks. It need not survive a crash, because an interrupted transfer
+/// restarts. All calls block and must run on I/O threads, one at a time.
 /// </summary>
 internal sealed class IncomingSnapshot(IDisk disk, string directory, RaftGroupId group)
 {
@@ -29,13 +29,17 @@ internal sealed class IncomingSnapshot(IDisk disk, string directory, RaftGroupId
         file.Write(bytes, position);
     }
 
-    /// <summary>Reads the whole file. Returns null unless it is a valid snapshot of this group; the CRC covers every byte.</summary>
+    /// <summary>
+    /// Reads the whole file. Returns null unless it is a valid snapshot of this group; the CRC covers every byte.
+    /// </summary>
     /// <exception cref="DiskException">The read failed.</exception>
     internal LogSnapshot? Complete(long length)
     {
-        if (!disk.FileExists(_path)) return null;
+        if (!disk.FileExists(_path))
+            return null;
         using var file = disk.Open(_path, DiskOpenMode.Read);
-        if (file.Length != length) return null;
+        if (file.Length != length)
+            return null;
         var bytes = new byte[length];
         return file.Read(bytes, 0) == length ? LogSnapshot.TryDecode(bytes, group, out _) : null;
     }

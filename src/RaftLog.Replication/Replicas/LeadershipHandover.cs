@@ -4,12 +4,14 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Transfers leadership to an in-sync replica when the leader is draining, has a full disk or a corrupt log, is being removed, or is not the
-/// preferred leader. Used only on the pump unless noted.
+/// Transfers leadership to an in-sync replica when the leader is draining, has a full disk or a corrupt log, is being
+/// removed, or is not the preferred leader. Used only on the pump unless noted.
 /// </summary>
 internal sealed class LeadershipHandover(RaftReplica replica, ReplicationServices services)
 {
-    /// <summary>The election timeouts that a stuck leader allows for a repair or a transfer before it steps down.</summary>
+    /// <summary>
+    /// The election timeouts that a stuck leader allows for a repair or a transfer before it steps down.
+    /// </summary>
     private const int StuckTimeoutsMax = 6;
 
     private readonly RaftNode _node = replica.Node;
@@ -34,7 +36,9 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     /// <summary>True if no transfer is needed or in progress.</summary>
     internal bool MayQuiesce => !_isInProgress && Reason() == HandoverReason.None;
 
-    /// <summary>While true, the transfer to the preferred replica is postponed for a limited time. Thread-safe.</summary>
+    /// <summary>
+    /// While true, the transfer to the preferred replica is postponed for a limited time. Thread-safe.
+    /// </summary>
     internal bool IsDeferred
     {
         get => _isDeferred;
@@ -46,8 +50,10 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     {
         get
         {
-            if (_node.IsLoneVoter()) return Willingness.Willing;
-            if (services.IsDraining) return Willingness.Unwilling;
+            if (_node.IsLoneVoter())
+                return Willingness.Willing;
+            if (services.IsDraining)
+                return Willingness.Unwilling;
             return IsDiskFull || replica.Corruption.Detected is not null ? Willingness.Reluctant : Willingness.Willing;
         }
     }
@@ -57,7 +63,9 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     /// <summary>Sets or clears the preferred leader. Thread-safe.</summary>
     internal void Prefer(NodeId node) => replica.Post(new PreferOperation(this, node));
 
-    /// <summary>Transfers leadership to another voter now. <c>Accepted</c> means that the transfer has started. Thread-safe.</summary>
+    /// <summary>
+    /// Transfers leadership to another voter now. <c>Accepted</c> means that the transfer has started. Thread-safe.
+    /// </summary>
     internal Task<ProposeResult> TransferAsync(NodeId target)
     {
         var operation = new RequestOperation(replica => replica.Node.TransferLeadership(target));
@@ -80,27 +88,40 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     {
         _ticks++;
         EndIfFinished();
-        if (_node.LeaderId == Preferred) _isReassigned = false;
-        if (!_node.IsLeader || _isInProgress) return;
+        if (_node.LeaderId == Preferred)
+            _isReassigned = false;
+        if (!_node.IsLeader || _isInProgress)
+            return;
         var reason = Reason();
         var isBalancing = reason == HandoverReason.Preferred && !_isReassigned;
-        if (isBalancing && !services.Liveness.IsStable(Preferred)) reason = HandoverReason.None;
-        if (reason != _reason) Begin(reason);
+        if (isBalancing && !services.Liveness.IsStable(Preferred))
+            reason = HandoverReason.None;
+        if (reason != _reason)
+            Begin(reason);
 
-        // A transfer needs a follower with the whole log. There is none if the only copy of an uncommitted entry is corrupt.
-        if (reason == HandoverReason.Stuck && _ticks - _reasonSinceTick >= StuckTimeoutsMax * _electionTimeoutTicks) _node.StepDownIfDispensable();
-        if (!_node.IsLeader) return;
-        if (reason == HandoverReason.None || _ticks < _nextAttemptTick || FindSuccessor(reason) is not { } successor) return;
-        if (isBalancing && IsDeferred && _deferredTicks++ < replica.Settings.DeferralTicksMax) return;
-        if (!services.TryBeginHandover()) return;
-        if (_node.TransferLeadership(successor) == ProposeResult.Accepted) _isInProgress = true;
-        else EndAttempt();
+        // A transfer needs a follower with the whole log. There is none if the only copy of an uncommitted entry is
+        // corrupt.
+        if (reason == HandoverReason.Stuck && _ticks - _reasonSinceTick >= StuckTimeoutsMax * _electionTimeoutTicks)
+            _node.StepDownIfDispensable();
+        if (!_node.IsLeader)
+            return;
+        if (reason == HandoverReason.None || _ticks < _nextAttemptTick || FindSuccessor(reason) is not { } successor)
+            return;
+        if (isBalancing && IsDeferred && _deferredTicks++ < replica.Settings.DeferralTicksMax)
+            return;
+        if (!services.TryBeginHandover())
+            return;
+        if (_node.TransferLeadership(successor) == ProposeResult.Accepted)
+            _isInProgress = true;
+        else
+            EndAttempt();
     }
 
     /// <summary>Ends the attempt once the leader has changed or the core has aborted the transfer.</summary>
     internal void EndIfFinished()
     {
-        if (!_isInProgress || (_node.IsTransferring && replica.Health < ReplicaHealth.Failed)) return;
+        if (!_isInProgress || (_node.IsTransferring && replica.Health < ReplicaHealth.Failed))
+            return;
         _isInProgress = false;
         EndAttempt();
     }
@@ -126,25 +147,34 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         _reasonSinceTick = _ticks;
         _deferredTicks = 0;
 
-        // Each group rebalances after a random delay, so that a returning broker does not receive all its leaderships at once.
+        // Each group rebalances after a random delay, so that a returning broker does not receive all its leaderships
+        // at once.
         var isUrgent = reason != HandoverReason.Preferred;
         _pauseTicks = isUrgent ? _electionTimeoutTicks : _rebalanceTicks;
-        _nextAttemptTick = _ticks + reason switch
-        {
-            HandoverReason.Preferred => services.Random.Next(_rebalanceTicks + 1),
-            HandoverReason.Stuck => _electionTimeoutTicks, // give a new leader time to commit
-            _ => 0,
-        };
+        _nextAttemptTick =
+            _ticks
+            + reason switch
+            {
+                HandoverReason.Preferred => services.Random.Next(_rebalanceTicks + 1),
+                HandoverReason.Stuck => _electionTimeoutTicks, // give a new leader time to commit
+                _ => 0,
+            };
     }
 
     private HandoverReason Reason()
     {
-        if (!_node.IsLeader || _node.IsLoneVoter()) return HandoverReason.None;
-        if (!_node.HasCommittedOwnTerm) return replica.Corruption.Detected is not null ? HandoverReason.Stuck : HandoverReason.None;
-        if (services.IsDraining) return HandoverReason.Draining;
-        if (IsDiskFull) return HandoverReason.DiskFull;
-        if (_successors.Count > 0) return HandoverReason.Leaving;
-        if (replica.Corruption.Detected is not null) return HandoverReason.Corrupt;
+        if (!_node.IsLeader || _node.IsLoneVoter())
+            return HandoverReason.None;
+        if (!_node.HasCommittedOwnTerm)
+            return replica.Corruption.Detected is not null ? HandoverReason.Stuck : HandoverReason.None;
+        if (services.IsDraining)
+            return HandoverReason.Draining;
+        if (IsDiskFull)
+            return HandoverReason.DiskFull;
+        if (_successors.Count > 0)
+            return HandoverReason.Leaving;
+        if (replica.Corruption.Detected is not null)
+            return HandoverReason.Corrupt;
         return Preferred != _node.SelfId && !Preferred.IsNone && FindSuccessor(HandoverReason.Preferred) is not null
             ? HandoverReason.Preferred
             : HandoverReason.None;
@@ -156,35 +186,44 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         var candidates = 0;
         foreach (ref readonly var peer in replica.Members.CopyProgress())
         {
-            if (peer.Member.Node == _node.SelfId || !replica.Members.IsInSync(peer) || !IsEligibleSuccessor(reason, peer.Member)) continue;
+            if (
+                peer.Member.Node == _node.SelfId
+                || !replica.Members.IsInSync(peer)
+                || !IsEligibleSuccessor(reason, peer.Member)
+            )
+                continue;
 
             // For a full disk or corrupt log, pick at random, because a replica with the same problem declines.
             candidates++;
             var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Corrupt
                 ? services.Random.Next(candidates) == 0
                 : best is not { } known || peer.AckableIndex > known.AckableIndex;
-            if (isBetter) best = peer;
+            if (isBetter)
+                best = peer;
         }
 
         return best?.Member.Node;
     }
 
-    private bool IsEligibleSuccessor(HandoverReason reason, Member member) => reason switch
-    {
-        HandoverReason.Preferred => member.Node == Preferred,
-        HandoverReason.Leaving => _successors.Contains(member),
-        _ => true,
-    };
+    private bool IsEligibleSuccessor(HandoverReason reason, Member member) =>
+        reason switch
+        {
+            HandoverReason.Preferred => member.Node == Preferred,
+            HandoverReason.Leaving => _successors.Contains(member),
+            _ => true,
+        };
 
     private sealed class PreferOperation(LeadershipHandover handover, NodeId node) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (handover.Preferred == node) return;
+            if (handover.Preferred == node)
+                return;
             handover._isReassigned = !handover.Preferred.IsNone;
             handover.Preferred = node;
             handover._reason = HandoverReason.None;
-            if (replica.Node.IsLeader && node != replica.Node.SelfId && !node.IsNone) replica.Node.Wake();
+            if (replica.Node.IsLeader && node != replica.Node.SelfId && !node.IsNone)
+                replica.Node.Wake();
         }
 
         // Store the preference anyway, so that the reopened replica inherits it.
@@ -195,11 +234,10 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Node.IsLeader) replica.Node.Wake();
+            if (replica.Node.IsLeader)
+                replica.Node.Wake();
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 }

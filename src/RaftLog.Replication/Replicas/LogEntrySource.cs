@@ -1,10 +1,12 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Lets the peer transport read entries from a <see cref="PartitionLog"/> while this replica is the leader.</summary>
+/// <summary>
+/// Lets the peer transport read entries from a <see cref="PartitionLog"/> while this replica is the leader.
+/// </summary>
 /// <param name="log">The log.</param>
 /// <param name="onCorruption">Receives any corruption found. Called on any thread.</param>
 internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onCorruption) : IEntrySource
@@ -12,7 +14,8 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
     private int _leaderTerm = Term.None.Value;
 
     /// <summary>
-    /// The term in which this replica leads, or <see cref="Term.None"/>. The pump updates it before appending another leader's entries.
+    /// The term in which this replica leads, or <see cref="Term.None"/>. The pump updates it before appending another
+    /// leader's entries.
     /// </summary>
     internal Term LeaderTerm
     {
@@ -23,7 +26,8 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
         using var lease = new EntryLease();
-        if (log.TryReadTailEntries(from, last, bytesMax, lease) != LogReadStatus.Hit) return false;
+        if (log.TryReadTailEntries(from, last, bytesMax, lease) != LogReadStatus.Hit)
+            return false;
         ShareEntries(lease, entries);
         return true;
     }
@@ -33,7 +37,8 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         using var lease = new EntryLease();
         try
         {
-            if (log.ReadEntries(from, last, bytesMax, lease) != LogReadStatus.Hit) return false;
+            if (log.ReadEntries(from, last, bytesMax, lease) != LogReadStatus.Hit)
+                return false;
         }
         catch (LogCorruptException e)
         {
@@ -48,7 +53,8 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         }
 
         // Check the term after the read: a leader only appends, so entries read during its term are valid.
-        if (LeaderTerm != term) return false;
+        if (LeaderTerm != term)
+            return false;
         ShareEntries(lease, entries);
         return true;
     }

@@ -15,7 +15,8 @@ internal sealed class LogView(PartitionLog log) : ILogView
 
     public Term TermAt(LogIndex index) => log.TermAt(index);
 
-    public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter) => log.LastIndexWithTermAtMost(term, notAfter);
+    public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter) =>
+        log.LastIndexWithTermAtMost(term, notAfter);
 
     public LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax) => log.LimitBytes(from, last, bytesMax);
 

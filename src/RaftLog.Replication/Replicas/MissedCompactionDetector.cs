@@ -7,13 +7,15 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Detects a replica that missed compaction. Tombstones are kept until all members have applied them (<see cref="ReplicaCompactionTracker"/>), which does not
-/// protect a replica that was restored from backup or temporarily removed. Such a replica may hold records whose tombstones it will never receive, so
-/// it is treated as corrupt and refilled. Used only on the pump.
+/// Detects a replica that missed compaction. Tombstones are kept until all members have applied them
+/// (<see cref="ReplicaCompactionTracker"/>), which does not protect a replica that was restored from backup or
+/// temporarily removed. Such a replica may hold records whose tombstones it will never receive, so it is treated as
+/// corrupt and refilled. Used only on the pump.
 /// </summary>
 /// <remarks>
-/// Each AppendEntries carries the offset up to which all members had compacted. A replica that lacks entries below that offset was not one of those
-/// members. It is still consistent if it started empty and copied only from logs that were compacted that far.
+/// Each AppendEntries carries the offset up to which all members had compacted. A replica that lacks entries below that
+/// offset was not one of those members. It is still consistent if it started empty and copied only from logs that were
+/// compacted that far.
 /// </remarks>
 internal sealed class MissedCompactionDetector
 {
@@ -24,7 +26,9 @@ internal sealed class MissedCompactionDetector
     private bool _isSaving;
 
     /// <summary>Blocks.</summary>
-    /// <exception cref="StorageFailedException">A disk read failed. The log is closed so that it can be reopened.</exception>
+    /// <exception cref="StorageFailedException">
+    /// A disk read failed. The log is closed so that it can be reopened.
+    /// </exception>
     internal MissedCompactionDetector(RaftReplica replica, IIoScheduler io)
     {
         (_replica, _log, _io) = (replica, replica.Store, io);
@@ -43,27 +47,42 @@ internal sealed class MissedCompactionDetector
     internal bool HasMissedCompaction => _state.MissedAt >= _log.FirstIndex;
 
     /// <summary>
-    /// Returns false to drop a message whose compaction offset must be persisted before its entries are appended. The leader resends it.
+    /// Returns false to drop a message whose compaction offset must be persisted before its entries are appended. The
+    /// leader resends it.
     /// </summary>
     internal bool Admits(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
-        if (entries.IsEmpty) return true;
-        if (_isSaving) return false;
+        if (entries.IsEmpty)
+            return true;
+        if (_isSaving)
+            return false;
         var cleanedEnd = message.CleanedEnd;
-        if (cleanedEnd == _state.CleanedEnd || !LacksAnyBefore(Offset.Max(cleanedEnd, _state.CleanedEnd), entries)) return true;
+        if (cleanedEnd == _state.CleanedEnd || !LacksAnyBefore(Offset.Max(cleanedEnd, _state.CleanedEnd), entries))
+            return true;
         var node = _replica.Node;
-        if (_replica.IsWitness || message.Term < node.Term || message.ToReplica != node.ReplicaUuid) return true;
+        if (_replica.IsWitness || message.Term < node.Term || message.ToReplica != node.ReplicaUuid)
+            return true;
         var hasRecords = _log.EndOffset > _log.FirstOffset || node.LastIndex > _log.LastIndex;
-        Save(new OriginState(cleanedEnd, hasRecords && cleanedEnd > _state.CleanedEnd ? node.LastIndex : _state.MissedAt));
+        Save(
+            new OriginState(cleanedEnd, hasRecords && cleanedEnd > _state.CleanedEnd ? node.LastIndex : _state.MissedAt)
+        );
         return false;
     }
 
     /// <summary>Reports missed compaction as corruption. Called at startup and on detection.</summary>
     internal void Report()
     {
-        if (!HasMissedCompaction) return;
-        _replica.Corruption.Found(new LogCorruption(
-            CorruptionKind.MissedCompaction, _log.Directory, 0, _state.MissedAt, "this replica missed a compaction on the other replicas and may contain deleted records"));
+        if (!HasMissedCompaction)
+            return;
+        _replica.Corruption.Found(
+            new LogCorruption(
+                CorruptionKind.MissedCompaction,
+                _log.Directory,
+                0,
+                _state.MissedAt,
+                "this replica missed a compaction on the other replicas and may contain deleted records"
+            )
+        );
     }
 
     /// <summary>Clears the state after a log reset.</summary>
@@ -73,25 +92,44 @@ internal sealed class MissedCompactionDetector
     {
         foreach (ref readonly var entry in entries)
         {
-            if (entry.BaseOffset >= end) break;
-            if (entry.LastIndex > _log.LastIndex || (entry.LastIndex >= _log.FirstIndex && _log.TermAt(entry.LastIndex) != entry.Term)) return LacksFrom(entry) < end;
+            if (entry.BaseOffset >= end)
+                break;
+            if (
+                entry.LastIndex > _log.LastIndex
+                || (entry.LastIndex >= _log.FirstIndex && _log.TermAt(entry.LastIndex) != entry.Term)
+            )
+                return LacksFrom(entry) < end;
         }
 
         return false;
     }
 
-    /// <summary>Returns the first missing offset of an entry that the log lacks. The log may already hold the start of a gap entry.</summary>
+    /// <summary>
+    /// Returns the first missing offset of an entry that the log lacks. The log may already hold the start of a gap
+    /// entry.
+    /// </summary>
     private Offset LacksFrom(in LogEntry entry)
     {
         var first = LogIndex.Max(entry.Index, _log.FirstIndex - 1);
-        return first <= _log.LastIndex && _log.TermAt(first) == entry.Term ? _log.Epochs.EndOf(entry.Term, _log.EndOffset).EndOffset : entry.BaseOffset;
+        return first <= _log.LastIndex && _log.TermAt(first) == entry.Term
+            ? _log.Epochs.EndOf(entry.Term, _log.EndOffset).EndOffset
+            : entry.BaseOffset;
     }
 
     private void Save(OriginState state)
     {
         var generation = _log.Generation;
-        _isSaving = _io.TryRun(new DelegateIoJob(() =>
-            _replica.Post(new SavedOperation(this, _log.Rewriter.TrySaveOrigin(state.ToBytes(), generation) ? state : null, generation))));
+        _isSaving = _io.TryRun(
+            new DelegateIoJob(() =>
+                _replica.Post(
+                    new SavedOperation(
+                        this,
+                        _log.Rewriter.TrySaveOrigin(state.ToBytes(), generation) ? state : null,
+                        generation
+                    )
+                )
+            )
+        );
     }
 
     /// <summary><c>u8 version (1), i64 cleaned end, i64 left behind at</c>, little-endian.</summary>
@@ -102,9 +140,13 @@ internal sealed class MissedCompactionDetector
         private const byte Version = 1;
         private const int Length = 17;
 
-        internal static OriginState Read(ReadOnlySpan<byte> bytes) => bytes.Length == Length && bytes[0] == Version
-            ? new OriginState(new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[1..])), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes[9..])))
-            : default;
+        internal static OriginState Read(ReadOnlySpan<byte> bytes) =>
+            bytes.Length == Length && bytes[0] == Version
+                ? new OriginState(
+                    new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[1..])),
+                    new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes[9..]))
+                )
+                : default;
 
         internal byte[] ToBytes()
         {
@@ -116,18 +158,18 @@ internal sealed class MissedCompactionDetector
         }
     }
 
-    private sealed class SavedOperation(MissedCompactionDetector detector, OriginState? saved, long generation) : ReplicaOperation
+    private sealed class SavedOperation(MissedCompactionDetector detector, OriginState? saved, long generation)
+        : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
             detector._isSaving = false;
-            if (saved is not { } state || generation != replica.Store.Generation) return;
+            if (saved is not { } state || generation != replica.Store.Generation)
+                return;
             detector._state = state;
             detector.Report();
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 }

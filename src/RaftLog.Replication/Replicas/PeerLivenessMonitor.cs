@@ -6,11 +6,12 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Tracks broker liveness from node heartbeats, and the quiesced groups that depend on it (ADR 0010). There is one instance per broker, wrapping one
-/// <see cref="Dormancy"/>.
+/// Tracks broker liveness from node heartbeats, and the quiesced groups that depend on it (ADR 0010). There is one
+/// instance per broker, wrapping one <see cref="Dormancy"/>.
 /// </summary>
 /// <remarks>
-/// Thread-safe. No message is sent and no pump runs under the lock: actions are collected under it and executed after it is released.
+/// Thread-safe. No message is sent and no pump runs under the lock: actions are collected under it and executed after
+/// it is released.
 /// </remarks>
 internal sealed class PeerLivenessMonitor
 {
@@ -33,23 +34,32 @@ internal sealed class PeerLivenessMonitor
     {
         _transport = transport;
         _options = options;
-        _dormancy = new Dormancy(new DormancyOptions { LapseTicks = options.ElectionTimeoutTicks, JitterTicks = 0 }, random);
+        _dormancy = new Dormancy(
+            new DormancyOptions { LapseTicks = options.ElectionTimeoutTicks, JitterTicks = 0 },
+            random
+        );
     }
 
     /// <summary>Raised when the set of live brokers changes, which may change ISRs.</summary>
     internal event Action? LivenessChanged;
 
-    /// <summary>Raised when a broker is considered dead, so that the groups it led can hold elections without waiting for their timers.</summary>
+    /// <summary>
+    /// Raised when a broker is considered dead, so that the groups it led can hold elections without waiting for their
+    /// timers.
+    /// </summary>
     internal event Action<NodeId>? BrokerLost;
 
-    /// <summary>False until the other brokers are known. Until then no group quiesces, and no broker is considered dead.</summary>
+    /// <summary>
+    /// False until the other brokers are known. Until then no group quiesces, and no broker is considered dead.
+    /// </summary>
     internal bool IsWatching => Volatile.Read(ref _isWatching);
 
     internal int QuiescedCount
     {
         get
         {
-            lock (_gate) return _dormancy.SleepingCount;
+            lock (_gate)
+                return _dormancy.SleepingCount;
         }
     }
 
@@ -59,8 +69,12 @@ internal sealed class PeerLivenessMonitor
     /// <summary>True if the broker's heartbeats are current, or if the peers are not known yet.</summary>
     internal bool IsAlive(NodeId broker) => !IsWatching || Array.IndexOf(Volatile.Read(ref _alive), broker) >= 0;
 
-    /// <summary>True when the broker is alive, and has neither restarted nor returned within <see cref="ReplicationOptions.PreferredLeaderDelay"/>.</summary>
-    internal bool IsStable(NodeId broker) => IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
+    /// <summary>
+    /// True when the broker is alive, and has neither restarted nor returned within
+    /// <see cref="ReplicationOptions.PreferredLeaderDelay"/>.
+    /// </summary>
+    internal bool IsStable(NodeId broker) =>
+        IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
 
     /// <summary>Sets the brokers to exchange heartbeats with: all other brokers.</summary>
     internal void SetPeers(IEnumerable<NodeId> peers)
@@ -79,7 +93,8 @@ internal sealed class PeerLivenessMonitor
     /// <summary>Sends due heartbeats and detects timeouts. Called on each broker tick.</summary>
     internal void Tick()
     {
-        if (!IsWatching) return;
+        if (!IsWatching)
+            return;
         List<Wake>? wakes = null;
         List<NodeId>? lost = null;
         bool changed;
@@ -93,7 +108,8 @@ internal sealed class PeerLivenessMonitor
             GatherHeartbeats();
         }
 
-        foreach (var (to, digest) in _heartbeats) _transport.SendHeartbeat(to, digest);
+        foreach (var (to, digest) in _heartbeats)
+            _transport.SendHeartbeat(to, digest);
         Notify(wakes, lost, changed);
     }
 
@@ -106,7 +122,8 @@ internal sealed class PeerLivenessMonitor
         {
             _disconnectedSince.Remove(from);
 
-            // A restarted broker has lost all its leaderships, however brief the outage. Dormancy wakes the quiesced groups.
+            // A restarted broker has lost all its leaderships, however brief the outage. Dormancy wakes the quiesced
+            // groups.
             var isRestarted = _incarnations.TryGetValue(from, out var known) && known != incarnation;
             if (isRestarted)
             {
@@ -124,21 +141,31 @@ internal sealed class PeerLivenessMonitor
     }
 
     /// <summary>
-    /// Records a broken connection or dropped messages. If no heartbeat follows soon, the broker is considered dead before the normal timeout.
+    /// Records a broken connection or dropped messages. If no heartbeat follows soon, the broker is considered dead
+    /// before the normal timeout.
     /// </summary>
     internal void OnConnectionLost(NodeId peer)
     {
-        lock (_gate) _disconnectedSince.TryAdd(peer, _now);
+        lock (_gate)
+            _disconnectedSince.TryAdd(peer, _now);
     }
 
     /// <summary>
-    /// Registers a quiesced follower, from its pump. Returns false if that incarnation of the leader's broker is not known to be alive.
+    /// Registers a quiesced follower, from its pump. Returns false if that incarnation of the leader's broker is not
+    /// known to be alive.
     /// </summary>
-    internal bool TryQuiesceFollower(RaftReplica group, long quiesceEpoch, NodeId leader, Guid incarnation, in SleepTie tie)
+    internal bool TryQuiesceFollower(
+        RaftReplica group,
+        long quiesceEpoch,
+        NodeId leader,
+        Guid incarnation,
+        in SleepTie tie
+    )
     {
         lock (_gate)
         {
-            if (!_isWatching || !_dormancy.FollowerSleeps(leader, incarnation, tie)) return false;
+            if (!_isWatching || !_dormancy.FollowerSleeps(leader, incarnation, tie))
+                return false;
             _quiesced[tie.Group] = (group, quiesceEpoch);
             return true;
         }
@@ -167,14 +194,16 @@ internal sealed class PeerLivenessMonitor
     /// <summary>Checks that the digests match the tracked groups.</summary>
     internal void Validate()
     {
-        lock (_gate) _dormancy.Validate();
+        lock (_gate)
+            _dormancy.Validate();
     }
 
     private void ExpireDisconnected()
     {
         foreach (var (peer, since) in _disconnectedSince)
         {
-            if (_now - since < _options.DisconnectTimeoutTicks) continue;
+            if (_now - since < _options.DisconnectTimeoutTicks)
+                continue;
             _disconnectedSince.Remove(peer);
             _dormancy.Lose(peer);
         }
@@ -188,54 +217,66 @@ internal sealed class PeerLivenessMonitor
         foreach (var peer in _peers)
         {
             var isAlive = _dormancy.IsAlive(peer);
-            if (isAlive) count++;
+            if (isAlive)
+                count++;
             var was = Array.IndexOf(before, peer) >= 0;
             isSame &= was == isAlive;
-            if (was && !isAlive) (lost ??= []).Add(peer);
+            if (was && !isAlive)
+                (lost ??= []).Add(peer);
 
             // A peer that responds as soon as this broker starts was running before.
-            if (isAlive && !was && _now > _options.ElectionTimeoutTicks) RestartStabilityDelay(peer);
+            if (isAlive && !was && _now > _options.ElectionTimeoutTicks)
+                RestartStabilityDelay(peer);
         }
 
-        if (isSame && count == before.Length) return false;
+        if (isSame && count == before.Length)
+            return false;
         Volatile.Write(ref _alive, Array.FindAll(_peers, _dormancy.IsAlive));
         return true;
     }
 
-    private void RestartStabilityDelay(NodeId peer) => _stableAtTick[peer] = _now + (long)(_options.PreferredLeaderDelay / _options.TickInterval);
+    private void RestartStabilityDelay(NodeId peer) =>
+        _stableAtTick[peer] = _now + (long)(_options.PreferredLeaderDelay / _options.TickInterval);
 
     private void TakeWakes(ref List<Wake>? wakes)
     {
         var taken = _dormancy.TakeWakes();
-        if (taken.Count == 0) return;
+        if (taken.Count == 0)
+            return;
         wakes ??= [];
         foreach (var wake in taken)
         {
-            if (_quiesced.Remove(wake.Group, out var quiesced)) wakes.Add(new Wake(quiesced.Group, quiesced.Nap, wake.Cause));
+            if (_quiesced.Remove(wake.Group, out var quiesced))
+                wakes.Add(new Wake(quiesced.Group, quiesced.Nap, wake.Cause));
         }
     }
 
     private void GatherHeartbeats()
     {
         _heartbeats.Clear();
-        if (_now - _heartbeatAt < _options.HeartbeatTicks) return;
+        if (_now - _heartbeatAt < _options.HeartbeatTicks)
+            return;
         _heartbeatAt = _now;
-        foreach (var peer in _peers) _heartbeats.Add((peer, _dormancy.DigestTowards(peer)));
+        foreach (var peer in _peers)
+            _heartbeats.Add((peer, _dormancy.DigestTowards(peer)));
     }
 
     private void Notify(List<Wake>? wakes, List<NodeId>? lost, bool changed)
     {
         if (wakes is not null)
         {
-            foreach (var (group, quiesceEpoch, cause) in wakes) group.Quiescence.WakeUp(quiesceEpoch, cause);
+            foreach (var (group, quiesceEpoch, cause) in wakes)
+                group.Quiescence.WakeUp(quiesceEpoch, cause);
         }
 
         if (lost is not null)
         {
-            foreach (var broker in lost) BrokerLost?.Invoke(broker);
+            foreach (var broker in lost)
+                BrokerLost?.Invoke(broker);
         }
 
-        if (changed) LivenessChanged?.Invoke();
+        if (changed)
+            LivenessChanged?.Invoke();
     }
 
     private readonly record struct Wake(RaftReplica Group, long QuiesceEpoch, SleepWakeCause Cause);

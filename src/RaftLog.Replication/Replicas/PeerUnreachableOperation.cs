@@ -7,7 +7,5 @@ internal sealed class PeerUnreachableOperation(NodeId peer) : ReplicaOperation
 {
     internal override void Execute(RaftReplica replica) => replica.Node.PeerUnreachable(peer);
 
-    internal override void Abandon(RaftReplica replica)
-    {
-    }
+    internal override void Abandon(RaftReplica replica) { }
 }

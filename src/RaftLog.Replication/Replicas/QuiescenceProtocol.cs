@@ -5,8 +5,9 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the leader quiesces. Any input to
-/// the core wakes the replica. At the end of that round it notifies the <c>PeerLivenessMonitor</c>, and a follower also notifies its leader.
+/// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the
+/// leader quiesces. Any input to the core wakes the replica. At the end of that round it notifies the
+/// <c>PeerLivenessMonitor</c>, and a follower also notifies its leader.
 /// </summary>
 internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationServices services)
 {
@@ -21,7 +22,8 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     private int _ticksSinceHeartbeat;
 
     /// <summary>Handles a leader's offer to quiesce. Thread-safe.</summary>
-    internal void Offered(NodeId from, Guid incarnation, in SleepTie tie) => replica.Post(new OfferedOperation(this, from, incarnation, tie));
+    internal void Offered(NodeId from, Guid incarnation, in SleepTie tie) =>
+        replica.Post(new OfferedOperation(this, from, incarnation, tie));
 
     /// <summary>Handles a follower's confirmation that it has quiesced. Thread-safe.</summary>
     internal void Agreed(NodeId from, in SleepTie tie) => replica.Post(new AgreedOperation(this, from, tie));
@@ -30,17 +32,20 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     internal void FollowerWoke(in SleepTie tie) => replica.Post(new FollowerWokeOperation(this, tie));
 
     /// <summary>Wakes the replica if it is still in the quiescent period numbered <c>nap</c>. Thread-safe.</summary>
-    internal void WakeUp(long quiesceEpoch, SleepWakeCause cause) => replica.Post(new WakeUpOperation(this, quiesceEpoch, cause));
+    internal void WakeUp(long quiesceEpoch, SleepWakeCause cause) =>
+        replica.Post(new WakeUpOperation(this, quiesceEpoch, cause));
 
     /// <summary>Called at the start of a tick. This and the following members are used only on the pump.</summary>
     internal void TickBegan() => _ticksSinceHeartbeat++;
 
-    /// <summary>Cancels the offer when a heartbeat is sent, because the responses would wake this replica again.</summary>
+    /// <summary>
+    /// Cancels the offer when a heartbeat is sent, because the responses would wake this replica again.
+    /// </summary>
     internal void OnHeartbeatSent() => (_ticksSinceHeartbeat, _offer) = (0, null);
 
     /// <summary>
-    /// Called at the end of a tick. Offers to quiesce midway between heartbeats: after the last heartbeat's responses, which would wake the leader,
-    /// and before the next heartbeat, which would wake the followers.
+    /// Called at the end of a tick. Offers to quiesce midway between heartbeats: after the last heartbeat's responses,
+    /// which would wake the leader, and before the next heartbeat, which would wake the followers.
     /// </summary>
     internal void TickEnded()
     {
@@ -51,33 +56,44 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
             return;
         }
 
-        if (++_idleTicks < replica.Settings.QuiesceAfterTicks || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2) return;
+        if (
+            ++_idleTicks < replica.Settings.QuiesceAfterTicks
+            || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2
+        )
+            return;
         var tie = new SleepTie(replica.Id, _node.Term, _node.LastIndex);
         _offer = tie;
         _agreed.Clear();
         foreach (var member in _node.Configuration.AllMembers())
         {
-            if (IsExpectedToAgree(member)) services.Transport.SendQuiesce(member.Node, QuiesceStep.Offer, tie);
+            if (IsExpectedToAgree(member))
+                services.Transport.SendQuiesce(member.Node, QuiesceStep.Offer, tie);
         }
     }
 
-    /// <summary>Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke during this pump round.</summary>
+    /// <summary>
+    /// Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke during this pump round.
+    /// </summary>
     internal void RoundEnded()
     {
-        if (!_isQuiesced || (_node.IsAsleep && replica.Health < ReplicaHealth.Failed)) return;
+        if (!_isQuiesced || (_node.IsAsleep && replica.Health < ReplicaHealth.Failed))
+            return;
         _isQuiesced = false;
         _idleTicks = 0;
         services.Liveness.Forget(replica.Id);
 
         // A failed replica also notifies its leader, which would otherwise keep counting on it.
-        if (!_leader.IsNone && replica.Health != ReplicaHealth.Closed) services.Transport.SendQuiesce(_leader, QuiesceStep.Woke, _tie);
+        if (!_leader.IsNone && replica.Health != ReplicaHealth.Closed)
+            services.Transport.SendQuiesce(_leader, QuiesceStep.Woke, _tie);
     }
 
-    private bool IsExpectedToAgree(Member member) => member.Node != _node.SelfId && services.Liveness.IsAlive(member.Node);
+    private bool IsExpectedToAgree(Member member) =>
+        member.Node != _node.SelfId && services.Liveness.IsAlive(member.Node);
 
     private void QuiesceAsFollower(NodeId from, Guid incarnation, in SleepTie tie)
     {
-        if (!replica.MayQuiesce || !_node.TryFallAsleep(from, tie.Term, tie.LastIndex)) return;
+        if (!replica.MayQuiesce || !_node.TryFallAsleep(from, tie.Term, tie.LastIndex))
+            return;
         _quiesceEpoch++;
         if (!services.Liveness.TryQuiesceFollower(replica, _quiesceEpoch, from, incarnation, tie))
         {
@@ -90,28 +106,37 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     }
 
     /// <summary>
-    /// Quiesces the leader once all members on live brokers have agreed. They must form a quorum, so that enough replicas notice a leader failure.
-    /// The core must also see them as active; otherwise a member whose broker just returned would stay out of the ISR until the group wakes.
+    /// Quiesces the leader once all members on live brokers have agreed. They must form a quorum, so that enough
+    /// replicas notice a leader failure. The core must also see them as active; otherwise a member whose broker just
+    /// returned would stay out of the ISR until the group wakes.
     /// </summary>
     private void QuiesceAsLeader(NodeId from, in SleepTie tie)
     {
-        if (_offer != tie || !replica.MayQuiesce) return;
-        if (!_agreed.Contains(from)) _agreed.Add(from);
+        if (_offer != tie || !replica.MayQuiesce)
+            return;
+        if (!_agreed.Contains(from))
+            _agreed.Add(from);
         var followers = new List<NodeId>();
         var voters = 0;
         var configuration = _node.Configuration;
         foreach (var member in configuration.AllMembers())
         {
             var hasAgreed = member.Node == _node.SelfId || _agreed.Contains(member.Node);
-            if (!hasAgreed && IsExpectedToAgree(member)) return;
-            if (hasAgreed && !(_node.TryGetProgress(member.Node, out var progress) && progress.IsActive)) return;
-            if (hasAgreed && configuration.IsVoter(member)) voters++;
-            if (member.Node != _node.SelfId) followers.Add(member.Node);
+            if (!hasAgreed && IsExpectedToAgree(member))
+                return;
+            if (hasAgreed && !(_node.TryGetProgress(member.Node, out var progress) && progress.IsActive))
+                return;
+            if (hasAgreed && configuration.IsVoter(member))
+                voters++;
+            if (member.Node != _node.SelfId)
+                followers.Add(member.Node);
         }
 
-        if (voters <= configuration.Voters.Count / 2) return;
+        if (voters <= configuration.Voters.Count / 2)
+            return;
         _offer = null;
-        if (!_node.TryFallAsleep(_node.SelfId, tie.Term, tie.LastIndex)) return;
+        if (!_node.TryFallAsleep(_node.SelfId, tie.Term, tie.LastIndex))
+            return;
         _quiesceEpoch++;
         (_isQuiesced, _tie, _leader) = (true, tie, NodeId.None);
         services.Liveness.QuiesceLeader(replica, _quiesceEpoch, tie, followers);
@@ -119,7 +144,8 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
 
     private void Unquiesce(long quiesceEpoch, SleepWakeCause cause)
     {
-        if (!_isQuiesced || quiesceEpoch != _quiesceEpoch) return;
+        if (!_isQuiesced || quiesceEpoch != _quiesceEpoch)
+            return;
         if (cause == SleepWakeCause.LeaderLost)
         {
             _isQuiesced = false;
@@ -131,43 +157,38 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         }
     }
 
-    private sealed class OfferedOperation(QuiescenceProtocol protocol, NodeId from, Guid incarnation, SleepTie tie) : ReplicaOperation
+    private sealed class OfferedOperation(QuiescenceProtocol protocol, NodeId from, Guid incarnation, SleepTie tie)
+        : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => protocol.QuiesceAsFollower(from, incarnation, tie);
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class AgreedOperation(QuiescenceProtocol protocol, NodeId from, SleepTie tie) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => protocol.QuiesceAsLeader(from, tie);
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class FollowerWokeOperation(QuiescenceProtocol protocol, SleepTie tie) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Node.IsLeader && replica.Node.IsAsleep && replica.Node.Term == tie.Term) replica.Node.Wake();
+            if (replica.Node.IsLeader && replica.Node.IsAsleep && replica.Node.Term == tie.Term)
+                replica.Node.Wake();
             protocol._offer = null;
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
-    private sealed class WakeUpOperation(QuiescenceProtocol protocol, long quiesceEpoch, SleepWakeCause cause) : ReplicaOperation
+    private sealed class WakeUpOperation(QuiescenceProtocol protocol, long quiesceEpoch, SleepWakeCause cause)
+        : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => protocol.Unquiesce(quiesceEpoch, cause);
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 }

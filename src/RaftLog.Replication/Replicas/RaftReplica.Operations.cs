@@ -20,8 +20,10 @@ internal sealed partial class RaftReplica
 
         internal override void Abandon(RaftReplica replica)
         {
-            if (replica.Corruption.IsClosedForRepair) replica.Corruption.StartedClosed();
-            if (replica.Corruption.MayRecover) replica.Defer(new ReopenRequest(replica));
+            if (replica.Corruption.IsClosedForRepair)
+                replica.Corruption.StartedClosed();
+            if (replica.Corruption.MayRecover)
+                replica.Defer(new ReopenRequest(replica));
         }
     }
 
@@ -31,7 +33,8 @@ internal sealed partial class RaftReplica
 
         internal void PostTo(RaftReplica replica)
         {
-            if (Interlocked.Exchange(ref _isQueued, 1) == 0) replica.Post(this);
+            if (Interlocked.Exchange(ref _isQueued, 1) == 0)
+                replica.Post(this);
         }
 
         internal override void Execute(RaftReplica replica)
@@ -39,7 +42,8 @@ internal sealed partial class RaftReplica
             Volatile.Write(ref _isQueued, 0);
 
             // Drop the tick if the group has quiesced since it was posted.
-            if (replica.Node.IsAsleep) return;
+            if (replica.Node.IsAsleep)
+                return;
             replica.Quiescence.TickBegan();
             replica.Node.Tick();
             replica.Campaigns.Ticked();
@@ -61,19 +65,26 @@ internal sealed partial class RaftReplica
 
             foreach (var entry in entries)
             {
-                if (entry.Payload is { } payload) replica._borrowed.Add(payload);
+                if (entry.Payload is { } payload)
+                    replica._borrowed.Add(payload);
             }
 
-            if (message.Chunk is { } chunk) replica._borrowed.Add(chunk);
-            if (replica.Repair.TryHandle(message) || replica.CompactionTracker.TryHandle(message)) return;
-            if (!replica.Backlog.TryAccept(entries)) return;
-            if (replica.MissedCompaction.Admits(message, entries)) replica.Node.Step(message, entries);
+            if (message.Chunk is { } chunk)
+                replica._borrowed.Add(chunk);
+            if (replica.Repair.TryHandle(message) || replica.CompactionTracker.TryHandle(message))
+                return;
+            if (!replica.Backlog.TryAccept(entries))
+                return;
+            if (replica.MissedCompaction.Admits(message, entries))
+                replica.Node.Step(message, entries);
         }
 
         internal override void Abandon(RaftReplica replica)
         {
-            if (replica.Health != ReplicaHealth.Damaged || !replica.Repair.TryHandle(message)) replica.Corruption.OnMessageWhileClosed(message);
-            foreach (var entry in entries) entry.Payload?.Release();
+            if (replica.Health != ReplicaHealth.Damaged || !replica.Repair.TryHandle(message))
+                replica.Corruption.OnMessageWhileClosed(message);
+            foreach (var entry in entries)
+                entry.Payload?.Release();
             message.Chunk?.Release();
         }
     }
@@ -82,26 +93,25 @@ internal sealed partial class RaftReplica
     {
         internal override void Execute(RaftReplica replica) => replica.EntriesAckable(lastIndex, term, logGeneration);
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class StallOperation(DiskException? cause) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Health > ReplicaHealth.DiskFull) return;
+            if (replica.Health > ReplicaHealth.DiskFull)
+                return;
             replica.Backlog.SetStallCause(cause);
             replica.Health = cause is null ? ReplicaHealth.Healthy : ReplicaHealth.DiskFull;
-            if (cause is null) return;
-            if (replica.Node.IsLoneVoter()) replica.Commands.Fail(CommandOutcome.StorageError);
+            if (cause is null)
+                return;
+            if (replica.Node.IsLoneVoter())
+                replica.Commands.Fail(CommandOutcome.StorageError);
             replica._listener.DiskFilled();
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class FailedOperation(StorageFailedException failure) : ReplicaOperation
@@ -111,13 +121,13 @@ internal sealed partial class RaftReplica
             Log.StorageFailed(replica._services.Logger, replica.Name, failure);
             replica.Stop(ReplicaHealth.Failed);
 
-            // Reopen only after a disk error. A journal failure is broker-wide and permanent, and inconsistent state must not be reused.
-            if (failure.InnerException is DiskException) replica.Defer(new ReopenRequest(replica));
+            // Reopen only after a disk error. A journal failure is broker-wide and permanent, and inconsistent state
+            // must not be reused.
+            if (failure.InnerException is DiskException)
+                replica.Defer(new ReopenRequest(replica));
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class ReopenRequest(RaftReplica replica) : IDeferred

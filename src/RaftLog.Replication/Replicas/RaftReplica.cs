@@ -9,11 +9,13 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// The driver of one Raft replica. It executes the effects of its <see cref="RaftNode"/> on the log, state machine and peers, in the order that
-/// <see cref="Ready"/> requires. Each responsibility has a helper class that owns its state; this class calls the helpers in order.
+/// The driver of one Raft replica. It executes the effects of its <see cref="RaftNode"/> on the log, state machine and
+/// peers, in the order that <see cref="Ready"/> requires. Each responsibility has a helper class that owns its state;
+/// this class calls the helpers in order.
 /// </summary>
 /// <remarks>
-/// Everything runs on the <see cref="ReplicaPump"/>, which never blocks. Writes, fsyncs and cold reads run on other threads, which post completions.
+/// Everything runs on the <see cref="ReplicaPump"/>, which never blocks. Writes, fsyncs and cold reads run on other
+/// threads, which post completions.
 /// </remarks>
 internal sealed partial class RaftReplica : ILogObserver
 {
@@ -40,7 +42,8 @@ internal sealed partial class RaftReplica : ILogObserver
         ReplicationServices services,
         RecoveredReplica recovered,
         IReplicatedState state,
-        IReplicaListener listener)
+        IReplicaListener listener
+    )
     {
         (Id, Settings, Store) = (id, settings, recovered.Log);
         (_services, _listener) = (services, listener);
@@ -122,13 +125,17 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>The entries that wait for the disk.</summary>
     internal WriteBacklog Backlog { get; }
 
-    /// <summary>This replica's index in <c>AwakeReplicas</c>, which maintains it; -1 if the replica gets no ticks.</summary>
+    /// <summary>
+    /// This replica's index in <c>AwakeReplicas</c>, which maintains it; -1 if the replica gets no ticks.
+    /// </summary>
     internal int AwakeSlot { get; set; } = -1;
 
     /// <summary>True while this replica leads a group that has other members. Thread-safe.</summary>
     internal bool IsLeaderWithPeers => _isLeaderWithPeers;
 
-    /// <summary>The state that the closing thread saves before closing the log; null if the last saved state is recent enough.</summary>
+    /// <summary>
+    /// The state that the closing thread saves before closing the log; null if the last saved state is recent enough.
+    /// </summary>
     internal LogSnapshot? LastState { get; private set; }
 
     // The following members are used only on the pump unless noted.
@@ -141,7 +148,8 @@ internal sealed partial class RaftReplica : ILogObserver
     internal Offset HighWatermark => _log.HighWatermark;
 
     /// <summary>Below this offset the log holds no superseded or aborted record.</summary>
-    internal Offset CleanedEnd => MissedCompaction.HasMissedCompaction ? Offset.Zero : Offset.Max(CompactionTracker.End, _log.CleanedByAll);
+    internal Offset CleanedEnd =>
+        MissedCompaction.HasMissedCompaction ? Offset.Zero : Offset.Max(CompactionTracker.End, _log.CleanedByAll);
 
     internal long NowMs => _services.Calendar.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -151,16 +159,25 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>The known leader; none once the replica has stopped.</summary>
     internal NodeId LeaderId => Health < ReplicaHealth.Failed ? Node.LeaderId : NodeId.None;
 
-    /// <summary>True for a running leader that has committed an entry in its term, and so may serve reads (Raft §8).</summary>
+    /// <summary>
+    /// True for a running leader that has committed an entry in its term, and so may serve reads (Raft §8).
+    /// </summary>
     internal bool CanServe => Node.IsLeader && Node.HasCommittedOwnTerm && Health < ReplicaHealth.Failed;
 
     /// <summary>The number of messages waiting for the term and vote to become durable.</summary>
     internal int HeldMessages => _hardState.HeldMessages;
 
     /// <summary>True if no pending work prevents quiescing.</summary>
-    internal bool MayQuiesce => Health == ReplicaHealth.Healthy
-        && _hardState.MayQuiesce && _shipping.MayQuiesce && _installation.MayQuiesce && Handover.MayQuiesce && Commands.MayQuiesce && Reads.MayQuiesce
-        && Corruption.MayQuiesce && _listener.MayQuiesce;
+    internal bool MayQuiesce =>
+        Health == ReplicaHealth.Healthy
+        && _hardState.MayQuiesce
+        && _shipping.MayQuiesce
+        && _installation.MayQuiesce
+        && Handover.MayQuiesce
+        && Commands.MayQuiesce
+        && Reads.MayQuiesce
+        && Corruption.MayQuiesce
+        && _listener.MayQuiesce;
 
     /// <summary>Posts an operation, which runs on the calling thread if the pump is idle. Thread-safe.</summary>
     internal void Post(ReplicaOperation operation) => _pump.Post(operation);
@@ -178,7 +195,8 @@ internal sealed partial class RaftReplica : ILogObserver
     internal void Tick() => _tick.PostTo(this);
 
     /// <summary>
-    /// Posts a peer's message, taking ownership of one reference to each entry's payload and to <see cref="RaftMessage.Chunk"/>. Thread-safe.
+    /// Posts a peer's message, taking ownership of one reference to each entry's payload and to
+    /// <see cref="RaftMessage.Chunk"/>. Thread-safe.
     /// </summary>
     internal void Step(in RaftMessage message, LogEntry[] entries) => Post(new StepOperation(message, entries));
 
@@ -194,20 +212,29 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>Persists the replica's flags, and holds messages until they are durable. Pump only.</summary>
     internal void PersistSuspectFlags() => _hardState.PersistFlags();
 
-    void ILogObserver.Ackable(LogIndex lastIndex, Term term, long generation) => Post(new AckableOperation(lastIndex, term, generation));
+    void ILogObserver.Ackable(LogIndex lastIndex, Term term, long generation) =>
+        Post(new AckableOperation(lastIndex, term, generation));
 
-    void ILogObserver.DiskFull(bool isFull) => Post(new StallOperation(isFull ? new DiskException(DiskFailure.Full, Store.Directory, "disk full") : null));
+    void ILogObserver.DiskFull(bool isFull) =>
+        Post(new StallOperation(isFull ? new DiskException(DiskFailure.Full, Store.Directory, "disk full") : null));
 
     void ILogObserver.WritesStalled(DiskException cause) => Post(new StallOperation(cause));
 
     void ILogObserver.Failed(StorageFailedException failure) => StorageFailed(failure);
 
     /// <summary>
-    /// Appends an entry as leader and applies it to the state machine immediately, so that the next command in the round sees it. Always takes
-    /// ownership of the caller's <paramref name="payload"/> reference. Right after an accepted proposal, the caller may still stamp the offset and
-    /// epoch into the payload, because it has not been written or sent yet.
+    /// Appends an entry as leader and applies it to the state machine immediately, so that the next command in the
+    /// round sees it. Always takes ownership of the caller's <paramref name="payload"/> reference. Right after an
+    /// accepted proposal, the caller may still stamp the offset and epoch into the payload, because it has not been
+    /// written or sent yet.
     /// </summary>
-    internal ProposeResult Propose(EntryKind kind, int recordSpan, long appendTimeMs, Payload? payload, out LogEntry entry)
+    internal ProposeResult Propose(
+        EntryKind kind,
+        int recordSpan,
+        long appendTimeMs,
+        Payload? payload,
+        out LogEntry entry
+    )
     {
         CheckOnPump();
         RollBefore(kind, payload, appendTimeMs);
@@ -218,31 +245,40 @@ internal sealed partial class RaftReplica : ILogObserver
             return result;
         }
 
-        if (payload is not null) _borrowed.Add(payload);
+        if (payload is not null)
+            _borrowed.Add(payload);
         _log.Replay(entry);
         return result;
     }
 
-    /// <summary>Rolls the active segment, unless it is empty, so that it can be compacted. Call from an operation, in any role.</summary>
+    /// <summary>
+    /// Rolls the active segment, unless it is empty, so that it can be compacted. Call from an operation, in any role.
+    /// </summary>
     internal void Roll()
     {
         CheckOnPump();
         ProcessReady();
-        if (Health == ReplicaHealth.Healthy && Store.LastIndex >= Store.LastSegmentIndex) _log.Roll(freesTheLog: true);
+        if (Health == ReplicaHealth.Healthy && Store.LastIndex >= Store.LastSegmentIndex)
+            _log.Roll(freesTheLog: true);
     }
 
     /// <summary>
-    /// Sends a message. Messages that refer to the log are dropped once this replica no longer leads their term, because the indexes may then hold
-    /// other entries. Repair messages may be sent from any thread.
+    /// Sends a message. Messages that refer to the log are dropped once this replica no longer leads their term,
+    /// because the indexes may then hold other entries. Repair messages may be sent from any thread.
     /// </summary>
     internal void Send(in RaftMessage message)
     {
         var readsLog = message.Kind is RaftMessageKind.AppendEntries or RaftMessageKind.InstallSnapshot;
-        if (readsLog && !(Node.IsLeader && Node.Term == message.Term)) return;
-        if (message.Kind == RaftMessageKind.InstallSnapshot) _shipping.SendChunk(message);
-        else if (WitnessId.IsWitness(message.ToReplica)) _services.Transport.Send(Id, message, _terms);
-        else if (readsLog && _log.CleanedByAll is { Value: > 0 } end) _services.Transport.Send(Id, message with { CleanedEnd = end }, _entries);
-        else _services.Transport.Send(Id, message, _entries);
+        if (readsLog && !(Node.IsLeader && Node.Term == message.Term))
+            return;
+        if (message.Kind == RaftMessageKind.InstallSnapshot)
+            _shipping.SendChunk(message);
+        else if (WitnessId.IsWitness(message.ToReplica))
+            _services.Transport.Send(Id, message, _terms);
+        else if (readsLog && _log.CleanedByAll is { Value: > 0 } end)
+            _services.Transport.Send(Id, message with { CleanedEnd = end }, _entries);
+        else
+            _services.Transport.Send(Id, message, _entries);
     }
 
     /// <summary>Advances the commit index to <paramref name="index"/> and completes the waiting requests.</summary>
@@ -258,8 +294,10 @@ internal sealed partial class RaftReplica : ILogObserver
     internal void Stop(ReplicaHealth health, bool savesState = false)
     {
         CheckOnPump();
-        if (Health >= ReplicaHealth.Failed && health != ReplicaHealth.Closed) return;
-        if (savesState && Health < ReplicaHealth.Failed) LastState = _log.TakeDueState(isEnd: true);
+        if (Health >= ReplicaHealth.Failed && health != ReplicaHealth.Closed)
+            return;
+        if (savesState && Health < ReplicaHealth.Failed)
+            LastState = _log.TakeDueState(isEnd: true);
         Health = health;
         _entries.LeaderTerm = Term.None;
         Commands.Fail(health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
@@ -270,17 +308,23 @@ internal sealed partial class RaftReplica : ILogObserver
         _listener.Stopped();
     }
 
-    /// <summary>Stops the replica on its pump, so that appends have ended, and then closes the log on the calling thread. Blocks.</summary>
+    /// <summary>
+    /// Stops the replica on its pump, so that appends have ended, and then closes the log on the calling thread.
+    /// Blocks.
+    /// </summary>
     internal LogCheckpoint? Close(bool savesState = true)
     {
         using var stopped = new ManualResetEventSlim();
         Post(new CloseOperation(stopped, savesState));
         stopped.Wait();
-        if (LastState is { } state) Store.SaveState(state);
+        if (LastState is { } state)
+            Store.SaveState(state);
         return Store.Close();
     }
 
-    /// <summary>Runs one pump round: executes the operations and the resulting Raft effects, and notifies the listener.</summary>
+    /// <summary>
+    /// Runs one pump round: executes the operations and the resulting Raft effects, and notifies the listener.
+    /// </summary>
     internal void RunRound(ReplicaOperation? operation)
     {
         // If an operation throws, loop again to abandon the remaining operations.
@@ -289,30 +333,37 @@ internal sealed partial class RaftReplica : ILogObserver
 
         _borrowed.Release();
         Backlog.RoundEnded();
-        if (Health >= ReplicaHealth.Failed) Quiescence.RoundEnded();
+        if (Health >= ReplicaHealth.Failed)
+            Quiescence.RoundEnded();
         UpdateTickRegistration();
         _listener.RoundEnded();
     }
 
-    /// <param name="next">The first operation to run. On return, null or the operation after the one that threw.</param>
+    /// <param name="next">
+    /// The first operation to run. On return, null or the operation after the one that threw.
+    /// </param>
     private void RunOrStop(ref ReplicaOperation? next)
     {
         ReplicaOperation? running = null;
         try
         {
-            if (Health < ReplicaHealth.Failed) Node.Willingness = Handover.Willingness;
+            if (Health < ReplicaHealth.Failed)
+                Node.Willingness = Handover.Willingness;
             while ((running = next) is not null)
             {
                 next = running.Next;
                 running.Next = null;
-                if (Health >= ReplicaHealth.Failed) running.Abandon(this);
-                else running.Execute(this);
+                if (Health >= ReplicaHealth.Failed)
+                    running.Abandon(this);
+                else
+                    running.Execute(this);
             }
 
             if (Health < ReplicaHealth.Failed)
             {
                 ProcessReady();
-                if (_hasTicked) AfterTick();
+                if (_hasTicked)
+                    AfterTick();
                 SaveStateWhenDue();
                 _hardState.SaveChangedFlags();
                 Quiescence.RoundEnded();
@@ -322,11 +373,15 @@ internal sealed partial class RaftReplica : ILogObserver
         }
         catch (WitnessOvertakenException e)
         {
-            Corruption.StopAndRefill(new LogCorruption(CorruptionKind.Diverged, Store.Directory, 0, Store.LastIndex, e.Message));
+            Corruption.StopAndRefill(
+                new LogCorruption(CorruptionKind.Diverged, Store.Directory, 0, Store.LastIndex, e.Message)
+            );
         }
-        catch (LogCorruptException e) when (RedundancyCheck.OthersFormMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
+        catch (LogCorruptException e)
+            when (RedundancyCheck.OthersFormMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
         {
-            // A truncation rebuilds the state from the remaining log, and this state machine cannot skip corrupt entries.
+            // A truncation rebuilds the state from the remaining log, and this state machine cannot skip corrupt
+            // entries.
             Corruption.StopAndRefill(e.Corruption);
         }
 #pragma warning disable CA1031 // An exception must stop only this replica.
@@ -356,25 +411,34 @@ internal sealed partial class RaftReplica : ILogObserver
         while (Node.TryTakeReady(out var ready))
         {
             _entries.LeaderTerm = Node.IsLeader ? Node.Term : Term.None;
-            if (ready.HardState is { } hardState) _hardState.Persist(hardState);
-            if (ready.TruncateFrom is { } from) Truncate(from, ready.Entries);
+            if (ready.HardState is { } hardState)
+                _hardState.Persist(hardState);
+            if (ready.TruncateFrom is { } from)
+                Truncate(from, ready.Entries);
             _log.Append(ready.Entries);
             _nodeGeneration = ready.LogGeneration;
             SendOrHold(ready.Messages);
-            if (!ready.SnapshotChunks.IsEmpty) _installation.Write(ready.SnapshotChunks);
-            if (!ready.ReadStates.IsEmpty) Reads.OnReadStates(ready.ReadStates);
+            if (!ready.SnapshotChunks.IsEmpty)
+                _installation.Write(ready.SnapshotChunks);
+            if (!ready.ReadStates.IsEmpty)
+                Reads.OnReadStates(ready.ReadStates);
             var commitIndex = ready.CommitIndex;
             var install = ready.InstallSnapshot;
             var (roleChanged, snapshotWanted) = (ready.RoleChanged, ready.SnapshotWanted);
             Node.Advance();
 
-            // Handle the role change before the commit. Waiting requests belong to an old term, and the entries committed at their indexes may be
-            // another leader's.
-            if (roleChanged) RoleChanged();
-            if (commitIndex > CommitIndex) Commit(commitIndex);
-            else if (!Reads.MayQuiesce) Reads.Complete();
-            if (install is not null) _installation.Install(install);
-            if (snapshotWanted) _shipping.Read();
+            // Handle the role change before the commit. Waiting requests belong to an old term, and the entries
+            // committed at their indexes may be another leader's.
+            if (roleChanged)
+                RoleChanged();
+            if (commitIndex > CommitIndex)
+                Commit(commitIndex);
+            else if (!Reads.MayQuiesce)
+                Reads.Complete();
+            if (install is not null)
+                _installation.Install(install);
+            if (snapshotWanted)
+                _shipping.Read();
             _shipping.ReportUnavailable();
         }
 
@@ -382,16 +446,19 @@ internal sealed partial class RaftReplica : ILogObserver
     }
 
     /// <summary>
-    /// Rolls a full segment before proposing an entry that does not fit. The new segment's snapshot must cover exactly the preceding entries, so
-    /// earlier proposals are appended first.
+    /// Rolls a full segment before proposing an entry that does not fit. The new segment's snapshot must cover exactly
+    /// the preceding entries, so earlier proposals are appended first.
     /// </summary>
     private void RollBefore(EntryKind kind, Payload? payload, long nowMs)
     {
         // Time-based rolling depends on the timestamp of the segment's first batch, so append that batch now.
-        if (_borrowed.Bytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch) ProcessReady();
-        if (!_log.IsFullFor(kind, payload, _borrowed.Bytes, nowMs, out _)) return;
+        if (_borrowed.Bytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch)
+            ProcessReady();
+        if (!_log.IsFullFor(kind, payload, _borrowed.Bytes, nowMs, out _))
+            return;
         ProcessReady();
-        if (_log.IsFullFor(kind, payload, 0, nowMs, out var freesTheLog)) _log.Roll(freesTheLog);
+        if (_log.IsFullFor(kind, payload, 0, nowMs, out var freesTheLog))
+            _log.Roll(freesTheLog);
     }
 
     /// <summary>Sends messages once term and vote are durable.</summary>
@@ -399,7 +466,8 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         foreach (ref readonly var message in messages)
         {
-            if (message.Kind == RaftMessageKind.Heartbeat) Quiescence.OnHeartbeatSent();
+            if (message.Kind == RaftMessageKind.Heartbeat)
+                Quiescence.OnHeartbeatSent();
             _hardState.SendOrHold(message);
         }
     }
@@ -407,7 +475,8 @@ internal sealed partial class RaftReplica : ILogObserver
     private void Truncate(LogIndex from, ReadOnlySpan<LogEntry> replacements)
     {
         Invariant.Check(from > CommitIndex);
-        if (from == new LogIndex(1)) _hardState.ExpectNoLog();
+        if (from == new LogIndex(1))
+            _hardState.ExpectNoLog();
         _log.Truncate(from, replacements, CompactionTracker.End);
     }
 
@@ -429,22 +498,27 @@ internal sealed partial class RaftReplica : ILogObserver
     }
 
     /// <summary>
-    /// Handles a flush completion. The log and the core count truncations separately, and the completion is valid only if neither has truncated
-    /// since.
+    /// Handles a flush completion. The log and the core count truncations separately, and the completion is valid only
+    /// if neither has truncated since.
     /// </summary>
     private void EntriesAckable(LogIndex lastIndex, Term term, long logGeneration)
     {
-        if (logGeneration == Store.Generation) _hardState.ExpectLog();
+        if (logGeneration == Store.Generation)
+            _hardState.ExpectLog();
         Durability.ClearMemoryFlagWhenSynced();
-        if (logGeneration != Store.Generation) return;
-        if (_log.IsBeingReplaced) _installation.Finish();
-        else if (!Corruption.Withholds(lastIndex, term, _nodeGeneration)) Node.EntriesAckable(lastIndex, term, _nodeGeneration);
+        if (logGeneration != Store.Generation)
+            return;
+        if (_log.IsBeingReplaced)
+            _installation.Finish();
+        else if (!Corruption.Withholds(lastIndex, term, _nodeGeneration))
+            Node.EntriesAckable(lastIndex, term, _nodeGeneration);
     }
 
     /// <summary>Called at the end of a round, when every replayed entry is in the log.</summary>
     private void SaveStateWhenDue()
     {
-        if (_log.TakeDueState() is not { } state) return;
+        if (_log.TakeDueState() is not { } state)
+            return;
         SaveState(state);
     }
 
@@ -452,13 +526,18 @@ internal sealed partial class RaftReplica : ILogObserver
     private void SaveState(LogSnapshot state) => _services.Io.TryRun(new DelegateIoJob(() => Store.SaveState(state)));
 
     /// <summary>
-    /// Subscribes to ticks or unsubscribes. A quiesced replica needs none, nor does a single-replica leader unless it is gaining members.
+    /// Subscribes to ticks or unsubscribes. A quiesced replica needs none, nor does a single-replica leader unless it
+    /// is gaining members.
     /// </summary>
     private void UpdateTickRegistration()
     {
         _isLeaderWithPeers = Health < ReplicaHealth.Failed && Node.IsLeader && !Node.IsLoneVoter();
-        var needs = Health < ReplicaHealth.Failed && !Node.IsAsleep && (!Node.IsLeader || _isLeaderWithPeers || _listener.NeedsTicks);
-        if (needs == _needsTicks) return;
+        var needs =
+            Health < ReplicaHealth.Failed
+            && !Node.IsAsleep
+            && (!Node.IsLeader || _isLeaderWithPeers || _listener.NeedsTicks);
+        if (needs == _needsTicks)
+            return;
         _needsTicks = needs;
         _services.Awake.Set(this, needs);
     }

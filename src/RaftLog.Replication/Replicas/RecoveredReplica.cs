@@ -8,7 +8,9 @@ namespace RaftLog.Replication.Replicas;
 /// <param name="Log">The opened log.</param>
 /// <param name="Restored">The initial state of the Raft core.</param>
 /// <param name="Flags">The replica's flags in the state journal.</param>
-/// <param name="IsCorrupt">True if the log is corrupt and unusable. It is left untouched, and the replica neither serves nor votes.</param>
+/// <param name="IsCorrupt">
+/// True if the log is corrupt and unusable. It is left untouched, and the replica neither serves nor votes.
+/// </param>
 internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored, ReplicaFlags Flags, bool IsCorrupt)
 {
     /// <summary>The configuration the group was created with. It applies until the log contains a newer one.</summary>

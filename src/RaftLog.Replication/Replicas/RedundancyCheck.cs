@@ -4,7 +4,8 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Checks whether a group can do without one replica's log. Only current voters count: a learner may lag, and a former member may have no data.
+/// Checks whether a group can do without one replica's log. Only current voters count: a learner may lag, and a former
+/// member may have no data.
 /// </summary>
 internal static class RedundancyCheck
 {
@@ -13,12 +14,17 @@ internal static class RedundancyCheck
         HasCopy(configuration.Voters, self) || HasCopy(configuration.OutgoingVoters, self);
 
     /// <summary>
-    /// True if the other voters form a majority and at least one stores records, so they can elect a leader that refills this replica.
+    /// True if the other voters form a majority and at least one stores records, so they can elect a leader that
+    /// refills this replica.
     /// </summary>
     /// <param name="configuration">The active configuration.</param>
     /// <param name="self">The replica.</param>
     /// <param name="isAlive">Selects the brokers to count; null counts all.</param>
-    internal static bool OthersFormMajority(RaftConfiguration configuration, Member self, Func<NodeId, bool>? isAlive = null) =>
+    internal static bool OthersFormMajority(
+        RaftConfiguration configuration,
+        Member self,
+        Func<NodeId, bool>? isAlive = null
+    ) =>
         HasOtherCopies(configuration, self)
         && OthersFormMajority(configuration.Voters, self, isAlive)
         && (!configuration.IsJoint || OthersFormMajority(configuration.OutgoingVoters, self, isAlive));
@@ -27,7 +33,8 @@ internal static class RedundancyCheck
     {
         for (var i = 0; i < voters.Count; i++)
         {
-            if (voters[i] != self && !voters[i].IsWitness) return true;
+            if (voters[i] != self && !voters[i].IsWitness)
+                return true;
         }
 
         return false;
@@ -38,7 +45,8 @@ internal static class RedundancyCheck
         var others = 0;
         for (var i = 0; i < voters.Count; i++)
         {
-            if (voters[i] != self && isAlive?.Invoke(voters[i].Node) != false) others++;
+            if (voters[i] != self && isAlive?.Invoke(voters[i].Node) != false)
+                others++;
         }
 
         return others > voters.Count / 2;

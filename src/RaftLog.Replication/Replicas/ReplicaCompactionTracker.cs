@@ -4,13 +4,13 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Tracks the compaction progress of each replica. A tombstone may be removed only when no replica still has the record it deletes. Otherwise the
-/// record could reappear through a new leader or a partly filled replica. The messages bypass the Raft core, so they wake no group. Used only on the
-/// pump.
+/// Tracks the compaction progress of each replica. A tombstone may be removed only when no replica still has the record
+/// it deletes. Otherwise the record could reappear through a new leader or a partly filled replica. The messages bypass
+/// the Raft core, so they wake no group. Used only on the pump.
 /// </summary>
 /// <remarks>
-/// A replica may be wiped and refilled after it responds. Its response is therefore capped at the leader's progress at the time of the request: any
-/// entries the leader sends later are compacted at least that far.
+/// A replica may be wiped and refilled after it responds. Its response is therefore capped at the leader's progress at
+/// the time of the request: any entries the leader sends later are compacted at least that far.
 /// </remarks>
 internal sealed class ReplicaCompactionTracker(RaftReplica replica)
 {
@@ -20,21 +20,29 @@ internal sealed class ReplicaCompactionTracker(RaftReplica replica)
     /// <summary>The offset up to which this replica's log is durably compacted.</summary>
     internal Offset End { get; set; }
 
-    /// <summary>On a leader, returns the minimum reported <see cref="End"/> of all non-witness members, and queries the members that lag.</summary>
+    /// <summary>
+    /// On a leader, returns the minimum reported <see cref="End"/> of all non-witness members, and queries the members
+    /// that lag.
+    /// </summary>
     internal Offset PollCleanedByAll()
     {
         var node = replica.Node;
 
         // Wait for a pending configuration change: a removed member returns if the change does not commit.
-        if (!replica.IsLeader || node.ConfigurationIndex > replica.CommitIndex) return Offset.Zero;
-        if (_responses is null || _requestedIn != (node.Term, node.ConfigurationIndex)) (_responses, _requestedIn) = ([], (node.Term, node.ConfigurationIndex));
+        if (!replica.IsLeader || node.ConfigurationIndex > replica.CommitIndex)
+            return Offset.Zero;
+        if (_responses is null || _requestedIn != (node.Term, node.ConfigurationIndex))
+            (_responses, _requestedIn) = ([], (node.Term, node.ConfigurationIndex));
         var least = End;
         foreach (var member in node.Configuration.AllMembers())
         {
-            if (member.IsWitness || member.Node == node.SelfId) continue;
-            if (IsBeingRefilled(member)) _responses.Remove(member);
+            if (member.IsWitness || member.Node == node.SelfId)
+                continue;
+            if (IsBeingRefilled(member))
+                _responses.Remove(member);
             var end = _responses.GetValueOrDefault(member);
-            if (end < End) Send(RaftMessageKind.CleanedRequest, member, End);
+            if (end < End)
+                Send(RaftMessageKind.CleanedRequest, member, End);
             least = Offset.Min(least, end);
         }
 
@@ -44,29 +52,37 @@ internal sealed class ReplicaCompactionTracker(RaftReplica replica)
     /// <summary>Handles a CleanedRequest or CleanedResponse. Returns false for any other message.</summary>
     internal bool TryHandle(in RaftMessage message)
     {
-        if (message.Kind is not (RaftMessageKind.CleanedRequest or RaftMessageKind.CleanedResponse)) return false;
+        if (message.Kind is not (RaftMessageKind.CleanedRequest or RaftMessageKind.CleanedResponse))
+            return false;
         var (node, sender) = (replica.Node, new Member(message.From, message.FromReplica));
-        if (message.Term != node.Term || message.ToReplica != node.ReplicaUuid || message.CleanedEnd < Offset.Zero) return true;
-        if (message.Kind == RaftMessageKind.CleanedRequest) Send(RaftMessageKind.CleanedResponse, sender, Offset.Min(End, message.CleanedEnd));
-        else if (_responses is not null && node.Configuration.IsMember(sender)) _responses[sender] = message.CleanedEnd;
+        if (message.Term != node.Term || message.ToReplica != node.ReplicaUuid || message.CleanedEnd < Offset.Zero)
+            return true;
+        if (message.Kind == RaftMessageKind.CleanedRequest)
+            Send(RaftMessageKind.CleanedResponse, sender, Offset.Min(End, message.CleanedEnd));
+        else if (_responses is not null && node.Configuration.IsMember(sender))
+            _responses[sender] = message.CleanedEnd;
         return true;
     }
 
     /// <summary>
-    /// True if the member may have lost the log it reported on. Using that report would let tombstones expire before it has them
-    /// (<see cref="MissedCompactionDetector"/>).
+    /// True if the member may have lost the log it reported on. Using that report would let tombstones expire before it
+    /// has them (<see cref="MissedCompactionDetector"/>).
     /// </summary>
     private bool IsBeingRefilled(Member member) =>
-        replica.Node.TryGetProgress(member.Node, out var progress) && progress is { LostAcknowledgedTail: true } or { IsSuspect: true, IsInSync: false };
+        replica.Node.TryGetProgress(member.Node, out var progress)
+        && progress is { LostAcknowledgedTail: true } or { IsSuspect: true, IsInSync: false };
 
-    private void Send(RaftMessageKind kind, Member to, Offset end) => replica.SendOrHold([new RaftMessage
-    {
-        Kind = kind,
-        From = replica.Node.SelfId,
-        FromReplica = replica.Node.ReplicaUuid,
-        To = to.Node,
-        ToReplica = to.ReplicaUuid,
-        Term = replica.Node.Term,
-        CleanedEnd = end,
-    }]);
+    private void Send(RaftMessageKind kind, Member to, Offset end) =>
+        replica.SendOrHold([
+            new RaftMessage
+            {
+                Kind = kind,
+                From = replica.Node.SelfId,
+                FromReplica = replica.Node.ReplicaUuid,
+                To = to.Node,
+                ToReplica = to.ReplicaUuid,
+                Term = replica.Node.Term,
+                CleanedEnd = end,
+            },
+        ]);
 }

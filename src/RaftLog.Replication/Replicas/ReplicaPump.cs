@@ -3,11 +3,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Runs a group's operations in order, on one thread at a time. A thread that posts to an idle pump drains the mailbox; other threads only enqueue.
+/// Runs a group's operations in order, on one thread at a time. A thread that posts to an idle pump drains the mailbox;
+/// other threads only enqueue.
 /// </summary>
 /// <remarks>
-/// Responses to clients are deferred until the pump has released the group. After a bounded number of rounds, draining moves to the thread pool, so
-/// that a busy group never monopolizes a socket thread.
+/// Responses to clients are deferred until the pump has released the group. After a bounded number of rounds, draining
+/// moves to the thread pool, so that a busy group never monopolizes a socket thread.
 /// </remarks>
 internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, int roundsMax)
 {
@@ -24,10 +25,13 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         lock (_lock)
         {
             operation.Next = null;
-            if (_tail is null) _head = operation;
-            else _tail.Next = operation;
+            if (_tail is null)
+                _head = operation;
+            else
+                _tail.Next = operation;
             _tail = operation;
-            if (_isDraining) return;
+            if (_isDraining)
+                return;
             _isDraining = true;
         }
 
@@ -49,18 +53,22 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         for (var round = 0; round < roundsMax; round++)
         {
             var operation = TakeAllOrRelease();
-            if (operation is null) return;
+            if (operation is null)
+                return;
             _thread = Environment.CurrentManagedThreadId;
             replica.RunRound(operation);
             _thread = 0;
-            if (_deferred.Count == 0) continue;
+            if (_deferred.Count == 0)
+                continue;
 
-            // If the mailbox is empty, release the pump before the callbacks. Otherwise keep it, so operations posted by callbacks are queued.
+            // If the mailbox is empty, release the pump before the callbacks. Otherwise keep it, so operations posted
+            // by callbacks are queued.
             var responses = _deferred;
             _deferred = lists.Rent();
             var isReleased = TryRelease();
             Deliver(responses);
-            if (isReleased) return;
+            if (isReleased)
+                return;
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(static pump => pump.Drain(), this, preferLocal: false);
@@ -72,18 +80,23 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         lock (_lock)
         {
             var head = _head;
-            if (head is null) _isDraining = false;
+            if (head is null)
+                _isDraining = false;
             _head = _tail = null;
             return head;
         }
     }
 
-    /// <summary>Releases the pump if the mailbox is empty. On false, the caller must keep draining or hand off to the thread pool.</summary>
+    /// <summary>
+    /// Releases the pump if the mailbox is empty. On false, the caller must keep draining or hand off to the thread
+    /// pool.
+    /// </summary>
     private bool TryRelease()
     {
         lock (_lock)
         {
-            if (_head is not null) return false;
+            if (_head is not null)
+                return false;
             _isDraining = false;
             return true;
         }
@@ -91,7 +104,8 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
 
     private void Deliver(List<IDeferred> responses)
     {
-        foreach (var response in responses) response.Deliver();
+        foreach (var response in responses)
+            response.Deliver();
         responses.Clear();
         lists.Return(responses);
     }

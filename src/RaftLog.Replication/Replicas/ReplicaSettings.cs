@@ -29,35 +29,48 @@ internal sealed record ReplicaSettings
     /// <summary>Derives the settings from the broker's options.</summary>
     /// <param name="environment">The broker.</param>
     /// <param name="acksFromMemory">See <see cref="AcksFromMemory"/>.</param>
-    /// <param name="announcesCommits">True if followers also read the state, and so must learn of commits immediately.</param>
-    internal static ReplicaSettings Of(ReplicationEnvironment environment, bool acksFromMemory, bool announcesCommits = false)
+    /// <param name="announcesCommits">
+    /// True if followers also read the state, and so must learn of commits immediately.
+    /// </param>
+    internal static ReplicaSettings Of(
+        ReplicationEnvironment environment,
+        bool acksFromMemory,
+        bool announcesCommits = false
+    )
     {
         var options = environment.Options;
         return new ReplicaSettings
         {
-            Raft = options.TuneRaft(new RaftOptions
-            {
-                SelfId = environment.Directory.NodeId,
-                ElectionTimeoutTicks = options.ElectionTimeoutTicks,
-                HeartbeatTicks = options.HeartbeatTicks,
-                InSyncTicks = (int)Math.Clamp(options.ReplicaLagMax / options.TickInterval, 1, int.MaxValue),
-                MaxUncommittedBytes = options.UncommittedBytesMax,
-                AnnounceCommits = announcesCommits,
+            Raft = options.TuneRaft(
+                new RaftOptions
+                {
+                    SelfId = environment.Directory.NodeId,
+                    ElectionTimeoutTicks = options.ElectionTimeoutTicks,
+                    HeartbeatTicks = options.HeartbeatTicks,
+                    InSyncTicks = (int)Math.Clamp(options.ReplicaLagMax / options.TickInterval, 1, int.MaxValue),
+                    MaxUncommittedBytes = options.UncommittedBytesMax,
+                    AnnounceCommits = announcesCommits,
 
-                // Reads use a quorum round trip instead of a lease. A restarted replica may therefore vote immediately, and elections need not wait
-                // for a dead broker's lease.
-                LeaseReads = false,
-            }),
+                    // Reads use a quorum round trip instead of a lease. A restarted replica may therefore vote
+                    // immediately, and elections need not wait for a dead broker's lease.
+                    LeaseReads = false,
+                }
+            ),
             RebalanceTicks = Math.Max(1, (int)(options.LeaderRebalanceInterval / options.TickInterval)),
             DeferralTicksMax = (long)(options.PreferredLeaderDeferralMax / options.TickInterval),
             AcksFromMemory = acksFromMemory,
             StateIntervalBytes = options.StateIntervalBytes,
-            QuiesceAfterTicks = options.QuiesceAfter < TimeSpan.Zero ? int.MaxValue : (int)(options.QuiesceAfter / options.TickInterval),
+            QuiesceAfterTicks =
+                options.QuiesceAfter < TimeSpan.Zero
+                    ? int.MaxValue
+                    : (int)(options.QuiesceAfter / options.TickInterval),
             CampaignSpreadTicks = Math.Max(1, options.ElectionTimeoutTicks / 3),
             CampaignTurnTicks = Math.Max(1, options.ElectionTimeoutTicks / 4),
         };
     }
 
-    /// <summary>True if the group acknowledges from the page cache (<c>quorum-memory</c>). Recorded in the state journal.</summary>
+    /// <summary>
+    /// True if the group acknowledges from the page cache (<c>quorum-memory</c>). Recorded in the state journal.
+    /// </summary>
     internal bool AcksFromMemory { get; init; }
 }

@@ -3,16 +3,18 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// A request to a group's state machine, in the decide/replay pattern. It runs on the pump and sees all appended entries. It completes when its entry
-/// is committed or, if it wrote none, when the state it read is committed.
+/// A request to a group's state machine, in the decide/replay pattern. It runs on the pump and sees all appended
+/// entries. It completes when its entry is committed or, if it wrote none, when the state it read is committed.
 /// </summary>
 public abstract class ReplicatedCommand
 {
     /// <summary>
-    /// Reads the state and returns the command to append, or null for none. The replica takes ownership of one payload reference. Runs on the pump of
-    /// a leader that has committed in its term; must not block.
+    /// Reads the state and returns the command to append, or null for none. The replica takes ownership of one payload
+    /// reference. Runs on the pump of a leader that has committed in its term; must not block.
     /// </summary>
-    /// <param name="nowMs">The leader's wall clock in ms since the Unix epoch; it becomes the entry's append time.</param>
+    /// <param name="nowMs">
+    /// The leader's wall clock in ms since the Unix epoch; it becomes the entry's append time.
+    /// </param>
     protected internal abstract Payload? Decide(long nowMs);
 
     /// <summary>Called once with the outcome, outside the pump; must not block.</summary>

@@ -4,8 +4,8 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Runs commands against a group's state machine, and completes each when the state it wrote or read is committed. Used only on the pump unless
-/// noted.
+/// Runs commands against a group's state machine, and completes each when the state it wrote or read is committed. Used
+/// only on the pump unless noted.
 /// </summary>
 internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
 {
@@ -30,7 +30,8 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
     /// <summary>Fails all uncommitted commands.</summary>
     internal void Fail(CommandOutcome outcome)
     {
-        while (_pending.TryDequeue(out var pending)) Respond(pending.Decision, outcome);
+        while (_pending.TryDequeue(out var pending))
+            Respond(pending.Decision, outcome);
     }
 
     private void Run(ReplicatedCommand decision)
@@ -49,18 +50,24 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
 
         var nowMs = replica.NowMs;
         var command = decision.Decide(nowMs);
-        if (command is not null && replica.Propose(EntryKind.Command, 0, nowMs, command, out _) != ProposeResult.Accepted)
+        if (
+            command is not null
+            && replica.Propose(EntryKind.Command, 0, nowMs, command, out _) != ProposeResult.Accepted
+        )
         {
             Respond(decision, CommandOutcome.NotLeader);
             return;
         }
 
         // Even a read-only result must wait, because the state it read may be uncommitted.
-        if (log.ReplayedIndex <= log.CommitIndex) Respond(decision, CommandOutcome.Committed);
-        else _pending.Enqueue(new PendingCommand(log.ReplayedIndex, decision));
+        if (log.ReplayedIndex <= log.CommitIndex)
+            Respond(decision, CommandOutcome.Committed);
+        else
+            _pending.Enqueue(new PendingCommand(log.ReplayedIndex, decision));
     }
 
-    private void Respond(ReplicatedCommand decision, CommandOutcome outcome) => replica.Defer(new CommandCompletion(decision, outcome));
+    private void Respond(ReplicatedCommand decision, CommandOutcome outcome) =>
+        replica.Defer(new CommandCompletion(decision, outcome));
 
     private readonly record struct PendingCommand(LogIndex Index, ReplicatedCommand Decision);
 
@@ -74,7 +81,10 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
         internal override void Execute(RaftReplica replica) => commands.Run(decision);
 
         internal override void Abandon(RaftReplica replica) =>
-            commands.Respond(decision, replica.Health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
+            commands.Respond(
+                decision,
+                replica.Health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError
+            );
 
         // Only Decide and Propose throw, and both run before the command is completed.
         internal override void OnException(RaftReplica replica) => Abandon(replica);

@@ -7,12 +7,15 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Keeps a replica's log and state machine in step. Appended entries are applied immediately, truncated entries are rolled back, and committed
-/// entries become visible. Used only on the pump.
+/// Keeps a replica's log and state machine in step. Appended entries are applied immediately, truncated entries are
+/// rolled back, and committed entries become visible. Used only on the pump.
 /// </summary>
 internal sealed class ReplicatedLog
 {
-    /// <summary>A clean shutdown saves the state after the usual byte interval divided by this number, so idle partitions write nothing.</summary>
+    /// <summary>
+    /// A clean shutdown saves the state after the usual byte interval divided by this number, so idle partitions write
+    /// nothing.
+    /// </summary>
     private const int StateIntervalParts = 64;
 
     private readonly PartitionLog _log;
@@ -30,7 +33,13 @@ internal sealed class ReplicatedLog
     // Bytes appended since the last saved state or snapshot.
     private long _bytesSinceState;
 
-    internal ReplicatedLog(RecoveredReplica recovered, IReplicatedState state, RaftNode node, TimeProvider time, long stateIntervalBytes)
+    internal ReplicatedLog(
+        RecoveredReplica recovered,
+        IReplicatedState state,
+        RaftNode node,
+        TimeProvider time,
+        long stateIntervalBytes
+    )
     {
         (_log, _state, _node, _time, _stateIntervalBytes) = (recovered.Log, state, node, time, stateIntervalBytes);
         CommitIndex = recovered.Restored.CommitIndex;
@@ -50,11 +59,14 @@ internal sealed class ReplicatedLog
     internal bool KnowsHighWatermark => _recoveredEnd <= CommitIndex;
 
     /// <summary>
-    /// True from <see cref="ResetTo"/> until <see cref="ReplacementIsDurable"/>, while a crash could still undo the reset to a snapshot.
+    /// True from <see cref="ResetTo"/> until <see cref="ReplacementIsDurable"/>, while a crash could still undo the
+    /// reset to a snapshot.
     /// </summary>
     internal bool IsBeingReplaced { get; private set; }
 
-    /// <summary>The last index applied to the state. A leader's proposals are applied before they reach the log.</summary>
+    /// <summary>
+    /// The last index applied to the state. A leader's proposals are applied before they reach the log.
+    /// </summary>
     internal LogIndex ReplayedIndex => _replayedIndex;
 
     /// <summary>See <see cref="IReplicatedState.CleanedByAll"/>.</summary>
@@ -62,7 +74,9 @@ internal sealed class ReplicatedLog
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Applies an entry to the state. A leader does this when proposing, so that the next command in the round sees it.</summary>
+    /// <summary>
+    /// Applies an entry to the state. A leader does this when proposing, so that the next command in the round sees it.
+    /// </summary>
     internal void Replay(in LogEntry entry)
     {
         _state.Replay(entry, entry.PayloadSpan);
@@ -73,7 +87,8 @@ internal sealed class ReplicatedLog
     {
         var start = 0;
 
-        // Segment age uses the local clock. The append times of old entries would be far from a new segment's creation time.
+        // Segment age uses the local clock. The append times of old entries would be far from a new segment's creation
+        // time.
         var nowMs = entries.IsEmpty ? 0 : NowMs;
         for (var i = 0; i < entries.Length; i++)
         {
@@ -88,7 +103,14 @@ internal sealed class ReplicatedLog
 
                 // Not proposed here: a follower's entry, or the core's own no-op or configuration.
                 var freesTheLog = FreesTheLog(entry.Kind, entry.PayloadSpan, entry.BaseOffset);
-                if (_log.ShouldRollBefore(entry.PayloadLength, nowMs, freesTheLog, TimestampOf(entry.Kind, entry.PayloadSpan)))
+                if (
+                    _log.ShouldRollBefore(
+                        entry.PayloadLength,
+                        nowMs,
+                        freesTheLog,
+                        TimestampOf(entry.Kind, entry.PayloadSpan)
+                    )
+                )
                 {
                     _log.Append(entries[start..i]);
                     start = i;
@@ -102,7 +124,8 @@ internal sealed class ReplicatedLog
             _bytesSinceState += entry.PayloadLength;
         }
 
-        if (start < entries.Length) _log.Append(entries[start..]);
+        if (start < entries.Length)
+            _log.Append(entries[start..]);
     }
 
     /// <summary>True if the segment must be rolled before an entry is proposed.</summary>
@@ -115,13 +138,18 @@ internal sealed class ReplicatedLog
     {
         var bytes = payload is null ? default : payload.Span;
         freesTheLog = payload is not null && FreesTheLog(kind, bytes, _log.EndOffset);
-        return _log.ShouldRollBefore(bytes.Length + bytesBefore, nowMs, freesTheLog, payload is null ? null : TimestampOf(kind, bytes));
+        return _log.ShouldRollBefore(
+            bytes.Length + bytesBefore,
+            nowMs,
+            freesTheLog,
+            payload is null ? null : TimestampOf(kind, bytes)
+        );
     }
 
     /// <summary>
-    /// Starts a new segment. A snapshot is written only after at least its size in log bytes, so snapshots never take more space than the log. With
-    /// many producers and few writes, most segments therefore have none. In a compacted log every segment gets a snapshot, which is dropped when
-    /// segments are merged.
+    /// Starts a new segment. A snapshot is written only after at least its size in log bytes, so snapshots never take
+    /// more space than the log. With many producers and few writes, most segments therefore have none. In a compacted
+    /// log every segment gets a snapshot, which is dropped when segments are merged.
     /// </summary>
     internal void Roll(bool freesTheLog)
     {
@@ -135,16 +163,20 @@ internal sealed class ReplicatedLog
         var snapshot = new ArrayBufferWriter<byte>();
         _state.WriteSnapshot(snapshot);
 
-        // Exclude a configuration that will be appended after the roll. The log then supplies the earlier configurations.
-        ConfigurationEntry? configuration = _node.ConfigurationIndex > _log.LastIndex
-            ? null
-            : new ConfigurationEntry(_node.ConfigurationIndex, _node.Configuration.ToBytes());
+        // Exclude a configuration that will be appended after the roll. The log then supplies the earlier
+        // configurations.
+        ConfigurationEntry? configuration =
+            _node.ConfigurationIndex > _log.LastIndex
+                ? null
+                : new ConfigurationEntry(_node.ConfigurationIndex, _node.Configuration.ToBytes());
         _log.Roll(snapshot.WrittenMemory, configuration, nowMs);
         _bytesSinceState = 0;
     }
 
     /// <param name="from">The first index to drop.</param>
-    /// <param name="replacements">The replacement entries. The first one's base offset is the new log end offset.</param>
+    /// <param name="replacements">
+    /// The replacement entries. The first one's base offset is the new log end offset.
+    /// </param>
     /// <param name="cleanedEnd">The offset up to which this log is known to be compacted.</param>
     internal void Truncate(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset cleanedEnd)
     {
@@ -162,7 +194,8 @@ internal sealed class ReplicatedLog
         for (var i = _uncommitted.Count; i > 0; i--)
         {
             var entry = _uncommitted.Dequeue();
-            if (entry.LastIndex < from) _uncommitted.Enqueue(entry);
+            if (entry.LastIndex < from)
+                _uncommitted.Enqueue(entry);
         }
 
         if (_recoveredEnd >= from)
@@ -170,11 +203,14 @@ internal sealed class ReplicatedLog
             _recoveredEnd = from - 1;
 
             // The commit may have been reported before, while its offset was still unknown.
-            if (_recoveredEnd == CommitIndex) HighWatermark = Offset.Max(HighWatermark, _log.EndOffset);
-            else _uncommitted.Enqueue(new AppendedEntry(_recoveredEnd, _log.EndOffset));
+            if (_recoveredEnd == CommitIndex)
+                HighWatermark = Offset.Max(HighWatermark, _log.EndOffset);
+            else
+                _uncommitted.Enqueue(new AppendedEntry(_recoveredEnd, _log.EndOffset));
         }
 
-        // This blocking read is rare and short: it covers only entries after the newest snapshot, mostly in the page cache.
+        // This blocking read is rare and short: it covers only entries after the newest snapshot, mostly in the page
+        // cache.
         _replay.RestoreAfterTruncation();
         (_replayedIndex, _bytesSinceState) = (_log.LastIndex, _replay.BytesReplayed);
     }
@@ -190,15 +226,20 @@ internal sealed class ReplicatedLog
             _uncommitted.Dequeue();
         }
 
-        if (index >= _log.LastIndex) HighWatermark = Offset.Max(HighWatermark, _log.EndOffset);
+        if (index >= _log.LastIndex)
+            HighWatermark = Offset.Max(HighWatermark, _log.EndOffset);
         _state.Committed(index);
     }
 
-    /// <summary>Replaces the log and state with a leader's snapshot. Its contents count as committed at the next <see cref="Commit"/>.</summary>
+    /// <summary>
+    /// Replaces the log and state with a leader's snapshot. Its contents count as committed at the next
+    /// <see cref="Commit"/>.
+    /// </summary>
     internal void ResetTo(LogSnapshot snapshot)
     {
         // A witness needs only the terms.
-        if (_log.Group.IsForWitness) snapshot = snapshot with { State = default };
+        if (_log.Group.IsForWitness)
+            snapshot = snapshot with { State = default };
         _log.ResetTo(snapshot, NowMs);
         _state.Restore(snapshot.LastIndex, snapshot.State.Span);
         _replayedIndex = _recoveredEnd = snapshot.LastIndex;
@@ -209,14 +250,19 @@ internal sealed class ReplicatedLog
     internal void ReplacementIsDurable() => IsBeingReplaced = false;
 
     /// <summary>
-    /// Returns the state to save between segment rolls, or null if no save is due. Reopening and truncation replay from the saved state instead of
-    /// from the start of a large segment.
+    /// Returns the state to save between segment rolls, or null if no save is due. Reopening and truncation replay from
+    /// the saved state instead of from the start of a large segment.
     /// </summary>
     /// <param name="isEnd">True during a clean shutdown.</param>
     internal LogSnapshot? TakeDueState(bool isEnd = false)
     {
-        if (_bytesSinceState < Math.Max(isEnd ? _stateIntervalBytes / StateIntervalParts : _stateIntervalBytes, _state.SnapshotBytes)) return null;
-        if (IsBeingReplaced || _replayedIndex != _log.LastIndex || _log.LastIndex < _log.FirstIndex) return null;
+        if (
+            _bytesSinceState
+            < Math.Max(isEnd ? _stateIntervalBytes / StateIntervalParts : _stateIntervalBytes, _state.SnapshotBytes)
+        )
+            return null;
+        if (IsBeingReplaced || _replayedIndex != _log.LastIndex || _log.LastIndex < _log.FirstIndex)
+            return null;
         var bytes = new ArrayBufferWriter<byte>();
         _state.WriteSnapshot(bytes);
         _bytesSinceState = 0;
@@ -224,28 +270,43 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>
-    /// Throws if a truncation reaches compacted entries. Only committed entries are compacted, so such a leader was elected after data loss (ADR
-    /// 0006). It may still have records that were removed here because now-lost records superseded them, so no prefix of this log can be reused.
+    /// Throws if a truncation reaches compacted entries. Only committed entries are compacted, so such a leader was
+    /// elected after data loss (ADR 0006). It may still have records that were removed here because now-lost records
+    /// superseded them, so no prefix of this log can be reused.
     /// </summary>
     private void RequireUncompacted(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset compactedEnd)
     {
-        if (compactedEnd == Offset.Zero) return;
+        if (compactedEnd == Offset.Zero)
+            return;
 
         // Rewritten segments beyond the compacted part were repaired, which changes no entry.
         var segments = _log.SegmentBoundaries;
         var last = Array.FindLastIndex(segments, segment => segment.IsRewritten && segment.BaseOffset < compactedEnd);
         var cutsRewritten = last >= 0 && last + 1 < segments.Length && from < segments[last + 1].FirstIndex;
-        if (!cutsRewritten && (replacements.IsEmpty ? OffsetAt(from) : replacements[0].BaseOffset) >= compactedEnd) return;
-        throw new LogCorruptException(new LogCorruption(CorruptionKind.Diverged, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
+        if (!cutsRewritten && (replacements.IsEmpty ? OffsetAt(from) : replacements[0].BaseOffset) >= compactedEnd)
+            return;
+        throw new LogCorruptException(
+            new LogCorruption(
+                CorruptionKind.Diverged,
+                _log.Directory,
+                0,
+                from,
+                "the leader lacks entries that were compacted here"
+            )
+        );
     }
 
     private Offset OffsetAt(LogIndex index)
     {
         using var lease = new EntryLease();
-        return _log.ReadEntries(index, index, 1, lease) == LogReadStatus.Hit ? lease.Entries[0].BaseOffset : _log.EndOffset;
+        return _log.ReadEntries(index, index, 1, lease) == LogReadStatus.Hit
+            ? lease.Entries[0].BaseOffset
+            : _log.EndOffset;
     }
 
-    /// <summary>True if the entry trims the whole log, and the log is at least as large as the snapshot that would replace it.</summary>
+    /// <summary>
+    /// True if the entry trims the whole log, and the log is at least as large as the snapshot that would replace it.
+    /// </summary>
     private bool FreesTheLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
         _state.TrimsWholeLog(kind, payload, endOffset) && _log.Bytes >= _state.SnapshotBytes;
 

@@ -49,7 +49,8 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal SharedBacklog Unwritten { get; } = new(options.UnwrittenBytesTotalMax);
 
     /// <summary>True when the disk was too full for records at the last poll, or has filled up since.</summary>
-    internal bool IsOutOfDiskSpace => RejectsWrites || Volatile.Read(ref _diskHeadroom) < 0 || Directory.Reserve.IsInUse;
+    internal bool IsOutOfDiskSpace =>
+        RejectsWrites || Volatile.Read(ref _diskHeadroom) < 0 || Directory.Reserve.IsInUse;
 
     /// <summary>Sets the free space that records may use until the next poll.</summary>
     internal void SetDiskHeadroom(long bytes) => Volatile.Write(ref _diskHeadroom, bytes - Unwritten.Bytes);
@@ -88,14 +89,18 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>The replicas that get ticks.</summary>
     internal AwakeReplicas Awake { get; } = new();
 
-    /// <summary>True while free disk space is below the minimum, so that produces are rejected before the disk is full.</summary>
+    /// <summary>
+    /// True while free disk space is below the minimum, so that produces are rejected before the disk is full.
+    /// </summary>
     internal bool RejectsWrites
     {
         get => _rejectsWrites;
         set => _rejectsWrites = value;
     }
 
-    /// <summary>True once the broker is about to stop. Leaders transfer leadership, and replicas stop campaigning.</summary>
+    /// <summary>
+    /// True once the broker is about to stop. Leaders transfer leadership, and replicas stop campaigning.
+    /// </summary>
     internal bool IsDraining
     {
         get => _isDraining;
@@ -103,17 +108,22 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     }
 
     /// <summary>One group's share of the learner bandwidth, in bytes per tick; at least 1.</summary>
-    internal long LearnerBytesPerTick => Math.Max(1, CatchUpBytesPerTick / Math.Max(1, Volatile.Read(ref _reassignments)));
+    internal long LearnerBytesPerTick =>
+        Math.Max(1, CatchUpBytesPerTick / Math.Max(1, Volatile.Read(ref _reassignments)));
 
     /// <summary>The number of locally led groups that are being reassigned.</summary>
     internal int Reassignments => Volatile.Read(ref _reassignments);
 
     internal void CountReassignment(int change) => Interlocked.Add(ref _reassignments, change);
 
-    /// <summary>Returns false if too many leadership transfers are in progress. After true, the caller must call <see cref="EndHandover"/>.</summary>
+    /// <summary>
+    /// Returns false if too many leadership transfers are in progress. After true, the caller must call
+    /// <see cref="EndHandover"/>.
+    /// </summary>
     internal bool TryBeginHandover()
     {
-        if (Interlocked.Increment(ref _handovers) <= HandoversMax) return true;
+        if (Interlocked.Increment(ref _handovers) <= HandoversMax)
+            return true;
         Interlocked.Decrement(ref _handovers);
         return false;
     }
@@ -121,7 +131,8 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal void EndHandover() => Interlocked.Decrement(ref _handovers);
 
     /// <summary>
-    /// False from a wall-clock jump until <see cref="ClockGuard"/> trusts the clock again. Age-based deletion is suspended while false.
+    /// False from a wall-clock jump until <see cref="ClockGuard"/> trusts the clock again. Age-based deletion is
+    /// suspended while false.
     /// </summary>
     internal bool IsClockTrusted
     {

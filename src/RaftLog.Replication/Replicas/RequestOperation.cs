@@ -5,7 +5,9 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>Runs a leader-only request on the Raft core.</summary>
 internal sealed class RequestOperation(Func<RaftReplica, ProposeResult> request) : ReplicaOperation
 {
-    private readonly TaskCompletionSource<ProposeResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ProposeResult> _completion = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     internal Task<ProposeResult> Task => _completion.Task;
 

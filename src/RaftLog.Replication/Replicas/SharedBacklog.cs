@@ -1,6 +1,8 @@
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Limits the pending bytes of all groups on a broker, without letting a stalled group block the others. Thread-safe.</summary>
+/// <summary>
+/// Limits the pending bytes of all groups on a broker, without letting a stalled group block the others. Thread-safe.
+/// </summary>
 internal sealed class SharedBacklog(long bytesMax)
 {
     private const int SmallBytesMax = 16 << 10;
@@ -11,6 +13,9 @@ internal sealed class SharedBacklog(long bytesMax)
 
     internal void Add(long change) => Interlocked.Add(ref _bytes, change);
 
-    /// <summary>A group with nothing waiting may always add a small batch, and a large one until twice the bound is reached.</summary>
-    internal bool Admits(long bytes, bool isGroupIdle) => isGroupIdle ? bytes <= SmallBytesMax || Bytes / 2 < bytesMax : Bytes + bytes <= bytesMax;
+    /// <summary>
+    /// A group with nothing waiting may always add a small batch, and a large one until twice the bound is reached.
+    /// </summary>
+    internal bool Admits(long bytes, bool isGroupIdle) =>
+        isGroupIdle ? bytes <= SmallBytesMax || Bytes / 2 < bytesMax : Bytes + bytes <= bytesMax;
 }

@@ -1,6 +1,9 @@
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Limits the memory that a broker's leaders use for outgoing snapshots. One snapshot of any size is always allowed. Thread-safe.</summary>
+/// <summary>
+/// Limits the memory that a broker's leaders use for outgoing snapshots. One snapshot of any size is always allowed.
+/// Thread-safe.
+/// </summary>
 internal sealed class SnapshotBudget(long bytesMax)
 {
     private long _taken;
@@ -14,7 +17,8 @@ internal sealed class SnapshotBudget(long bytesMax)
         while (before == 0 || before + bytes <= bytesMax)
         {
             var seen = Interlocked.CompareExchange(ref _taken, before + bytes, before);
-            if (seen == before) return true;
+            if (seen == before)
+                return true;
             before = seen;
         }
 

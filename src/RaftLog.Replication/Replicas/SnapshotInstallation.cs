@@ -7,10 +7,15 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Receives a leader's snapshot and replaces this replica's log with it (Raft §7). File access runs on I/O threads, which post their results. Used
-/// only on the pump.
+/// Receives a leader's snapshot and replaces this replica's log with it (Raft §7). File access runs on I/O threads,
+/// which post their results. Used only on the pump.
 /// </summary>
-internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServices services, IncomingSnapshot incoming, ReplicatedLog log)
+internal sealed class SnapshotInstallation(
+    RaftReplica replica,
+    ReplicationServices services,
+    IncomingSnapshot incoming,
+    ReplicatedLog log
+)
 {
     private readonly RaftNode _node = replica.Node;
     private readonly IncomingSnapshot _incoming = incoming;
@@ -47,7 +52,8 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
     private void Run(IIoJob job)
     {
         _jobs.Enqueue(job);
-        if (_jobs.Count == 1) RunNext();
+        if (_jobs.Count == 1)
+            RunNext();
     }
 
     private void RunNext()
@@ -68,8 +74,12 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
 
     private void Install(SnapshotDescriptor descriptor, LogSnapshot? snapshot)
     {
-        if (snapshot is null || snapshot.LastIndex != descriptor.LastIndex || snapshot.LastTerm != descriptor.LastTerm
-            || snapshot.EndOffset != descriptor.EndOffset)
+        if (
+            snapshot is null
+            || snapshot.LastIndex != descriptor.LastIndex
+            || snapshot.LastTerm != descriptor.LastTerm
+            || snapshot.EndOffset != descriptor.EndOffset
+        )
         {
             _node.SnapshotInstallFailed(descriptor);
             return;
@@ -86,7 +96,10 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         void Rejected();
     }
 
-    private sealed class WriteChunkJob(SnapshotInstallation installation, RaftReplica owner, SnapshotChunk chunk) : ReplicaOperation, IIoJob, IRejectableJob
+    private sealed class WriteChunkJob(SnapshotInstallation installation, RaftReplica owner, SnapshotChunk chunk)
+        : ReplicaOperation,
+            IIoJob,
+            IRejectableJob
     {
         private bool _isWritten;
 
@@ -115,14 +128,20 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         {
             chunk.Bytes?.Release();
             installation.JobEnded();
-            if (_isWritten) replica.Node.SnapshotChunkWritten(chunk);
-            else replica.Node.SnapshotInstallFailed(chunk.Snapshot);
+            if (_isWritten)
+                replica.Node.SnapshotChunkWritten(chunk);
+            else
+                replica.Node.SnapshotInstallFailed(chunk.Snapshot);
         }
 
         internal override void Abandon(RaftReplica replica) => chunk.Bytes?.Release();
     }
 
-    private sealed class CompleteJob(SnapshotInstallation installation, RaftReplica owner, SnapshotDescriptor descriptor) : ReplicaOperation, IIoJob, IRejectableJob
+    private sealed class CompleteJob(
+        SnapshotInstallation installation,
+        RaftReplica owner,
+        SnapshotDescriptor descriptor
+    ) : ReplicaOperation, IIoJob, IRejectableJob
     {
         private LogSnapshot? _snapshot;
 
@@ -148,8 +167,6 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
             installation.Install(descriptor, _snapshot);
         }
 
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
+        internal override void Abandon(RaftReplica replica) { }
     }
 }

@@ -5,8 +5,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Replays a state machine from a snapshot to the log end. If the state tolerates missing entries, corrupt ranges are skipped and recorded on disk,
-/// so that the state and its snapshots are rebuilt after the repair. Blocks.
+/// Replays a state machine from a snapshot to the log end. If the state tolerates missing entries, corrupt ranges are
+/// skipped and recorded on disk, so that the state and its snapshots are rebuilt after the repair. Blocks.
 /// </summary>
 internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
 {
@@ -15,15 +15,23 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     /// <summary>Payload bytes since the last snapshot or saved state.</summary>
     internal long BytesReplayed { get; private set; }
 
-    /// <summary>True if the state lacks corrupt entries between <paramref name="from"/> (inclusive) and <paramref name="end"/> (exclusive).</summary>
+    /// <summary>
+    /// True if the state lacks corrupt entries between <paramref name="from"/> (inclusive) and <paramref name="end"/>
+    /// (exclusive).
+    /// </summary>
     internal bool LacksEntries(LogIndex from, LogIndex end) => _skipped.Any(index => index >= from && index < end);
 
     /// <summary>A copy of the indexes for <see cref="StateRepair.TrySaveSkipped"/>.</summary>
     internal IReadOnlyList<LogIndex> Skipped => [.. _skipped];
 
-    /// <summary>Adds the ranges that the state itself shows as skipped. The on-disk record may be lost, and release 0.1.0 wrote none.</summary>
+    /// <summary>
+    /// Adds the ranges that the state itself shows as skipped. The on-disk record may be lost, and release 0.1.0 wrote
+    /// none.
+    /// </summary>
     internal void RecordUndecided(IEnumerable<LogCorruption> ranges) =>
-        _skipped.UnionWith(ranges.Where(range => state.HasSkippedRecords(range.Offset)).Select(static range => range.Index));
+        _skipped.UnionWith(
+            ranges.Where(range => state.HasSkippedRecords(range.Offset)).Select(static range => range.Index)
+        );
 
     /// <summary>Restores the state when the log is opened.</summary>
     /// <param name="snapshot">The newest readable snapshot.</param>
@@ -31,9 +39,13 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     /// <exception cref="LogCorruptException">The state needs a corrupt entry.</exception>
     internal void RestoreAtOpen(LogSnapshot? snapshot, List<LogCorruption> corrupt)
     {
-        if (state.MayLackEntries) _skipped.UnionWith(log.Repairer.States.ReadSkipped().Where(index => index >= log.FirstIndex && index <= log.LastIndex));
+        if (state.MayLackEntries)
+            _skipped.UnionWith(
+                log.Repairer.States.ReadSkipped().Where(index => index >= log.FirstIndex && index <= log.LastIndex)
+            );
         var repaired = _skipped.Where(index => IsIntact(index, corrupt)).ToList();
-        if (repaired.Count > 0 && TryRebuildSnapshots(repaired[0], corrupt)) return;
+        if (repaired.Count > 0 && TryRebuildSnapshots(repaired[0], corrupt))
+            return;
         _skipped.ExceptWith(repaired);
         var saved = log.ReadSavedState();
         Restore(saved?.LastIndex > (snapshot?.LastIndex ?? LogIndex.Zero) ? saved : snapshot, corrupt);
@@ -52,16 +64,24 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     {
         var known = _skipped.Count;
         Replay(snapshot, corrupt, beforeEntry: null);
-        if (_skipped.Count > known) log.Repairer.States.TrySaveSkipped(Skipped);
+        if (_skipped.Count > known)
+            log.Repairer.States.TrySaveSkipped(Skipped);
     }
 
-    /// <summary>Replays from the snapshot before a repaired entry, and rewrites every later snapshot. False if that snapshot is lost.</summary>
+    /// <summary>
+    /// Replays from the snapshot before a repaired entry, and rewrites every later snapshot. False if that snapshot is
+    /// lost.
+    /// </summary>
     private bool TryRebuildSnapshots(LogIndex repaired, List<LogCorruption> corrupt)
     {
         var snapshot = SnapshotBefore(repaired, newerThan: LogIndex.Zero);
-        if (snapshot is null && log.FirstIndex.Value > 1) return false;
+        if (snapshot is null && log.FirstIndex.Value > 1)
+            return false;
         var start = (snapshot?.LastIndex ?? LogIndex.Zero) + 1;
-        var later = new Queue<LogIndex>(log.SegmentBoundaries.Where(segment => segment.HasSnapshot && segment.FirstIndex > start).Select(static segment => segment.FirstIndex));
+        var later = new Queue<LogIndex>(
+            log.SegmentBoundaries.Where(segment => segment.HasSnapshot && segment.FirstIndex > start)
+                .Select(static segment => segment.FirstIndex)
+        );
         _skipped.RemoveWhere(index => index >= start);
         Replay(snapshot, corrupt, WriteSnapshotsUpTo);
         WriteSnapshotsUpTo(log.LastIndex + 1);
@@ -103,17 +123,30 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
             beforeEntry?.Invoke(corruption.Index);
             corrupt.Add(corruption);
             _skipped.Add(corruption.Index);
-            if (corruption.HidesRecords) state.OnRecordsSkipped(corruption.Offset);
+            if (corruption.HidesRecords)
+                state.OnRecordsSkipped(corruption.Offset);
         }
     }
 
-    /// <summary>The newest readable snapshot that ends before <paramref name="index"/> and not before <paramref name="newerThan"/>.</summary>
+    /// <summary>
+    /// The newest readable snapshot that ends before <paramref name="index"/> and not before
+    /// <paramref name="newerThan"/>.
+    /// </summary>
     private LogSnapshot? SnapshotBefore(LogIndex index, LogIndex newerThan)
     {
-        foreach (var segment in log.SegmentBoundaries.Reverse().Where(segment => segment.FirstIndex <= index && segment.FirstIndex > newerThan))
+        foreach (
+            var segment in log
+                .SegmentBoundaries.Reverse()
+                .Where(segment => segment.FirstIndex <= index && segment.FirstIndex > newerThan)
+        )
         {
-            // The file may be left over from a truncated segment. A matching term proves that it is valid (log matching).
-            if (log.ReadSnapshot(segment.FirstIndex) is { } snapshot && snapshot.LastTerm == log.TermAt(snapshot.LastIndex)) return snapshot;
+            // The file may be left over from a truncated segment. A matching term proves that it is valid (log
+            // matching).
+            if (
+                log.ReadSnapshot(segment.FirstIndex) is { } snapshot
+                && snapshot.LastTerm == log.TermAt(snapshot.LastIndex)
+            )
+                return snapshot;
         }
 
         return null;

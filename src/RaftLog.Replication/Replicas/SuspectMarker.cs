@@ -4,17 +4,24 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Marks every replica that has peers as suspect after a data directory rollback. Completes when all flags are durable in the journal.
+/// Marks every replica that has peers as suspect after a data directory rollback. Completes when all flags are durable
+/// in the journal.
 /// </summary>
 internal sealed class SuspectMarker(StateJournal journal) : IStateSaveListener
 {
     private readonly TaskCompletionSource _persisted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _awaited = 1;
 
-    /// <summary>Completes when all flags are durable. Faults with <see cref="StateJournalFailedException"/> if the journal fails.</summary>
+    /// <summary>
+    /// Completes when all flags are durable. Faults with <see cref="StateJournalFailedException"/> if the journal
+    /// fails.
+    /// </summary>
     internal Task Persisted => _persisted.Task;
 
-    /// <summary>Marks an open or opening replica on its pump. Otherwise the replica's next save would overwrite the suspect flag.</summary>
+    /// <summary>
+    /// Marks an open or opening replica on its pump. Otherwise the replica's next save would overwrite the suspect
+    /// flag.
+    /// </summary>
     internal void Post(RaftReplica replica)
     {
         Interlocked.Increment(ref _awaited);
@@ -32,18 +39,21 @@ internal sealed class SuspectMarker(StateJournal journal) : IStateSaveListener
 
     void IStateSaveListener.OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure)
     {
-        if (failure is not null) _persisted.TrySetException(failure);
+        if (failure is not null)
+            _persisted.TrySetException(failure);
         CompleteOne();
     }
 
     private void Save(RaftGroupId group, ReplicaFlags flags)
     {
-        if (journal.AddFlags(group, flags, this) == 0) CompleteOne();
+        if (journal.AddFlags(group, flags, this) == 0)
+            CompleteOne();
     }
 
     private void CompleteOne()
     {
-        if (Interlocked.Decrement(ref _awaited) == 0) _persisted.TrySetResult();
+        if (Interlocked.Decrement(ref _awaited) == 0)
+            _persisted.TrySetResult();
     }
 
     private sealed class MarkSuspectOperation(SuspectMarker marker) : ReplicaOperation
@@ -51,7 +61,8 @@ internal sealed class SuspectMarker(StateJournal journal) : IStateSaveListener
         internal override void Execute(RaftReplica replica)
         {
             // A witness may not know the current voters, but it is never the only voter.
-            if (replica.IsWitness || replica.Node.Configuration.HasOthersThan(replica.Node.SelfId)) replica.Node.Distrust();
+            if (replica.IsWitness || replica.Node.Configuration.HasOthersThan(replica.Node.SelfId))
+                replica.Node.Distrust();
             replica.PersistSuspectFlags();
             marker.Save(replica.Store.Group, ReplicaFlags.None); // completes once the earlier saves are durable
         }

@@ -1,10 +1,13 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Provides the entries that a leader sends to a witness: one gap entry per run of equal terms (ADR 0012). Never reads from disk.</summary>
+/// <summary>
+/// Provides the entries that a leader sends to a witness: one gap entry per run of equal terms (ADR 0012). Never reads
+/// from disk.
+/// </summary>
 /// <param name="log">The log.</param>
 /// <param name="records">Provides the term in which this replica leads.</param>
 internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEntrySource
@@ -19,7 +22,8 @@ internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEn
     {
         // Read the epochs before checking the term: a leader only appends, so epochs read during its term are valid.
         var epochs = log.Epochs;
-        if (records.LeaderTerm != term) return false;
+        if (records.LeaderTerm != term)
+            return false;
         AddGaps(epochs, from, last, entries);
         return true;
     }
@@ -30,16 +34,19 @@ internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEn
         for (var i = 0; i < rows.Length && rows[i].StartIndex <= last; i++)
         {
             var end = i + 1 < rows.Length ? LogIndex.Min(rows[i + 1].StartIndex - 1, last) : last;
-            if (end < from) continue;
+            if (end < from)
+                continue;
             var start = LogIndex.Max(rows[i].StartIndex, from);
-            entries.Add(new LogEntry
-            {
-                Kind = EntryKind.Gap,
-                Index = start,
-                IndexSpan = checked((int)(end - start + 1)),
-                Term = rows[i].Term,
-                BaseOffset = Offset.Zero,
-            });
+            entries.Add(
+                new LogEntry
+                {
+                    Kind = EntryKind.Gap,
+                    Index = start,
+                    IndexSpan = checked((int)(end - start + 1)),
+                    Term = rows[i].Term,
+                    BaseOffset = Offset.Zero,
+                }
+            );
         }
     }
 }

@@ -4,7 +4,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Tracks a replica's entries that are waiting to be written to disk. Used only on the pump unless noted.</summary>
+/// <summary>
+/// Tracks a replica's entries that are waiting to be written to disk. Used only on the pump unless noted.
+/// </summary>
 internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices services)
 {
     private volatile DiskException? _stallCause;
@@ -13,19 +15,29 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     /// <summary>The error that stalls the log; null while it accepts writes. Thread-safe.</summary>
     internal DiskException? StallCause => _stallCause;
 
-    /// <summary>True if the log is not stalled, or if the disk reserve can cover a command and the entries before it.</summary>
-    internal bool AcceptsCommands => _stallCause is not { } cause
-        || (cause.Failure == DiskFailure.Full && services.Directory.Reserve.CanRelease(replica.Store.PendingBytes, ReservePriority.Command));
+    /// <summary>
+    /// True if the log is not stalled, or if the disk reserve can cover a command and the entries before it.
+    /// </summary>
+    internal bool AcceptsCommands =>
+        _stallCause is not { } cause
+        || (
+            cause.Failure == DiskFailure.Full
+            && services.Directory.Reserve.CanRelease(replica.Store.PendingBytes, ReservePriority.Command)
+        );
 
     /// <summary>
-    /// Accounts for entries from the leader. Returns false if they exceed the memory limit; the message is then dropped, like a network loss.
+    /// Accounts for entries from the leader. Returns false if they exceed the memory limit; the message is then
+    /// dropped, like a network loss.
     /// </summary>
     internal bool TryAccept(ReadOnlySpan<LogEntry> entries)
     {
         var bytes = 0L;
-        foreach (ref readonly var entry in entries) bytes += entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
-        if (bytes == 0) return true;
-        if (!services.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0)) return false;
+        foreach (ref readonly var entry in entries)
+            bytes += entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
+        if (bytes == 0)
+            return true;
+        if (!services.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0))
+            return false;
         services.UseDiskSpace(bytes);
         return true;
     }
@@ -34,7 +46,8 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     internal void RoundEnded()
     {
         var bytes = replica.Health < ReplicaHealth.Failed ? replica.Store.PendingBytes : 0;
-        if (bytes != _countedBytes) services.Unwritten.Add(bytes - _countedBytes);
+        if (bytes != _countedBytes)
+            services.Unwritten.Add(bytes - _countedBytes);
         _countedBytes = bytes;
     }
 
@@ -42,14 +55,18 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     internal void SetStallCause(DiskException? cause)
     {
         _stallCause = cause;
-        if (cause is null) Log.WritesResumed(services.Logger, replica.Name);
-        else if (cause.Failure == DiskFailure.Full) Log.DiskFull(services.Logger, replica.Name);
-        else Log.OutOfResources(services.Logger, replica.Name, cause.Message);
+        if (cause is null)
+            Log.WritesResumed(services.Logger, replica.Name);
+        else if (cause.Failure == DiskFailure.Full)
+            Log.DiskFull(services.Logger, replica.Name);
+        else
+            Log.OutOfResources(services.Logger, replica.Name, cause.Message);
     }
 
     /// <summary>Retries any stalled writes. Thread-safe.</summary>
     internal void Retry()
     {
-        if (_stallCause is not null) replica.Store.RetryAfterDiskFull();
+        if (_stallCause is not null)
+            replica.Store.RetryAfterDiskFull();
     }
 }

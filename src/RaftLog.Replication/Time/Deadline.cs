@@ -1,6 +1,8 @@
 namespace RaftLog.Replication.Time;
 
-/// <summary>An operation with a timeout. It may be queued in only one <see cref="DeadlineWheel"/>, and only once at a time.</summary>
+/// <summary>
+/// An operation with a timeout. It may be queued in only one <see cref="DeadlineWheel"/>, and only once at a time.
+/// </summary>
 public abstract class Deadline
 {
     internal long DueTick { get; set; }

@@ -3,12 +3,13 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Time;
 
 /// <summary>
-/// A timing wheel for parked operations, which avoids one timer per operation. Adding and canceling are O(1) under a short lock. A deadline fires up
-/// to one tick late and never early.
+/// A timing wheel for parked operations, which avoids one timer per operation. Adding and canceling are O(1) under a
+/// short lock. A deadline fires up to one tick late and never early.
 /// </summary>
 /// <remarks>
-/// The timer is armed for the earliest deadline, so a waiting consumer costs at most one wake-up per deadline. Callbacks run on the timer thread,
-/// outside the lock. The wheel uses <see cref="TimeProvider"/>'s monotonic timestamp, so wall-clock jumps have no effect.
+/// The timer is armed for the earliest deadline, so a waiting consumer costs at most one wake-up per deadline.
+/// Callbacks run on the timer thread, outside the lock. The wheel uses <see cref="TimeProvider"/>'s monotonic
+/// timestamp, so wall-clock jumps have no effect.
 /// </remarks>
 public sealed class DeadlineWheel : IDisposable
 {
@@ -32,7 +33,11 @@ public sealed class DeadlineWheel : IDisposable
         _tick = tick ?? TimeSpan.FromMilliseconds(10);
         _startTimestamp = time.GetTimestamp();
         _timer = time.CreateTimer(
-            static state => ((DeadlineWheel)state!).Turn(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static state => ((DeadlineWheel)state!).Turn(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     /// <summary>The number of pending deadlines.</summary>
@@ -40,7 +45,8 @@ public sealed class DeadlineWheel : IDisposable
     {
         get
         {
-            lock (_lock) return _waiting;
+            lock (_lock)
+                return _waiting;
         }
     }
 
@@ -51,12 +57,14 @@ public sealed class DeadlineWheel : IDisposable
         {
             Invariant.Check(!deadline.IsQueued);
             var now = NowTick();
-            if (_waiting == 0) _currentTick = now;
+            if (_waiting == 0)
+                _currentTick = now;
             var dueAfter = _time.GetElapsedTime(_startTimestamp) + delay;
             deadline.DueTick = Math.Max(now + 1, (dueAfter.Ticks + _tick.Ticks - 1) / _tick.Ticks);
             Link(deadline);
             _waiting++;
-            if (deadline.DueTick < _armedFor) Arm(deadline.DueTick);
+            if (deadline.DueTick < _armedFor)
+                Arm(deadline.DueTick);
         }
     }
 
@@ -65,7 +73,8 @@ public sealed class DeadlineWheel : IDisposable
     {
         lock (_lock)
         {
-            if (!deadline.IsQueued) return false;
+            if (!deadline.IsQueued)
+                return false;
             Unlink(deadline);
             _waiting--;
             return true;
@@ -75,7 +84,8 @@ public sealed class DeadlineWheel : IDisposable
     /// <summary>Stops the timer. Pending deadlines never fire.</summary>
     public void Dispose()
     {
-        lock (_lock) _disposed = true;
+        lock (_lock)
+            _disposed = true;
         _timer.Dispose();
     }
 
@@ -83,12 +93,16 @@ public sealed class DeadlineWheel : IDisposable
 
     private void Arm(long tick)
     {
-        if (_disposed) return;
+        if (_disposed)
+            return;
         _armedFor = tick;
 
         // Round up to whole milliseconds, because a timer that fires early would have to be rearmed.
         var wait = (tick * _tick) - _time.GetElapsedTime(_startTimestamp);
-        _timer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(wait.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+        _timer.Change(
+            TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(wait.TotalMilliseconds))),
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     private void Turn()
@@ -108,13 +122,16 @@ public sealed class DeadlineWheel : IDisposable
         Deadline? expired = null;
         lock (_lock)
         {
-            if (_disposed) return null;
+            if (_disposed)
+                return null;
             var now = NowTick();
             var slotsToVisit = Math.Min(now - _currentTick, Slots);
-            for (var i = 1; i <= slotsToVisit; i++) CollectDue(_slots[(_currentTick + i) % Slots], now, ref expired);
+            for (var i = 1; i <= slotsToVisit; i++)
+                CollectDue(_slots[(_currentTick + i) % Slots], now, ref expired);
             _currentTick = now;
             _armedFor = long.MaxValue;
-            if (_waiting > 0) Arm(NextDue());
+            if (_waiting > 0)
+                Arm(NextDue());
         }
 
         return expired;
@@ -127,7 +144,8 @@ public sealed class DeadlineWheel : IDisposable
         {
             for (var deadline = _slots[tick % Slots]; deadline is not null; deadline = deadline.Next)
             {
-                if (deadline.DueTick == tick) return tick;
+                if (deadline.DueTick == tick)
+                    return tick;
             }
         }
 
@@ -156,16 +174,20 @@ public sealed class DeadlineWheel : IDisposable
         ref var head = ref _slots[deadline.DueTick % Slots];
         deadline.Next = head;
         deadline.Previous = null;
-        if (head is not null) head.Previous = deadline;
+        if (head is not null)
+            head.Previous = deadline;
         head = deadline;
         deadline.IsQueued = true;
     }
 
     private void Unlink(Deadline deadline)
     {
-        if (deadline.Previous is null) _slots[deadline.DueTick % Slots] = deadline.Next;
-        else deadline.Previous.Next = deadline.Next;
-        if (deadline.Next is not null) deadline.Next.Previous = deadline.Previous;
+        if (deadline.Previous is null)
+            _slots[deadline.DueTick % Slots] = deadline.Next;
+        else
+            deadline.Previous.Next = deadline.Next;
+        if (deadline.Next is not null)
+            deadline.Next.Previous = deadline.Previous;
         deadline.Next = deadline.Previous = null;
         deadline.IsQueued = false;
     }

@@ -1,10 +1,12 @@
 namespace RaftLog.Replication.Time;
 
 /// <summary>
-/// Invokes a callback at a fixed interval on a dedicated thread, using the system clock. A .NET timer would cost two timer-thread wake-ups and one or
-/// two thread-pool wake-ups per call, which would dominate an idle broker's CPU time.
+/// Invokes a callback at a fixed interval on a dedicated thread, using the system clock. A .NET timer would cost two
+/// timer-thread wake-ups and one or two thread-pool wake-ups per call, which would dominate an idle broker's CPU time.
 /// </summary>
-/// <remarks>Calls never overlap. Missed ticks are not made up: the next call is due one interval after the previous call began.</remarks>
+/// <remarks>
+/// Calls never overlap. Missed ticks are not made up: the next call is due one interval after the previous call began.
+/// </remarks>
 internal sealed class TickThread : IDisposable
 {
     [ThreadStatic]
@@ -22,15 +24,17 @@ internal sealed class TickThread : IDisposable
     }
 
     /// <summary>
-    /// Starts ticking. Uses a dedicated thread if <paramref name="time"/> is the system clock, and that provider's timer otherwise.
+    /// Starts ticking. Uses a dedicated thread if <paramref name="time"/> is the system clock, and that provider's
+    /// timer otherwise.
     /// </summary>
     /// <param name="time">The clock.</param>
     /// <param name="tick">The callback; must not throw.</param>
     /// <param name="interval">The time between two calls, and before the first; above zero.</param>
     /// <returns>A handle that stops the ticks when disposed.</returns>
-    internal static IDisposable Start(TimeProvider time, Action tick, TimeSpan interval) => time == TimeProvider.System
-        ? new TickThread(tick, interval)
-        : time.CreateTimer(static tick => ((Action)tick!)(), tick, interval, interval);
+    internal static IDisposable Start(TimeProvider time, Action tick, TimeSpan interval) =>
+        time == TimeProvider.System
+            ? new TickThread(tick, interval)
+            : time.CreateTimer(static tick => ((Action)tick!)(), tick, interval, interval);
 
     /// <summary>True on a tick thread. While that thread blocks, none of the broker's groups gets ticks.</summary>
     internal static bool IsCurrent => _isCurrent;
@@ -63,7 +67,8 @@ internal sealed class TickThread : IDisposable
             while (!_isDisposed)
             {
                 var left = _interval - TimeProvider.System.GetElapsedTime(last);
-                if (left <= TimeSpan.Zero) return true;
+                if (left <= TimeSpan.Zero)
+                    return true;
 
                 // Round up: Monitor.Wait truncates to whole milliseconds, which would cause an early wake-up.
                 Monitor.Wait(_gate, (int)Math.Ceiling(left.TotalMilliseconds));

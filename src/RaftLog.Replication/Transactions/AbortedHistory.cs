@@ -4,10 +4,13 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Transactions;
 
-/// <summary>The newest aborted transactions whose records a log may still hold, in the order of their markers (KP-54). <c>AbortedScan</c> finds the older ones.</summary>
+/// <summary>
+/// The newest aborted transactions whose records a log may still hold, in the order of their markers (KP-54).
+/// <c>AbortedScan</c> finds the older ones.
+/// </summary>
 /// <remarks>
-/// Immutable, so that a reader can filter its batches with the history taken before the read, despite concurrent trims or compaction. Successive
-/// versions share one array, so only the newest version may be added to.
+/// Immutable, so that a reader can filter its batches with the history taken before the read, despite concurrent trims
+/// or compaction. Successive versions share one array, so only the newest version may be added to.
 /// </remarks>
 internal sealed class AbortedHistory
 {
@@ -16,13 +19,17 @@ internal sealed class AbortedHistory
     private readonly Row[] _rows;
     private readonly int _start;
 
-    private AbortedHistory(Row[] rows, int start, int count, Offset completeFrom) => (_rows, _start, Count, CompleteFrom) = (rows, start, count, completeFrom);
+    private AbortedHistory(Row[] rows, int start, int count, Offset completeFrom) =>
+        (_rows, _start, Count, CompleteFrom) = (rows, start, count, completeFrom);
 
     internal static AbortedHistory Empty { get; } = new([], 0, 0, Offset.Zero);
 
     internal int Count { get; }
 
-    /// <summary>Transactions that end before this offset were evicted, though their records may still be read. Zero when there are none.</summary>
+    /// <summary>
+    /// Transactions that end before this offset were evicted, though their records may still be read. Zero when there
+    /// are none.
+    /// </summary>
     internal Offset CompleteFrom { get; }
 
     /// <summary>The number of bytes that <see cref="WriteTo"/> writes.</summary>
@@ -42,22 +49,32 @@ internal sealed class AbortedHistory
     /// <summary>Creates a history of only these transactions, for a single read.</summary>
     internal static AbortedHistory Of(IEnumerable<AbortedTransaction> transactions)
     {
-        Row[] rows = [.. transactions.OrderBy(static each => each.LastOffset.Value).Select(static each => new Row(each, Offset.Zero))];
+        Row[] rows =
+        [
+            .. transactions
+                .OrderBy(static each => each.LastOffset.Value)
+                .Select(static each => new Row(each, Offset.Zero)),
+        ];
         return new AbortedHistory(rows, 0, rows.Length, Offset.Zero);
     }
 
-    /// <summary>Drops the transactions that end before <paramref name="offset"/>, below which no aborted record is readable.</summary>
+    /// <summary>
+    /// Drops the transactions that end before <paramref name="offset"/>, below which no aborted record is readable.
+    /// </summary>
     internal AbortedHistory From(Offset offset) => Cut(offset, CompleteFrom > offset ? CompleteFrom : Offset.Zero);
 
-    /// <summary>Evicts the transactions that end before <paramref name="offset"/>, although their records stay readable.</summary>
+    /// <summary>
+    /// Evicts the transactions that end before <paramref name="offset"/>, although their records stay readable.
+    /// </summary>
     internal AbortedHistory EvictBefore(Offset offset) => Cut(offset, Offset.Max(CompleteFrom, offset));
 
     /// <summary>Evicts all but the newest <paramref name="countMax"/>.</summary>
-    internal AbortedHistory KeepNewest(int countMax) => Count <= countMax ? this : EvictBefore(Rows[Count - countMax - 1].Aborted.LastOffset + 1);
+    internal AbortedHistory KeepNewest(int countMax) =>
+        Count <= countMax ? this : EvictBefore(Rows[Count - countMax - 1].Aborted.LastOffset + 1);
 
     /// <summary>
-    /// Returns the transactions that overlap the offsets <paramref name="from"/> (inclusive, at least <see cref="CompleteFrom"/>) to
-    /// <paramref name="end"/> (exclusive).
+    /// Returns the transactions that overlap the offsets <paramref name="from"/> (inclusive, at least
+    /// <see cref="CompleteFrom"/>) to <paramref name="end"/> (exclusive).
     /// </summary>
     internal AbortedTransactions Between(Offset from, Offset end)
     {
@@ -65,14 +82,19 @@ internal sealed class AbortedHistory
         List<AbortedTransaction>? found = null;
         foreach (ref readonly var row in Rows[CountEndingBefore(from)..])
         {
-            if (row.Aborted.FirstOffset < end) (found ??= []).Add(row.Aborted);
-            if (row.StableAfter >= end) break;
+            if (row.Aborted.FirstOffset < end)
+                (found ??= []).Add(row.Aborted);
+            if (row.StableAfter >= end)
+                break;
         }
 
         return found is null ? AbortedTransactions.None : new AbortedTransactions(found);
     }
 
-    /// <summary>Writes each transaction as <c>i64 producer id, i64 first offset, i64 last offset, i64 stable after</c>, little-endian.</summary>
+    /// <summary>
+    /// Writes each transaction as <c>i64 producer id, i64 first offset, i64 last offset, i64 stable after</c>,
+    /// little-endian.
+    /// </summary>
     internal void WriteTo(IBufferWriter<byte> output)
     {
         foreach (ref readonly var row in Rows)
@@ -89,14 +111,23 @@ internal sealed class AbortedHistory
     /// <exception cref="InvalidDataException">The bytes are not what <see cref="WriteTo"/> writes.</exception>
     internal static AbortedHistory Read(ReadOnlySpan<byte> input)
     {
-        if (input.Length % RowBytes != 0) throw new InvalidDataException("The aborted transactions of the snapshot cannot be read.");
+        if (input.Length % RowBytes != 0)
+            throw new InvalidDataException("The aborted transactions of the snapshot cannot be read.");
         var rows = new Row[input.Length / RowBytes];
         for (var i = 0; i < rows.Length; i++, input = input[RowBytes..])
-            rows[i] = new Row(new AbortedTransaction(BinaryPrimitives.ReadInt64LittleEndian(input), OffsetAt(input, 8), OffsetAt(input, 16)), OffsetAt(input, 24));
+            rows[i] = new Row(
+                new AbortedTransaction(
+                    BinaryPrimitives.ReadInt64LittleEndian(input),
+                    OffsetAt(input, 8),
+                    OffsetAt(input, 16)
+                ),
+                OffsetAt(input, 24)
+            );
         return new AbortedHistory(rows, 0, rows.Length, Offset.Zero);
     }
 
-    private static Offset OffsetAt(ReadOnlySpan<byte> row, int position) => new(BinaryPrimitives.ReadInt64LittleEndian(row[position..]));
+    private static Offset OffsetAt(ReadOnlySpan<byte> row, int position) =>
+        new(BinaryPrimitives.ReadInt64LittleEndian(row[position..]));
 
     private static Row[] CopyWithRoom(ReadOnlySpan<Row> rows)
     {
@@ -107,7 +138,8 @@ internal sealed class AbortedHistory
 
     private AbortedHistory Cut(Offset offset, Offset completeFrom)
     {
-        if (completeFrom == CompleteFrom && (Count == 0 || Rows[0].Aborted.LastOffset >= offset)) return this;
+        if (completeFrom == CompleteFrom && (Count == 0 || Rows[0].Aborted.LastOffset >= offset))
+            return this;
         var gone = CountEndingBefore(offset);
         var left = Count - gone;
         return left < _rows.Length / 4
@@ -121,8 +153,10 @@ internal sealed class AbortedHistory
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (Rows[middle].Aborted.LastOffset < offset) low = middle + 1;
-            else high = middle;
+            if (Rows[middle].Aborted.LastOffset < offset)
+                low = middle + 1;
+            else
+                high = middle;
         }
 
         return low;

@@ -4,12 +4,15 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Transactions;
 
-/// <summary>The aborted transactions that overlap an offset range, sorted by producer and then by offset. Immutable.</summary>
+/// <summary>
+/// The aborted transactions that overlap an offset range, sorted by producer and then by offset. Immutable.
+/// </summary>
 [SuppressMessage("Naming", "CA1710", Justification = "Kafka's name for this list.")]
 public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
 {
-    private static readonly Comparer<AbortedTransaction> Order =
-        Comparer<AbortedTransaction>.Create(static (a, b) => (a.ProducerId, a.LastOffset).CompareTo((b.ProducerId, b.LastOffset)));
+    private static readonly Comparer<AbortedTransaction> Order = Comparer<AbortedTransaction>.Create(
+        static (a, b) => (a.ProducerId, a.LastOffset).CompareTo((b.ProducerId, b.LastOffset))
+    );
 
     private readonly List<AbortedTransaction> _sorted;
 
@@ -29,7 +32,9 @@ public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
     /// <inheritdoc/>
     public AbortedTransaction this[int index] => _sorted[index];
 
-    /// <summary>True if the producer's batch or marker at <paramref name="offset"/> belongs to an aborted transaction.</summary>
+    /// <summary>
+    /// True if the producer's batch or marker at <paramref name="offset"/> belongs to an aborted transaction.
+    /// </summary>
     public bool Contains(long producerId, Offset offset) => IndexOf(producerId, offset) >= 0;
 
     /// <inheritdoc/>
@@ -41,7 +46,10 @@ public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
     internal int IndexOf(long producerId, Offset offset)
     {
         var index = _sorted.BinarySearch(new AbortedTransaction(producerId, offset, offset), Order);
-        if (index < 0) index = ~index;
-        return index < Count && _sorted[index].ProducerId == producerId && _sorted[index].FirstOffset <= offset ? index : -1;
+        if (index < 0)
+            index = ~index;
+        return index < Count && _sorted[index].ProducerId == producerId && _sorted[index].FirstOffset <= offset
+            ? index
+            : -1;
     }
 }

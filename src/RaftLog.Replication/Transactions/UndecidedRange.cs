@@ -5,8 +5,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Transactions;
 
 /// <summary>
-/// The offsets of transactions that were open when replay hit corruption. Their markers may be lost, so read_committed treats the corruption as
-/// starting at the earliest of these transactions (docs/operating/corruption.md).
+/// The offsets of transactions that were open when replay hit corruption. Their markers may be lost, so read_committed
+/// treats the corruption as starting at the earliest of these transactions (docs/operating/corruption.md).
 /// </summary>
 /// <param name="FirstOffset">The first offset of the earliest open transaction.</param>
 /// <param name="EndOffset">The first corrupt offset.</param>
@@ -24,7 +24,11 @@ internal readonly record struct UndecidedRange(Offset FirstOffset, Offset EndOff
     }
 
     /// <exception cref="InvalidDataException">The bytes are not what <see cref="WriteTo"/> writes.</exception>
-    internal static UndecidedRange Read(ReadOnlySpan<byte> input) => input.Length == Bytes
-        ? new(new Offset(BinaryPrimitives.ReadInt64LittleEndian(input)), new Offset(BinaryPrimitives.ReadInt64LittleEndian(input[8..])))
-        : throw new InvalidDataException("An undecided range of the snapshot cannot be read.");
+    internal static UndecidedRange Read(ReadOnlySpan<byte> input) =>
+        input.Length == Bytes
+            ? new(
+                new Offset(BinaryPrimitives.ReadInt64LittleEndian(input)),
+                new Offset(BinaryPrimitives.ReadInt64LittleEndian(input[8..]))
+            )
+            : throw new InvalidDataException("An undecided range of the snapshot cannot be read.");
 }

@@ -14,12 +14,27 @@ internal sealed class GroupAnalysis
         var earlier = before.Positions.ToDictionary(static each => (each.Topic, each.Partition));
         var members = after.Members.ToDictionary(static member => member.Id);
         var sampled = snapshot.Partitions.ToHashSet();
-        Positions = [.. after.Positions.Select(position => new GroupPartitionProgress(
-            earlier.GetValueOrDefault((position.Topic, position.Partition), position), position, position.Member is { } id ? members[id] : null, AnalysisOf(position), between.TotalSeconds))];
-        IsRebalancing = !before.Members.Select(static member => member.Id).ToHashSet().SetEquals(members.Keys) || !IsStable(before) || !IsStable(after);
+        Positions =
+        [
+            .. after.Positions.Select(position => new GroupPartitionProgress(
+                earlier.GetValueOrDefault((position.Topic, position.Partition), position),
+                position,
+                position.Member is { } id ? members[id] : null,
+                AnalysisOf(position),
+                between.TotalSeconds
+            )),
+        ];
+        IsRebalancing =
+            !before.Members.Select(static member => member.Id).ToHashSet().SetEquals(members.Keys)
+            || !IsStable(before)
+            || !IsStable(after);
 
         PartitionAnalysis? AnalysisOf(GroupPosition position) =>
-            snapshot.Image.TryGetTopic(position.Topic, out var topic) && new PartitionId(topic.Id, position.Partition) is var id && sampled.Contains(id) ? PartitionAnalysis.Of(snapshot, id) : null;
+            snapshot.Image.TryGetTopic(position.Topic, out var topic)
+            && new PartitionId(topic.Id, position.Partition) is var id
+            && sampled.Contains(id)
+                ? PartitionAnalysis.Of(snapshot, id)
+                : null;
     }
 
     internal DiagnosticSnapshot Snapshot { get; }
@@ -35,14 +50,29 @@ internal sealed class GroupAnalysis
     internal string Summarize(List<Cause> causes)
     {
         var name = $"Group '{Group.Id}'";
-        if (Positions.Count == 0) return $"{name} has {Count(Group.Members.Count, "member")}, and no committed offsets or assigned partitions that you are authorized to describe.";
-        var (lag, read, written) = (Positions.Sum(static each => each.Lag), Positions.Sum(static each => each.ConsumeRate), Positions.Sum(static each => each.ProduceRate));
-        var rates = $"In {Duration(Snapshot.Duration)} it committed {Number(read)} records/s, while producers wrote {Number(written)} records/s.";
-        var behind = Positions.Count(static each => each.Progress is not (Progress.CaughtUp or Progress.Unknown or Progress.NeverCommitted));
-        var unknown = Positions.Count(static each => each.Progress is Progress.Unknown or Progress.NeverCommitted) is > 0 and var count ? $" The lag is unknown in {Count(count, "partition")}." : "";
-        if (behind > 0) return $"{name} is behind in {behind} of {Count(Positions.Count, "partition")}, with a lag of {RecordCount(lag)}. {rates}{unknown}";
-        if (unknown.Length > 0) return $"{name} does not appear to be behind, with a lag of {RecordCount(lag)}.{unknown}";
-        if (written > 0) return $"{name} is keeping up, with a lag of {RecordCount(lag)}. {rates}";
+        if (Positions.Count == 0)
+            return $"{name} has {Count(Group.Members.Count, "member")}, and no committed offsets or assigned partitions that you are authorized to describe.";
+        var (lag, read, written) = (
+            Positions.Sum(static each => each.Lag),
+            Positions.Sum(static each => each.ConsumeRate),
+            Positions.Sum(static each => each.ProduceRate)
+        );
+        var rates =
+            $"In {Duration(Snapshot.Duration)} it committed {Number(read)} records/s, while producers wrote {Number(written)} records/s.";
+        var behind = Positions.Count(static each =>
+            each.Progress is not (Progress.CaughtUp or Progress.Unknown or Progress.NeverCommitted)
+        );
+        var unknown = Positions.Count(static each => each.Progress is Progress.Unknown or Progress.NeverCommitted)
+            is > 0
+                and var count
+            ? $" The lag is unknown in {Count(count, "partition")}."
+            : "";
+        if (behind > 0)
+            return $"{name} is behind in {behind} of {Count(Positions.Count, "partition")}, with a lag of {RecordCount(lag)}. {rates}{unknown}";
+        if (unknown.Length > 0)
+            return $"{name} does not appear to be behind, with a lag of {RecordCount(lag)}.{unknown}";
+        if (written > 0)
+            return $"{name} is keeping up, with a lag of {RecordCount(lag)}. {rates}";
         return $"{name} has consumed all records.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that consumers never receive, such as transaction markers." : "")}";
     }
 

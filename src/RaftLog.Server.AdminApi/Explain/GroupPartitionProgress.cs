@@ -10,7 +10,13 @@ namespace RaftLog.Server.AdminApi.Explain;
 /// <param name="Member">The assigned member at the second sample.</param>
 /// <param name="Partition">The partition, or null if it was not observed.</param>
 /// <param name="Seconds">The time between the samples.</param>
-internal sealed record GroupPartitionProgress(GroupPosition Before, GroupPosition After, GroupMember? Member, PartitionAnalysis? Partition, double Seconds)
+internal sealed record GroupPartitionProgress(
+    GroupPosition Before,
+    GroupPosition After,
+    GroupMember? Member,
+    PartitionAnalysis? Partition,
+    double Seconds
+)
 {
     internal string Name => $"{After.Topic}/{After.Partition}";
 
@@ -32,36 +38,63 @@ internal sealed record GroupPartitionProgress(GroupPosition Before, GroupPositio
     internal ReaderTally? Fetches => Readers.FirstOrDefault(reader => reader.Client == Client);
 
     /// <summary>The clients that fetched from this partition, excluding the admin API.</summary>
-    internal IEnumerable<ReaderTally> Readers => (Partition?.LeaderState?.Readers ?? []).Where(static reader => reader.Client.Id != Caller.ClientId);
+    internal IEnumerable<ReaderTally> Readers =>
+        (Partition?.LeaderState?.Readers ?? []).Where(static reader => reader.Client.Id != Caller.ClientId);
 
-    internal PositionTrend Trend => new(
-        After.Topic, After.Partition, After.CommittedOffset, After.Lag, RateOf(Before.CommittedOffset, After.CommittedOffset), RateOf(Before.EndOffset, After.EndOffset),
-        Member?.ClientId, Client?.Host);
+    internal PositionTrend Trend =>
+        new(
+            After.Topic,
+            After.Partition,
+            After.CommittedOffset,
+            After.Lag,
+            RateOf(Before.CommittedOffset, After.CommittedOffset),
+            RateOf(Before.EndOffset, After.EndOffset),
+            Member?.ClientId,
+            Client?.Host
+        );
 
     /// <summary>
-    /// Classifies the progress. Commits are periodic, so rates are unreliable. Instead, a group keeps up if, by the second sample, it has committed
-    /// everything that existed at the first.
+    /// Classifies the progress. Commits are periodic, so rates are unreliable. Instead, a group keeps up if, by the
+    /// second sample, it has committed everything that existed at the first.
     /// </summary>
     internal Progress Progress
     {
         get
         {
-            if (Partition is { Leader: null }) return Progress.Leaderless;
-            if (Partition?.LeaderReplica is not { Led: { } led, Figures: var figures } || Before.EndOffset?.Value is not { } end) return Progress.Unknown;
-            if (After.CommittedOffset?.Value is not { } committed) return end > figures.Start ? Progress.NeverCommitted : Progress.CaughtUp;
-            if (committed < figures.Start) return Progress.OffsetOutOfRange;
+            if (Partition is { Leader: null })
+                return Progress.Leaderless;
+            if (
+                Partition?.LeaderReplica is not { Led: { } led, Figures: var figures }
+                || Before.EndOffset?.Value is not { } end
+            )
+                return Progress.Unknown;
+            if (After.CommittedOffset?.Value is not { } committed)
+                return end > figures.Start ? Progress.NeverCommitted : Progress.CaughtUp;
+            if (committed < figures.Start)
+                return Progress.OffsetOutOfRange;
             var hasMoved = committed != Before.CommittedOffset?.Value;
 
-            // A group past the last stable offset uses read_uncommitted. The last offset may be a transaction marker, which consumers never receive.
-            if (committed > figures.Stable) return committed + 1 >= end ? Progress.CaughtUp : hasMoved ? Progress.Lagging : Progress.Stalled;
-            var hasNothing = hasMoved ? committed + 1 >= Math.Min(end, figures.Stable) : committed >= figures.Stable || led.Unread is { Offset: null } || NextOffset >= end;
-            if (hasNothing) return led.Transaction is not null && committed < figures.HighWatermark ? Progress.Blocked : Progress.CaughtUp;
-            if (hasMoved) return Progress.Lagging;
+            // A group past the last stable offset uses read_uncommitted. The last offset may be a transaction marker,
+            // which consumers never receive.
+            if (committed > figures.Stable)
+                return committed + 1 >= end ? Progress.CaughtUp
+                    : hasMoved ? Progress.Lagging
+                    : Progress.Stalled;
+            var hasNothing = hasMoved
+                ? committed + 1 >= Math.Min(end, figures.Stable)
+                : committed >= figures.Stable || led.Unread is { Offset: null } || NextOffset >= end;
+            if (hasNothing)
+                return led.Transaction is not null && committed < figures.HighWatermark
+                    ? Progress.Blocked
+                    : Progress.CaughtUp;
+            if (hasMoved)
+                return Progress.Lagging;
             return led.Unread is { IsUnreadable: true } ? Progress.Unreadable : Progress.Stalled;
         }
     }
 
-    private double? RateOf(Int64Text? from, Int64Text? to) => to?.Value - from?.Value is { } moved ? Math.Round(Math.Max(0, moved) / Seconds, 1) : null;
+    private double? RateOf(Int64Text? from, Int64Text? to) =>
+        to?.Value - from?.Value is { } moved ? Math.Round(Math.Max(0, moved) / Seconds, 1) : null;
 }
 
 /// <summary>A consumer group's progress state in a partition.</summary>

@@ -22,34 +22,54 @@ internal sealed class NoLeaderCause
         _reported = [.. partition.Snapshot.LogsOf(partition.Id)];
 
         // The metadata misses a membership change if the last leader failed before reporting it.
-        _current = Newest(_reported.Where(log => log.LastIndex >= partition.Image.State.ConfigurationIndex && !log.IsRefilling && !log.HasMissedConfiguration));
+        _current = Newest(
+            _reported.Where(log =>
+                log.LastIndex >= partition.Image.State.ConfigurationIndex
+                && !log.IsRefilling
+                && !log.HasMissedConfiguration
+            )
+        );
         _voters = [.. partition.Image.State.Voters.Union(_current?.Voters ?? []).Union(_current?.OutgoingVoters ?? [])];
     }
 
     /// <param name="partition">The leaderless partition.</param>
     /// <param name="hasOtherCauses">True when faults of its brokers or replicas are reported too.</param>
-    internal static Cause Of(PartitionAnalysis partition, bool hasOtherCauses) => new NoLeaderCause(partition).Explain(hasOtherCauses);
+    internal static Cause Of(PartitionAnalysis partition, bool hasOtherCauses) =>
+        new NoLeaderCause(partition).Explain(hasOtherCauses);
 
     private static ReplicaLog? Newest(IEnumerable<ReplicaLog> logs) =>
-        logs.Where(static log => !log.IsCorrupt && !log.Replica.IsWitness).MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
+        logs.Where(static log => !log.IsCorrupt && !log.Replica.IsWitness)
+            .MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
 
     private Cause Explain(bool hasOtherCauses)
     {
         var unable = _voters.FindAll(voter => WhyNoVote(voter) is not null);
         List<ReplicaLog> logs = [.. _voters.Except(unable).Select(LogOf)];
-        List<string> evidence = [.. _voters.Select(voter => $"Broker {voter.Node} {WhyNoVote(voter) ?? DescribeVote(LogOf(voter))}.")];
-        if (!Elects(logs)) return new Cause(Severity.Error, ProblemCodes.NoMajority, Problem(unable), evidence, Advice(logs, unable));
+        List<string> evidence =
+        [
+            .. _voters.Select(voter => $"Broker {voter.Node} {WhyNoVote(voter) ?? DescribeVote(LogOf(voter))}."),
+        ];
+        if (!Elects(logs))
+            return new Cause(Severity.Error, ProblemCodes.NoMajority, Problem(unable), evidence, Advice(logs, unable));
         var terms = _voters.Max(voter => _partition.ReplicaOn(voter.Node.Value)?.Terms ?? 0);
-        if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(_partition.Snapshot.Duration)}.");
+        if (terms > 0)
+            evidence.Add($"The term rose by {terms} in {Duration(_partition.Snapshot.Duration)}.");
         return new Cause(
-            Severity.Error, ProblemCodes.NoElection, $"Enough voters of {_partition.Name} are available, but they have not elected a leader.", evidence,
-            hasOtherCauses ? "The voters must be able to reach each other and persist their votes. Fix the other causes listed here." : "An election may be in progress. Retry shortly.");
+            Severity.Error,
+            ProblemCodes.NoElection,
+            $"Enough voters of {_partition.Name} are available, but they have not elected a leader.",
+            evidence,
+            hasOtherCauses
+                ? "The voters must be able to reach each other and persist their votes. Fix the other causes listed here."
+                : "An election may be in progress. Retry shortly."
+        );
     }
 
     private string Problem(List<ReplicaIdentity> unable)
     {
         var (able, needed) = (_voters.Count - unable.Count, (_voters.Count / 2) + 1);
-        if (_voters is [var only]) return $"The only replica of {_partition.Name} is on broker {only.Node}, and cannot be used.";
+        if (_voters is [var only])
+            return $"The only replica of {_partition.Name} is on broker {only.Node}, and cannot be used.";
         return able < needed
             ? $"It takes {needed} of the {_voters.Count} voters of {_partition.Name} to elect a leader, and {(able == 0 ? "none" : $"only {able}")} can vote."
             : $"{able} of the {_voters.Count} voters of {_partition.Name} can vote, but have no quorum: too few of them are known to have every committed record.";
@@ -61,7 +81,8 @@ internal sealed class NoLeaderCause
         var absent = unable.FindAll(voter => !_partition.IsLost(voter));
         for (var count = 1; count <= absent.Count; count++)
         {
-            if (!Elects([.. logs, .. absent.Take(count).Select(AssumeClean)])) continue;
+            if (!Elects([.. logs, .. absent.Take(count).Select(AssumeClean)]))
+                continue;
             var isAnyEnough = count < absent.Count && Elects([.. logs, .. absent.TakeLast(count).Select(AssumeClean)]);
             var brokers = isAnyEnough ? $"{count} of {BrokersOf(absent)}" : BrokersOf(absent.Take(count));
             return $"Bring back {brokers}: the partition then elects a leader automatically. If the replicas are permanently lost, the only option is {Unclean}";
@@ -71,47 +92,70 @@ internal sealed class NoLeaderCause
             ? "Start one of the partition's brokers with its original data directory. If all those directories are lost, delete the topic and create it again."
             : $"Waiting does not help. The partition needs {Unclean}";
 
-        static string BrokersOf(IEnumerable<ReplicaIdentity> voters) => Brokers(voters.Select(static voter => voter.Node.Value));
+        static string BrokersOf(IEnumerable<ReplicaIdentity> voters) =>
+            Brokers(voters.Select(static voter => voter.Node.Value));
     }
 
     private bool Elects(List<ReplicaLog> logs) => ElectionForecast.CanElectLeader(logs, _partition.Image.State);
 
     private string? WhyNoVote(ReplicaIdentity voter)
     {
-        if (!_partition.Snapshot.IsReachable(voter.Node.Value)) return "is unreachable";
-        if (_partition.IsLost(voter)) return "has lost its replica with its data directory";
+        if (!_partition.Snapshot.IsReachable(voter.Node.Value))
+            return "is unreachable";
+        if (_partition.IsLost(voter))
+            return "has lost its replica with its data directory";
         var log = _reported.Find(log => log.Replica == voter);
         var fault = FaultOf(voter);
-        if (fault is ReplicaCondition.Failed or ReplicaCondition.Offline) return "cannot open its replica";
-        if (log?.IsCorrupt ?? fault == ReplicaCondition.Damaged) return "has a corrupt replica";
+        if (fault is ReplicaCondition.Failed or ReplicaCondition.Offline)
+            return "cannot open its replica";
+        if (log?.IsCorrupt ?? fault == ReplicaCondition.Damaged)
+            return "has a corrupt replica";
         var reportsLogs = _partition.Snapshot.Observations.GetValueOrDefault(voter.Node.Value)?.Logs is not null;
         return log is null && reportsLogs ? $"has not opened its {(voter.IsWitness ? "witness" : "replica")}" : null;
     }
 
-    private string DescribeVote(ReplicaLog log) => log switch
-    {
-        _ when !_reported.Contains(log) => log.IsSuspect ? "may have lost records, and does not report whether it can vote" : "is reachable, but does not report whether it can vote",
-        { IsRefilling: true } => "lost its log and is refilling: its vote counts only when all voters vote",
-        { HasMissedConfiguration: true } => "missed a membership change: its vote counts only when all voters vote",
-        { IsSuspect: true } => "may have lost acknowledged records: its vote counts only when all voters vote",
-        { Replica.IsWitness: true } when IsAheadOfReplicas(log) =>
-            "is a witness of records that no running replica has: its vote counts only when all voters vote",
-        { Replica.IsWitness: true } => "can vote, as a witness",
-        _ => $"can vote: it is in term {log.Term}, and its log ends at offset {log.End}",
-    };
+    private string DescribeVote(ReplicaLog log) =>
+        log switch
+        {
+            _ when !_reported.Contains(log) => log.IsSuspect
+                ? "may have lost records, and does not report whether it can vote"
+                : "is reachable, but does not report whether it can vote",
+            { IsRefilling: true } => "lost its log and is refilling: its vote counts only when all voters vote",
+            { HasMissedConfiguration: true } => "missed a membership change: its vote counts only when all voters vote",
+            { IsSuspect: true } => "may have lost acknowledged records: its vote counts only when all voters vote",
+            { Replica.IsWitness: true } when IsAheadOfReplicas(log) =>
+                "is a witness of records that no running replica has: its vote counts only when all voters vote",
+            { Replica.IsWitness: true } => "can vote, as a witness",
+            _ => $"can vote: it is in term {log.Term}, and its log ends at offset {log.End}",
+        };
 
     private bool IsAheadOfReplicas(ReplicaLog witness) =>
-        Newest(_reported) is { } newest && (witness.LastTerm.Value, witness.LastIndex.Value).CompareTo((newest.LastTerm.Value, newest.LastIndex.Value)) > 0;
+        Newest(_reported) is { } newest
+        && (witness.LastTerm.Value, witness.LastIndex.Value).CompareTo((newest.LastTerm.Value, newest.LastIndex.Value))
+            > 0;
 
     /// <summary>
-    /// Returns a voter's reported or assumed log. Release 0.1.0 does not distinguish suspect from refilling replicas, so the worse case is assumed.
+    /// Returns a voter's reported or assumed log. Release 0.1.0 does not distinguish suspect from refilling replicas,
+    /// so the worse case is assumed.
     /// </summary>
-    private ReplicaLog LogOf(ReplicaIdentity voter) => _reported.Find(log => log.Replica == voter)
-        ?? (FaultOf(voter) == ReplicaCondition.Refilling ? AssumeClean(voter) with { IsSuspect = true, IsRefilling = true } : AssumeClean(voter));
+    private ReplicaLog LogOf(ReplicaIdentity voter) =>
+        _reported.Find(log => log.Replica == voter)
+        ?? (
+            FaultOf(voter) == ReplicaCondition.Refilling
+                ? AssumeClean(voter) with
+                {
+                    IsSuspect = true,
+                    IsRefilling = true,
+                }
+                : AssumeClean(voter)
+        );
 
-    private ReplicaCondition? FaultOf(ReplicaIdentity voter) => voter.IsWitness ? null : _partition.ReplicaOn(voter.Node.Value)?.Trouble;
+    private ReplicaCondition? FaultOf(ReplicaIdentity voter) =>
+        voter.IsWitness ? null : _partition.ReplicaOn(voter.Node.Value)?.Trouble;
 
-    /// <summary>The best case for a voter whose state is unknown: it has every entry that any other voter has.</summary>
+    /// <summary>
+    /// The best case for a voter whose state is unknown: it has every entry that any other voter has.
+    /// </summary>
     private ReplicaLog AssumeClean(ReplicaIdentity voter)
     {
         var longest = _reported.MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));

@@ -13,41 +13,79 @@ internal static class PartitionCauses
 {
     internal static List<Cause> Of(PartitionAnalysis partition)
     {
-        List<Cause> underlying = [.. BrokerCauses.Of(partition.Snapshot, partition.Members), .. Disks(partition), .. Replicas(partition)];
-        if (partition.Leader is null) return [NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying];
-        if (partition.LeaderState is not { } led) return underlying;
-        List<Cause> causes = [.. TooFewInSync(partition, led), .. ReassignmentCauses.Of(partition), .. underlying, .. LaggingFollowers(partition, underlying)];
-        if (TransactionCause.Of(partition) is { } transaction) causes.Add(transaction);
-        if (led.IsStalled) Stalled(partition, causes);
+        List<Cause> underlying =
+        [
+            .. BrokerCauses.Of(partition.Snapshot, partition.Members),
+            .. Disks(partition),
+            .. Replicas(partition),
+        ];
+        if (partition.Leader is null)
+            return [NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying];
+        if (partition.LeaderState is not { } led)
+            return underlying;
+        List<Cause> causes =
+        [
+            .. TooFewInSync(partition, led),
+            .. ReassignmentCauses.Of(partition),
+            .. underlying,
+            .. LaggingFollowers(partition, underlying),
+        ];
+        if (TransactionCause.Of(partition) is { } transaction)
+            causes.Add(transaction);
+        if (led.IsStalled)
+            Stalled(partition, causes);
         causes.AddRange(ProduceErrorCauses.Of(partition.Name, partition.Rejections, causes));
         return causes;
     }
 
     private static IEnumerable<Cause> TooFewInSync(PartitionAnalysis partition, LeaderObservation led)
     {
-        if (led.InSync.Count >= led.InSyncMin) yield break;
-        var outOfSync = partition.Image.State.Voters.Copies().Select(static voter => voter.Node.Value).Except(led.InSync);
+        if (led.InSync.Count >= led.InSyncMin)
+            yield break;
+        var outOfSync = partition
+            .Image.State.Voters.Copies()
+            .Select(static voter => voter.Node.Value)
+            .Except(led.InSync);
         yield return new Cause(
-            Severity.Error, ProblemCodes.UnderMinInSync,
+            Severity.Error,
+            ProblemCodes.UnderMinInSync,
             $"{partition.Name} rejects produce requests with acks=all: min.insync.replicas is {led.InSyncMin}, but the ISR size is {led.InSync.Count}.",
-            [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(outOfSync)}.", .. ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.NotEnoughReplicas)],
+            [
+                $"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(outOfSync)}.",
+                .. ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.NotEnoughReplicas),
+            ],
             $"Bring back {Brokers(outOfSync)}. If producers cannot wait, lower min.insync.replicas temporarily: "
-            + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and is lost if that disk fails")}.",
-            led.InSync.Count > 1 ? $"raftlog topic config set {ShellArgument(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}" : null);
+                + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and is lost if that disk fails")}.",
+            led.InSync.Count > 1
+                ? $"raftlog topic config set {ShellArgument(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}"
+                : null
+        );
     }
 
     private static IEnumerable<Cause> Disks(PartitionAnalysis partition)
     {
         foreach (var broker in partition.Members)
         {
-            if (!partition.Snapshot.Observations.TryGetValue(broker, out var observation)) continue;
+            if (!partition.Snapshot.Observations.TryGetValue(broker, out var observation))
+                continue;
             if (observation.Disk.IsFull)
             {
                 var leads = broker == partition.Leader;
                 yield return BrokerCauses.DiskFull(
-                    broker, observation.Disk, leads ? Severity.Error : Severity.Warning, leads ? ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.KafkaStorageError) : []);
+                    broker,
+                    observation.Disk,
+                    leads ? Severity.Error : Severity.Warning,
+                    leads ? ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.KafkaStorageError) : []
+                );
             }
-            else if (BrokerCauses.SlowDisk(partition.Snapshot, broker, partition.ReplicaOn(broker) is { IsDiskStalled: true, Trouble: null }) is { } slow)
+            else if (
+                BrokerCauses.SlowDisk(
+                    partition.Snapshot,
+                    broker,
+                    partition.ReplicaOn(broker) is { IsDiskStalled: true, Trouble: null }
+                ) is
+                { } slow
+            )
             {
                 yield return slow;
             }
@@ -64,50 +102,96 @@ internal static class PartitionCauses
             Cause? cause = replica?.Trouble switch
             {
                 ReplicaCondition.Failed => new(
-                    Severity.Warning, "replicaFailed", $"{subject} has failed or cannot be opened.", detail, "Check the broker's disk and log. The broker retries automatically."),
+                    Severity.Warning,
+                    "replicaFailed",
+                    $"{subject} has failed or cannot be opened.",
+                    detail,
+                    "Check the broker's disk and log. The broker retries automatically."
+                ),
                 ReplicaCondition.Damaged => new(
-                    Severity.Warning, "damaged", $"{subject} is corrupt.", detail,
+                    Severity.Warning,
+                    "damaged",
+                    $"{subject} is corrupt.",
+                    detail,
                     "Check that disk. The broker repairs corrupt ranges from other replicas. This command lists the leader's corrupt ranges, and offers to discard those that no replica has.",
-                    $"raftlog topic discard-corrupt {ShellArgument(partition.Topic.Name)} --partition {partition.Id.Partition}"),
+                    $"raftlog topic discard-corrupt {ShellArgument(partition.Topic.Name)} --partition {partition.Id.Partition}"
+                ),
                 ReplicaCondition.Refilling => new(
-                    Severity.Info, "refilling", $"{subject} may have lost records. {(partition.Leader is null ? "It needs a leader to check and refill it" : "The leader is refilling it")}.", [],
-                    "Do not restart another broker until the replica rejoins the ISR."),
+                    Severity.Info,
+                    "refilling",
+                    $"{subject} may have lost records. {(partition.Leader is null ? "It needs a leader to check and refill it" : "The leader is refilling it")}.",
+                    [],
+                    "Do not restart another broker until the replica rejoins the ISR."
+                ),
                 _ => null,
             };
-            if (cause is not null) yield return cause with { Broker = broker };
+            if (cause is not null)
+                yield return cause with
+                {
+                    Broker = broker,
+                };
         }
     }
 
     /// <summary>Reports out-of-sync followers that no earlier cause explains.</summary>
     private static IEnumerable<Cause> LaggingFollowers(PartitionAnalysis partition, List<Cause> knownCauses)
     {
-        var (leading, seconds) = (partition.LeaderReplica!, partition.Snapshot.Duration.TotalSeconds); // the caller checked Led
-        foreach (var broker in partition.Members.Where(broker => partition.RoleOf(broker) == MemberRole.Follower && partition.StateOf(broker) == ReplicaCondition.Behind))
+        // the caller checked Led
+        var (leading, seconds) = (partition.LeaderReplica!, partition.Snapshot.Duration.TotalSeconds);
+        foreach (
+            var broker in partition.Members.Where(broker =>
+                partition.RoleOf(broker) == MemberRole.Follower && partition.StateOf(broker) == ReplicaCondition.Behind
+            )
+        )
         {
-            if (knownCauses.Exists(cause => cause.Broker == broker && cause.Code != ProblemCodes.Clock)) continue;
+            if (knownCauses.Exists(cause => cause.Broker == broker && cause.Code != ProblemCodes.Clock))
+                continue;
             string[] evidence = partition.ReplicaOn(broker) is { } own
-                ? [$"The replica lags by {RecordCount(Math.Max(0, leading.Figures.End - own.Figures.End))}. It grows by {BytesPerSecond(own.Growth / seconds)}, and the leader by {BytesPerSecond(leading.Growth / seconds)}."]
+                ?
+                [
+                    $"The replica lags by {RecordCount(Math.Max(0, leading.Figures.End - own.Figures.End))}. It grows by {BytesPerSecond(own.Growth / seconds)}, and the leader by {BytesPerSecond(leading.Growth / seconds)}.",
+                ]
                 : [];
             yield return new Cause(
-                Severity.Warning, "replicaBehind", $"The replica of {partition.Name} on broker {broker} is lagging and is not in the ISR.", evidence,
-                "After a restart, the replica catches up automatically; do not restart another broker until then. If the lag does not shrink, check the broker's disk and network.", "raftlog explain slow", broker);
+                Severity.Warning,
+                "replicaBehind",
+                $"The replica of {partition.Name} on broker {broker} is lagging and is not in the ISR.",
+                evidence,
+                "After a restart, the replica catches up automatically; do not restart another broker until then. If the lag does not shrink, check the broker's disk and network.",
+                "raftlog explain slow",
+                broker
+            );
         }
     }
 
-    /// <summary>Raises slow disks that block commits to errors. If no error explains the stall, reports the stall itself.</summary>
+    /// <summary>
+    /// Raises slow disks that block commits to errors. If no error explains the stall, reports the stall itself.
+    /// </summary>
     private static void Stalled(PartitionAnalysis partition, List<Cause> causes)
     {
         var figures = partition.LeaderReplica!.Figures; // the caller checked Led
-        var seen = $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Snapshot.Duration)}, and its log ends at {figures.End}.";
+        var seen =
+            $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Snapshot.Duration)}, and its log ends at {figures.End}.";
         for (var i = 0; i < causes.Count; i++)
         {
-            if (causes[i] is { Code: ProblemCodes.SlowDisk, Broker: { } broker } && partition.ReplicaOn(broker) is { IsDiskStalled: true })
+            if (
+                causes[i] is { Code: ProblemCodes.SlowDisk, Broker: { } broker }
+                && partition.ReplicaOn(broker) is { IsDiskStalled: true }
+            )
                 causes[i] = causes[i] with { Severity = Severity.Error, Evidence = [.. causes[i].Evidence, seen] };
         }
 
-        if (causes.Exists(static cause => cause.Severity == Severity.Error)) return;
-        causes.Add(new Cause(
-            Severity.Error, ProblemCodes.Stalled, $"{partition.Name} is stalled: its records are not being acknowledged by a majority of its replicas.", [seen],
-            "Check the disks of the partition's brokers, and the network between them.", "raftlog explain slow"));
+        if (causes.Exists(static cause => cause.Severity == Severity.Error))
+            return;
+        causes.Add(
+            new Cause(
+                Severity.Error,
+                ProblemCodes.Stalled,
+                $"{partition.Name} is stalled: its records are not being acknowledged by a majority of its replicas.",
+                [seen],
+                "Check the disks of the partition's brokers, and the network between them.",
+                "raftlog explain slow"
+            )
+        );
     }
 }

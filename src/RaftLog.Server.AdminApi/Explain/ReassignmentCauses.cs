@@ -7,20 +7,39 @@ using static RaftLog.Server.DisplayFormat;
 namespace RaftLog.Server.AdminApi.Explain;
 
 /// <summary>Finds the reasons that a partition's reassignment has not completed.</summary>
-/// <remarks>Suggested commands use the alias <c>cluster moves</c>, because the CLI of release 0.1.0 has no <c>cluster reassignments</c>.</remarks>
+/// <remarks>
+/// Suggested commands use the alias <c>cluster moves</c>, because the CLI of release 0.1.0 has no <c>cluster
+/// reassignments</c>.
+/// </remarks>
 internal static class ReassignmentCauses
 {
     internal static IEnumerable<Cause> Of(PartitionAnalysis partition)
     {
-        if (!partition.Image.HasTarget || partition is not { Leader: { } leader, LeaderReplica: { Led: { } led } leading }) return [];
-        if (led.AwaitedVoters is [_, ..] awaited) return [NoQuorum(partition, awaited)];
-        var adding = partition.Image.Target.Except(partition.Image.State.Voters)
-            .Where(each => !each.IsWitness || !partition.Snapshot.IsReachable(each.Node.Value)) // a witness receives no records
+        if (
+            !partition.Image.HasTarget
+            || partition is not { Leader: { } leader, LeaderReplica: { Led: { } led } leading }
+        )
+            return [];
+        if (led.AwaitedVoters is [_, ..] awaited)
+            return [NoQuorum(partition, awaited)];
+        var adding = partition
+            .Image.Target.Except(partition.Image.State.Voters)
+            // a witness receives no records
+            .Where(each => !each.IsWitness || !partition.Snapshot.IsReachable(each.Node.Value))
             .Select(static each => each.Node.Value)
             .ToList();
         return adding.Count > 0
             ? adding.Select(broker => OfAddingReplica(partition, broker, (leader, leading, led)))
-            : [new Cause(Severity.Info, "moving", $"{partition.Name} has nothing left to copy, and is changing its voters.", [], "Wait a moment.")];
+            :
+            [
+                new Cause(
+                    Severity.Info,
+                    "moving",
+                    $"{partition.Name} has nothing left to copy, and is changing its voters.",
+                    [],
+                    "Wait a moment."
+                ),
+            ];
     }
 
     private static Cause NoQuorum(PartitionAnalysis partition, IReadOnlyList<int> awaited)
@@ -28,21 +47,45 @@ internal static class ReassignmentCauses
         // The controller's own changes, such as a new witness, cannot be cancelled.
         var canCancel = partition.Image.IsReassigning;
         return new Cause(
-            Severity.Warning, "moveBlocked", $"The reassignment of {partition.Name} waits for {Brokers(awaited)}: its next step would leave the partition without a quorum.",
-            [.. awaited.Select(broker => $"Broker {broker} {(partition.Snapshot.IsReachable(broker) ? "is not in sync, or may have lost acknowledged records" : "is unreachable")}.")],
+            Severity.Warning,
+            "moveBlocked",
+            $"The reassignment of {partition.Name} waits for {Brokers(awaited)}: its next step would leave the partition without a quorum.",
+            [
+                .. awaited.Select(broker =>
+                    $"Broker {broker} {(partition.Snapshot.IsReachable(broker) ? "is not in sync, or may have lost acknowledged records" : "is unreachable")}."
+                ),
+            ],
             $"Bring {Brokers(awaited)} back in sync, and the reassignment continues.{(canCancel ? " Or cancel it." : "")}",
-            canCancel ? $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}" : null, awaited is [var only] ? only : null);
+            canCancel ? $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}" : null,
+            awaited is [var only] ? only : null
+        );
     }
 
-    private static Cause OfAddingReplica(PartitionAnalysis partition, int broker, (int Broker, ReplicaObservation Replica, LeaderObservation Led) leader)
+    private static Cause OfAddingReplica(
+        PartitionAnalysis partition,
+        int broker,
+        (int Broker, ReplicaObservation Replica, LeaderObservation Led) leader
+    )
     {
         var (snapshot, subject) = (partition.Snapshot, $"The reassignment of {partition.Name} to broker {broker}");
         var state = partition.StateOf(broker);
-        if (state is ReplicaCondition.Offline or ReplicaCondition.DiskFull or ReplicaCondition.Failed or ReplicaCondition.Damaged)
+        if (
+            state
+            is ReplicaCondition.Offline
+                or ReplicaCondition.DiskFull
+                or ReplicaCondition.Failed
+                or ReplicaCondition.Damaged
+        )
         {
             return new Cause(
-                Severity.Warning, "moveBlocked", $"{subject} is blocked, because {(state == ReplicaCondition.Offline ? "that broker is unreachable" : "that broker's disk is full or its replica is failed or corrupt")}.", [],
-                "Fix the broker, and the reassignment continues. Or cancel it.", $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}", broker);
+                Severity.Warning,
+                "moveBlocked",
+                $"{subject} is blocked, because {(state == ReplicaCondition.Offline ? "that broker is unreachable" : "that broker's disk is full or its replica is failed or corrupt")}.",
+                [],
+                "Fix the broker, and the reassignment continues. Or cancel it.",
+                $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}",
+                broker
+            );
         }
 
         var own = partition.ReplicaOn(broker);
@@ -50,26 +93,53 @@ internal static class ReassignmentCauses
         var lag = Math.Max(0, leader.Replica.Figures.End - (own?.Figures.End ?? 0));
         var written = leader.Replica.Growth / snapshot.Duration.TotalSeconds;
         var progress = $"The new replica has {Bytes(has)} of {Bytes(whole)}, and lags by {RecordCount(lag)}.";
-        if (lag == 0) return new Cause(Severity.Info, "moving", $"{subject} has copied all records.", [], "Wait a moment.", Broker: broker);
+        if (lag == 0)
+            return new Cause(
+                Severity.Info,
+                "moving",
+                $"{subject} has copied all records.",
+                [],
+                "Wait a moment.",
+                Broker: broker
+            );
         if (leader.Led.HeldBackMoves is not { } throttledCount)
         {
             var copied = (own?.Growth ?? 0) / snapshot.Duration.TotalSeconds;
             return new Cause(
-                copied > written ? Severity.Info : Severity.Warning, "moving", copied > written ? $"{subject} is in progress." : $"{subject} is not catching up, although it is not throttled.",
+                copied > written ? Severity.Info : Severity.Warning,
+                "moving",
+                copied > written
+                    ? $"{subject} is in progress."
+                    : $"{subject} is not catching up, although it is not throttled.",
                 [progress, DescribeCatchUp(whole - has, copied, written)],
-                copied > written ? "Wait. Only disk and network throughput limit the rate." : $"If the reassignment has just started, retry shortly. Otherwise check the disk and the log of broker {broker}.",
-                "raftlog cluster moves list", broker);
+                copied > written
+                    ? "Wait. Only disk and network throughput limit the rate."
+                    : $"If the reassignment has just started, retry shortly. Otherwise check the disk and the log of broker {broker}.",
+                "raftlog cluster moves list",
+                broker
+            );
         }
 
         var rate = snapshot.Observations[leader.Broker].CatchUpRate;
-        var limit = $"{BrokerConfigs.LeaderReplicationThrottledRate} lets broker {leader.Broker} send {BytesPerSecond(rate)} to new replicas";
+        var limit =
+            $"{BrokerConfigs.LeaderReplicationThrottledRate} lets broker {leader.Broker} send {BytesPerSecond(rate)} to new replicas";
         return new Cause(
-            Severity.Warning, "moveThrottled", $"{subject} is throttled.",
-            [progress, throttledCount == 1 ? $"{limit}." : $"{limit}, which {throttledCount} reassignments share.", DescribeCatchUp(whole - has, Math.Max(1.0, (double)rate / throttledCount), written)],
-            "Raise the throttle, but leave enough disk and network capacity for clients.", $"raftlog cluster moves throttle {Math.Max(100, Math.Min(rate, 1L << 40) * 2 >> 20)}MiB", broker);
+            Severity.Warning,
+            "moveThrottled",
+            $"{subject} is throttled.",
+            [
+                progress,
+                throttledCount == 1 ? $"{limit}." : $"{limit}, which {throttledCount} reassignments share.",
+                DescribeCatchUp(whole - has, Math.Max(1.0, (double)rate / throttledCount), written),
+            ],
+            "Raise the throttle, but leave enough disk and network capacity for clients.",
+            $"raftlog cluster moves throttle {Math.Max(100, Math.Min(rate, 1L << 40) * 2 >> 20)}MiB",
+            broker
+        );
     }
 
-    private static string DescribeCatchUp(long rest, double rate, double written) => rate > written
-        ? $"At {BytesPerSecond(rate)} the rest takes {EstimatedTime(Math.Max(0, rest), rate - written)}."
-        : $"The new replica receives {BytesPerSecond(rate)}, and producers write {BytesPerSecond(written)}: at these rates the reassignment never completes.";
+    private static string DescribeCatchUp(long rest, double rate, double written) =>
+        rate > written
+            ? $"At {BytesPerSecond(rate)} the rest takes {EstimatedTime(Math.Max(0, rest), rate - written)}."
+            : $"The new replica receives {BytesPerSecond(rate)}, and producers write {BytesPerSecond(written)}: at these rates the reassignment never completes.";
 }

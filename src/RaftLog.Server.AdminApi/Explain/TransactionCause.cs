@@ -16,37 +16,78 @@ internal static class TransactionCause
     /// <returns>Null if the last stable offset advanced or equals the high watermark.</returns>
     internal static Cause? Of(PartitionAnalysis partition)
     {
-        if (partition.LeaderReplica is not { Led.Transaction: { } open, Figures: var figures }) return null;
+        if (partition.LeaderReplica is not { Led.Transaction: { } open, Figures: var figures })
+            return null;
         var (topic, known) = (partition.Topic.Name, partition.Snapshot.Transactions.GetValueOrDefault(open.ProducerId));
-        var message = $"{(known is null ? "A transaction" : $"Transaction '{known.Id}'")} blocks read_committed consumers of {partition.Name} at offset {open.Offset}.";
-        List<string> evidence = [$"These consumers cannot read {RecordCount(figures.HighWatermark - figures.Stable)}. The producer last wrote to the partition {Duration(open.Silence)} ago."];
+        var message =
+            $"{(known is null ? "A transaction" : $"Transaction '{known.Id}'")} blocks read_committed consumers of {partition.Name} at offset {open.Offset}.";
+        List<string> evidence =
+        [
+            $"These consumers cannot read {RecordCount(figures.HighWatermark - figures.Stable)}. The producer last wrote to the partition {Duration(open.Silence)} ago.",
+        ];
         if (known is null)
         {
             evidence.Add("No transaction coordinator reported this transaction to your user.");
-            return new Cause(Severity.Warning, Code, message, evidence, "Retry as a user with Describe on all transactional ids. If no coordinator reports it then, it is a hanging transaction.", $"raftlog txn list --topic {ShellArgument(topic)}");
+            return new Cause(
+                Severity.Warning,
+                Code,
+                message,
+                evidence,
+                "Retry as a user with Describe on all transactional ids. If no coordinator reports it then, it is a hanging transaction.",
+                $"raftlog txn list --topic {ShellArgument(topic)}"
+            );
         }
 
         if (known.State is nameof(TransactionStatus.PrepareCommit) or nameof(TransactionStatus.PrepareAbort))
         {
             evidence.Add($"The outcome is decided ({known.State}), but the transaction marker is not written yet.");
-            return new Cause(Severity.Warning, Code, message, evidence, "The transaction completes automatically once all its partitions are writable.", $"raftlog txn describe {ShellArgument(known.Id)}");
+            return new Cause(
+                Severity.Warning,
+                Code,
+                message,
+                evidence,
+                "The transaction completes automatically once all its partitions are writable.",
+                $"raftlog txn describe {ShellArgument(known.Id)}"
+            );
         }
 
-        if (known.State != nameof(TransactionStatus.Ongoing) || !known.Partitions.Contains(new TopicPartition(topic, partition.Id.Partition)))
+        if (
+            known.State != nameof(TransactionStatus.Ongoing)
+            || !known.Partitions.Contains(new TopicPartition(topic, partition.Id.Partition))
+        )
         {
-            evidence.Add($"The coordinator has no open transaction for this partition: the state of the transactional id is {known.State}.");
-            return new Cause(Severity.Warning, Code, message, evidence, "Unless it has just completed, this is a hanging transaction.", $"raftlog txn list --topic {ShellArgument(topic)}");
+            evidence.Add(
+                $"The coordinator has no open transaction for this partition: the state of the transactional id is {known.State}."
+            );
+            return new Cause(
+                Severity.Warning,
+                Code,
+                message,
+                evidence,
+                "Unless it has just completed, this is a hanging transaction.",
+                $"raftlog txn list --topic {ShellArgument(topic)}"
+            );
         }
 
         var left = known.Timeout - known.Age;
-        evidence.Add($"The transaction began {Duration(known.Age)} ago. Its timeout of {Duration(known.Timeout)} aborts it {(left > TimeSpan.Zero ? $"in {Duration(left)}" : "shortly")}.");
+        evidence.Add(
+            $"The transaction began {Duration(known.Age)} ago. Its timeout of {Duration(known.Timeout)} aborts it {(left > TimeSpan.Zero ? $"in {Duration(left)}" : "shortly")}."
+        );
 
         // Stream processors keep a transaction open between checkpoints, and lose its records if it is aborted.
         var isUsual = known.Age < known.Timeout / 2 && open.Silence < ProducerIdleMax;
         return new Cause(
-            isUsual ? Severity.Info : Severity.Warning, Code, message, evidence,
-            (isUsual ? "The producer may still be active. Commit more often to reduce the consumers' delay." : "Check whether the producer is running. Starting a producer with the same transactional.id aborts the transaction.")
-            + $" Only if the producer is permanently gone, abort the transaction, which discards its records: raftlog txn abort {ShellArgument(known.Id)}",
-            $"raftlog txn describe {ShellArgument(known.Id)}");
+            isUsual ? Severity.Info : Severity.Warning,
+            Code,
+            message,
+            evidence,
+            (
+                isUsual
+                    ? "The producer may still be active. Commit more often to reduce the consumers' delay."
+                    : "Check whether the producer is running. Starting a producer with the same transactional.id aborts the transaction."
+            )
+                + $" Only if the producer is permanently gone, abort the transaction, which discards its records: raftlog txn abort {ShellArgument(known.Id)}",
+            $"raftlog txn describe {ShellArgument(known.Id)}"
+        );
     }
 }

@@ -5,10 +5,12 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>
-/// A request for a broker report on behalf of a caller. Request and report are JSON, so later releases may add fields with defaults, which earlier
-/// releases ignore.
+/// A request for a broker report on behalf of a caller. Request and report are JSON, so later releases may add fields
+/// with defaults, which earlier releases ignore.
 /// </summary>
-/// <param name="Principal">The caller's principal. It is trusted because the sender has authenticated as a broker of this cluster.</param>
+/// <param name="Principal">
+/// The caller's principal. It is trusted because the sender has authenticated as a broker of this cluster.
+/// </param>
 /// <param name="Address">The caller's IP address.</param>
 /// <param name="Vitals">True to include the broker's own status.</param>
 /// <param name="Topics">The topics whose local replicas to include.</param>
@@ -16,22 +18,43 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// <param name="Events">The query for recent events.</param>
 /// <param name="Watch">The observation to run before responding.</param>
 internal sealed record BrokerReportRequest(
-    string Principal = "", string Address = "", bool Vitals = false, IReadOnlyList<Guid>? Topics = null, GroupListQuery? Groups = null, EventListQuery? Events = null,
-    ObservationRequest? Watch = null);
+    string Principal = "",
+    string Address = "",
+    bool Vitals = false,
+    IReadOnlyList<Guid>? Topics = null,
+    GroupListQuery? Groups = null,
+    EventListQuery? Events = null,
+    ObservationRequest? Watch = null
+);
 
 /// <summary>Filters and paging for consumer groups.</summary>
 internal sealed record GroupListQuery(string? Search, string? State, string? Topic, Paging Paging)
 {
-    internal Paging.SortPosition SortPositionOf(GroupSummary group) => new(Paging.Key switch { "lag" => group.Lag ?? -1, "members" => group.Members ?? -1, _ => 0 }, group.Id);
+    internal Paging.SortPosition SortPositionOf(GroupSummary group) =>
+        new(
+            Paging.Key switch
+            {
+                "lag" => group.Lag ?? -1,
+                "members" => group.Members ?? -1,
+                _ => 0,
+            },
+            group.Id
+        );
 }
 
 /// <summary>Filters and paging for events.</summary>
 internal sealed record EventListQuery(string? Search, BrokerEventKind? Kind, Severity Level, Paging Paging)
 {
-    /// <summary>Returns the sort key. The sequence number at the end of the id keeps a broker's events newest first within one millisecond.</summary>
+    /// <summary>
+    /// Returns the sort key. The sequence number at the end of the id keeps a broker's events newest first within one
+    /// millisecond.
+    /// </summary>
     internal static Paging.SortPosition SortPositionOf(ClusterEvent each)
     {
         var dash = each.Id.LastIndexOf('-');
-        return new(each.Time, $"{each.Id[..dash]}-{long.MaxValue - long.Parse(each.Id.AsSpan(dash + 1), provider: null)}");
+        return new(
+            each.Time,
+            $"{each.Id[..dash]}-{long.MaxValue - long.Parse(each.Id.AsSpan(dash + 1), provider: null)}"
+        );
     }
 }

@@ -8,7 +8,8 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>
-/// Queries all brokers in parallel for data that the Kafka protocol does not expose. Brokers that time out are reported as missing.
+/// Queries all brokers in parallel for data that the Kafka protocol does not expose. Brokers that time out are reported
+/// as missing.
 /// </summary>
 internal sealed class BrokerReports
 {
@@ -18,7 +19,13 @@ internal sealed class BrokerReports
     private readonly LocalReporter _reporter;
     private readonly AdminPeerCall _peerCall;
 
-    internal BrokerReports(NodeId selfId, LocalReporter reporter, IPeerCalls peers, PeerCallDispatcher calls, TimeProvider time)
+    internal BrokerReports(
+        NodeId selfId,
+        LocalReporter reporter,
+        IPeerCalls peers,
+        PeerCallDispatcher calls,
+        TimeProvider time
+    )
     {
         (_selfId, _reporter) = (selfId, reporter);
         _peerCall = new AdminPeerCall(PeerCallKind.Report, HandleAsync, selfId, peers, time);
@@ -26,22 +33,48 @@ internal sealed class BrokerReports
     }
 
     /// <returns>The reports in broker id order, and the brokers that returned none.</returns>
-    internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(ApiRequest request, BrokerReportRequest query)
+    internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(
+        ApiRequest request,
+        BrokerReportRequest query
+    )
     {
         var client = request.Caller.Client;
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(query with { Principal = client.Principal, Address = client.Address.Address.ToString() }, ApiJson.Default.BrokerReportRequest);
-        var responses = await Task.WhenAll(request.Image.Brokers.Values.Select(broker => RequestReportAsync(broker, bytes, query.Watch?.Duration, request.Aborted)));
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(
+            query with
+            {
+                Principal = client.Principal,
+                Address = client.Address.Address.ToString(),
+            },
+            ApiJson.Default.BrokerReportRequest
+        );
+        var responses = await Task.WhenAll(
+            request.Image.Brokers.Values.Select(broker =>
+                RequestReportAsync(broker, bytes, query.Watch?.Duration, request.Aborted)
+            )
+        );
         return ([.. responses.OfType<BrokerReport>()], [.. responses.OfType<Gap>()]);
     }
 
     /// <returns>A <c>BrokerReport</c>, or a <c>Gap</c> on failure.</returns>
-    private async Task<object> RequestReportAsync(BrokerImage broker, byte[] query, TimeSpan? watch, CancellationToken cancellationToken)
+    private async Task<object> RequestReportAsync(
+        BrokerImage broker,
+        byte[] query,
+        TimeSpan? watch,
+        CancellationToken cancellationToken
+    )
     {
-        // Skip fenced brokers, because a hung broker would delay every request by the full timeout. Diagnostic (watch) requests accept that delay.
-        if (watch is null && broker.IsFenced && broker.Id != _selfId) return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
+        // Skip fenced brokers, because a hung broker would delay every request by the full timeout. Diagnostic (watch)
+        // requests accept that delay.
+        if (watch is null && broker.IsFenced && broker.Id != _selfId)
+            return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
         try
         {
-            var response = await _peerCall.SendAsync(broker.Id, query, ReportTimeout + watch.GetValueOrDefault(), cancellationToken);
+            var response = await _peerCall.SendAsync(
+                broker.Id,
+                query,
+                ReportTimeout + watch.GetValueOrDefault(),
+                cancellationToken
+            );
             return JsonSerializer.Deserialize(response.Span, ApiJson.Default.BrokerReport) ?? throw new JsonException();
         }
         catch (ApiException e)
@@ -50,13 +83,17 @@ internal sealed class BrokerReports
         }
         catch (JsonException)
         {
-            return new Gap(broker.Id.Value, $"Broker {broker.Id} sent a response that this release cannot parse. Query that broker's admin API directly.");
+            return new Gap(
+                broker.Id.Value,
+                $"Broker {broker.Id} sent a response that this release cannot parse. Query that broker's admin API directly."
+            );
         }
     }
 
     private async Task<ReadOnlyMemory<byte>> HandleAsync(ReadOnlyMemory<byte> call)
     {
-        var query = JsonSerializer.Deserialize(call.Span, ApiJson.Default.BrokerReportRequest) ?? throw new InvalidDataException("The request is null.");
+        var query = JsonSerializer.Deserialize(call.Span, ApiJson.Default.BrokerReportRequest)
+            ?? throw new InvalidDataException("The request is null.");
         return JsonSerializer.SerializeToUtf8Bytes(await _reporter.ReportAsync(query), ApiJson.Default.BrokerReport);
     }
 }

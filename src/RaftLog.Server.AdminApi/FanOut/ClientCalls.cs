@@ -10,8 +10,8 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>
-/// Sends a Kafka request to a broker on behalf of the admin API's caller, so the same ACLs, quotas and validation apply as for a Kafka client. The
-/// request and response are encoded by <see cref="ForwardedRequest"/>.
+/// Sends a Kafka request to a broker on behalf of the admin API's caller, so the same ACLs, quotas and validation apply
+/// as for a Kafka client. The request and response are encoded by <see cref="ForwardedRequest"/>.
 /// </summary>
 internal sealed class ClientCalls
 {
@@ -22,7 +22,8 @@ internal sealed class ClientCalls
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMilliseconds(ChangeTimeoutMs) + ReadTimeout;
 
     /// <summary>
-    /// The maximum throttle delay. With no connection to mute, throttling delays the response instead, and must stay below the request timeout.
+    /// The maximum throttle delay. With no connection to mute, throttling delays the response instead, and must stay
+    /// below the request timeout.
     /// </summary>
     private static readonly TimeSpan ThrottleMax = TimeSpan.FromSeconds(3);
 
@@ -31,7 +32,14 @@ internal sealed class ClientCalls
     private readonly ApiTable _apis;
     private readonly AdminPeerCall _peerCall;
 
-    internal ClientCalls(NodeId selfId, ApiTable apis, ClientQuotas quotas, IPeerCalls peers, PeerCallDispatcher calls, TimeProvider time)
+    internal ClientCalls(
+        NodeId selfId,
+        ApiTable apis,
+        ClientQuotas quotas,
+        IPeerCalls peers,
+        PeerCallDispatcher calls,
+        TimeProvider time
+    )
     {
         (_apis, _quotas, _time) = (apis, quotas, time);
         _peerCall = new AdminPeerCall(PeerCallKind.HandleAsClient, HandleAsync, selfId, peers, time);
@@ -40,10 +48,18 @@ internal sealed class ClientCalls
 
     /// <summary>Sends a read-only request.</summary>
     /// <exception cref="ApiException">The broker does not respond.</exception>
-    internal Task<TResponse> QueryAsync<TResponse>(ApiRequest apiRequest, NodeId broker, IWireMessage request, short version)
-        where TResponse : class, IKafkaMessage<TResponse> => CallAsync<TResponse>(apiRequest.Caller, broker, request, version, ReadTimeout, apiRequest.Aborted);
+    internal Task<TResponse> QueryAsync<TResponse>(
+        ApiRequest apiRequest,
+        NodeId broker,
+        IWireMessage request,
+        short version
+    )
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        CallAsync<TResponse>(apiRequest.Caller, broker, request, version, ReadTimeout, apiRequest.Aborted);
 
-    /// <summary>Sends a mutating request and records its outcome in the audit log, even if the caller has disconnected.</summary>
+    /// <summary>
+    /// Sends a mutating request and records its outcome in the audit log, even if the caller has disconnected.
+    /// </summary>
     /// <param name="caller">The caller that requested the change.</param>
     /// <param name="broker">The broker that handles the request.</param>
     /// <param name="request">The request.</param>
@@ -52,12 +68,25 @@ internal sealed class ClientCalls
     /// <param name="outcomeOf">Extracts the error code from the response.</param>
     /// <exception cref="ApiException">The broker does not respond. It may have applied the change.</exception>
     internal async Task<TResponse> ChangeAsync<TResponse>(
-        Caller caller, NodeId broker, IWireMessage request, short version, (string Resource, string Change) audit, Func<TResponse, ErrorCode> outcomeOf)
+        Caller caller,
+        NodeId broker,
+        IWireMessage request,
+        short version,
+        (string Resource, string Change) audit,
+        Func<TResponse, ErrorCode> outcomeOf
+    )
         where TResponse : class, IKafkaMessage<TResponse>
     {
         try
         {
-            var response = await CallAsync<TResponse>(caller, broker, request, version, ChangeTimeout, CancellationToken.None);
+            var response = await CallAsync<TResponse>(
+                caller,
+                broker,
+                request,
+                version,
+                ChangeTimeout,
+                CancellationToken.None
+            );
             caller.Audit(TResponse.Api, audit.Resource, audit.Change, outcomeOf(response));
             return response;
         }
@@ -69,11 +98,27 @@ internal sealed class ClientCalls
     }
 
     private async Task<TResponse> CallAsync<TResponse>(
-        Caller caller, NodeId broker, IWireMessage request, short version, TimeSpan timeout, CancellationToken cancellationToken)
+        Caller caller,
+        NodeId broker,
+        IWireMessage request,
+        short version,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var header = new RequestHeader { RequestApiKey = TResponse.Api, RequestApiVersion = version, ClientId = Caller.ClientId };
-        var responseBytes = await _peerCall.SendAsync(broker, Encode(caller, header, request), timeout, cancellationToken);
+        var header = new RequestHeader
+        {
+            RequestApiKey = TResponse.Api,
+            RequestApiVersion = version,
+            ClientId = Caller.ClientId,
+        };
+        var responseBytes = await _peerCall.SendAsync(
+            broker,
+            Encode(caller, header, request),
+            timeout,
+            cancellationToken
+        );
         return (TResponse)ForwardedRequest.ReadResponse(responseBytes, TResponse.Api, version).Response;
     }
 
@@ -92,23 +137,29 @@ internal sealed class ClientCalls
     private async Task<ReadOnlyMemory<byte>> HandleAsync(ReadOnlyMemory<byte> call)
     {
         var (client, header, request) = ForwardedRequest.Read(call);
-        if (!_apis.TryGet(header.RequestApiKey, out var api)) throw new PeerCallException($"{header.RequestApiKey} is not supported by this broker.");
+        if (!_apis.TryGet(header.RequestApiKey, out var api))
+            throw new PeerCallException($"{header.RequestApiKey} is not supported by this broker.");
         var slot = new SingleResponseQueue();
         var context = new RequestContext(slot, client, header, _time);
-        if (_quotas.AreSet) _quotas.RecordReceived(context, call.Length);
+        if (_quotas.AreSet)
+            _quotas.RecordReceived(context, call.Length);
         api.Handler.Handle(context, request);
         await slot.Completion;
         ReadOnlyMemory<byte> responseBytes;
         try
         {
-            responseBytes = ForwardedRequest.WriteResponse(context, context.Response ?? throw new PeerCallException($"{header.RequestApiKey} produced no response."));
+            responseBytes = ForwardedRequest.WriteResponse(
+                context,
+                context.Response ?? throw new PeerCallException($"{header.RequestApiKey} produced no response.")
+            );
         }
         finally
         {
             context.Release(); // a fetch response holds log buffers
         }
 
-        if (slot.ThrottleTime > TimeSpan.Zero) await Task.Delay(slot.ThrottleTime, _time);
+        if (slot.ThrottleTime > TimeSpan.Zero)
+            await Task.Delay(slot.ThrottleTime, _time);
         return responseBytes;
     }
 

@@ -11,7 +11,8 @@ namespace RaftLog.Server.AdminApi.FanOut;
 internal static class Leaders
 {
     /// <summary>The sentinel timestamps of ListOffsets.</summary>
-    internal const long Latest = -1, Earliest = -2;
+    internal const long Latest = -1,
+        Earliest = -2;
 
     /// <summary>Returns the last known leader, or <c>NodeId.None</c> if it is fenced or unknown.</summary>
     internal static NodeId Of(ApiRequest request, RaftGroupId group)
@@ -22,24 +23,48 @@ internal static class Leaders
 
     /// <exception cref="ApiException">The partition has no leader.</exception>
     internal static NodeId Require(ApiRequest request, TopicImage topic, int partition) =>
-        Of(request, topic.GroupOf(partition)) is { IsNone: false } leader ? leader : throw NoLeader($"{topic.Name}/{partition}");
+        Of(request, topic.GroupOf(partition)) is { IsNone: false } leader
+            ? leader
+            : throw NoLeader($"{topic.Name}/{partition}");
 
-    /// <summary>Finds each partition's first offset at or after a timestamp, or -1 if there is none. Sends one request per leader.</summary>
+    /// <summary>
+    /// Finds each partition's first offset at or after a timestamp, or -1 if there is none. Sends one request per
+    /// leader.
+    /// </summary>
     /// <returns>The offsets by partition, and the errors for the remaining partitions.</returns>
-    internal static async Task<(Dictionary<int, long> Offsets, List<(Gap Gap, ApiException Problem)> Failures)> ListOffsetsAsync(
-        ApiRequest request, TopicImage topic, IEnumerable<int> partitions, long timestamp, bool onlyStable = false)
+    internal static async Task<(
+        Dictionary<int, long> Offsets,
+        List<(Gap Gap, ApiException Problem)> Failures
+    )> ListOffsetsAsync(
+        ApiRequest request,
+        TopicImage topic,
+        IEnumerable<int> partitions,
+        long timestamp,
+        bool onlyStable = false
+    )
     {
         Dictionary<int, long> offsets = [];
         List<(Gap, ApiException)> failures = [];
-        var calls = partitions.GroupBy(partition => Of(request, topic.GroupOf(partition))).Select(led => (Leader: led.Key, Rows: QueryLeaderAsync(led.Key, [.. led]))).ToList();
+        var calls = partitions
+            .GroupBy(partition => Of(request, topic.GroupOf(partition)))
+            .Select(led => (Leader: led.Key, Rows: QueryLeaderAsync(led.Key, [.. led])))
+            .ToList();
         foreach (var (leader, rows) in calls)
         {
             try
             {
                 foreach (var row in await rows)
                 {
-                    if (row.ErrorCode == ErrorCode.None) offsets[row.PartitionIndex] = row.Offset;
-                    else Fail(leader, ApiException.Of(row.ErrorCode, $"The offsets of {topic.Name}/{row.PartitionIndex} could not be listed"));
+                    if (row.ErrorCode == ErrorCode.None)
+                        offsets[row.PartitionIndex] = row.Offset;
+                    else
+                        Fail(
+                            leader,
+                            ApiException.Of(
+                                row.ErrorCode,
+                                $"The offsets of {topic.Name}/{row.PartitionIndex} could not be listed"
+                            )
+                        );
                 }
             }
             catch (ApiException e)
@@ -50,22 +75,52 @@ internal static class Leaders
 
         return (offsets, failures);
 
-        void Fail(NodeId leader, ApiException problem) => failures.Add((new Gap(leader.IsNone ? null : leader.Value, problem.Message), problem));
+        void Fail(NodeId leader, ApiException problem) =>
+            failures.Add((new Gap(leader.IsNone ? null : leader.Value, problem.Message), problem));
 
-        async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> QueryLeaderAsync(NodeId leader, List<int> led)
+        async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> QueryLeaderAsync(
+            NodeId leader,
+            List<int> led
+        )
         {
-            if (leader.IsNone) throw NoLeader(ReplicaHealthSnapshot.FormatNames(led.ConvertAll(partition => $"{topic.Name}/{partition}")));
+            if (leader.IsNone)
+                throw NoLeader(
+                    ReplicaHealthSnapshot.FormatNames(led.ConvertAll(partition => $"{topic.Name}/{partition}"))
+                );
             var query = new ListOffsetsRequest
             {
                 ReplicaId = -1,
                 IsolationLevel = (sbyte)(onlyStable ? 1 : 0),
-                Topics = [new() { Name = topic.Name, Partitions = [.. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition, Timestamp = timestamp })] }],
+                Topics =
+                [
+                    new()
+                    {
+                        Name = topic.Name,
+                        Partitions =
+                        [
+                            .. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition
+                            {
+                                PartitionIndex = partition,
+                                Timestamp = timestamp,
+                            }),
+                        ],
+                    },
+                ],
             };
-            var response = await request.Services.Calls.QueryAsync<ListOffsetsResponse>(request, leader, query, version: 7);
+            var response = await request.Services.Calls.QueryAsync<ListOffsetsResponse>(
+                request,
+                leader,
+                query,
+                version: 7
+            );
             return response.Topics.SelectMany(static each => each.Partitions);
         }
     }
 
     private static ApiException NoLeader(string partitions) =>
-        ApiException.Of(ErrorCode.LeaderNotAvailable, $"There is no leader for {partitions}", "an election is in progress, or a majority of the replicas is unavailable.");
+        ApiException.Of(
+            ErrorCode.LeaderNotAvailable,
+            $"There is no leader for {partitions}",
+            "an election is in progress, or a majority of the replicas is unavailable."
+        );
 }

@@ -8,8 +8,8 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>
-/// Builds this broker's contribution to a page of events. Leader and fencing changes need no extra authorization, since Metadata exposes them to any
-/// client. Other events require access to the broker log.
+/// Builds this broker's contribution to a page of events. Leader and fencing changes need no extra authorization, since
+/// Metadata exposes them to any client. Other events require access to the broker log.
 /// </summary>
 internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory history, Caller caller)
 {
@@ -18,33 +18,58 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
     /// <returns>The candidate events for the page, and the number that match the filters.</returns>
     internal Page<ClusterEvent> List(EventListQuery query)
     {
-        var events = history.List()
-            .Where(brokerEvent => (query.Kind is null ? !brokerEvent.IsRoutine : brokerEvent.Kind == query.Kind) && SeverityOf(brokerEvent.Level) >= query.Level)
+        var events = history
+            .List()
+            .Where(brokerEvent =>
+                (query.Kind is null ? !brokerEvent.IsRoutine : brokerEvent.Kind == query.Kind)
+                && SeverityOf(brokerEvent.Level) >= query.Level
+            )
             .Select(ToClusterEvent)
             .OfType<ClusterEvent>()
             .Where(each => Paging.MatchesSearch(query.Search, each.Message))
             .ToList();
-        return new Page<ClusterEvent>(query.Paging.SelectPageItems(events, EventListQuery.SortPositionOf), events.Count, null, []);
+        return new Page<ClusterEvent>(
+            query.Paging.SelectPageItems(events, EventListQuery.SortPositionOf),
+            events.Count,
+            null,
+            []
+        );
     }
 
-    private static Severity SeverityOf(LogLevel level) => level switch
-    {
-        >= LogLevel.Error => Severity.Error,
-        LogLevel.Warning => Severity.Warning,
-        _ => Severity.Info,
-    };
+    private static Severity SeverityOf(LogLevel level) =>
+        level switch
+        {
+            >= LogLevel.Error => Severity.Error,
+            LogLevel.Warning => Severity.Warning,
+            _ => Severity.Info,
+        };
 
     /// <returns>Null if the caller may not see the event, or it is an election in a deleted topic.</returns>
     private ClusterEvent? ToClusterEvent(BrokerEvent brokerEvent)
     {
         var self = cluster.SelfId.Value;
         var clusterEvent = new ClusterEvent(
-            $"{self}-{history.StartedAtMs}-{brokerEvent.Number}", brokerEvent.TimeMs, self, SeverityOf(brokerEvent.Level), brokerEvent.Kind, brokerEvent.Text, brokerEvent.Topic,
-            Partition: null, brokerEvent.ConsumerGroup);
-        if (brokerEvent.Election is not var (group, term)) return _readsLog || brokerEvent.EventId == ControllerLog.FenceChangedId ? clusterEvent : null;
-        if (group == RaftGroupId.ClusterMetadata) return clusterEvent with { Message = $"Broker {self} is the controller in term {term.Value}." };
+            $"{self}-{history.StartedAtMs}-{brokerEvent.Number}",
+            brokerEvent.TimeMs,
+            self,
+            SeverityOf(brokerEvent.Level),
+            brokerEvent.Kind,
+            brokerEvent.Text,
+            brokerEvent.Topic,
+            Partition: null,
+            brokerEvent.ConsumerGroup
+        );
+        if (brokerEvent.Election is not var (group, term))
+            return _readsLog || brokerEvent.EventId == ControllerLog.FenceChangedId ? clusterEvent : null;
+        if (group == RaftGroupId.ClusterMetadata)
+            return clusterEvent with { Message = $"Broker {self} is the controller in term {term.Value}." };
         return cluster.Image.TryGetTopic(group.TopicId, out var topic) && caller.CanDescribeTopic(topic.Name)
-            ? clusterEvent with { Message = $"Broker {self} leads {topic.Name}/{group.Partition} in term {term.Value}.", Topic = topic.Name, Partition = group.Partition }
+            ? clusterEvent with
+            {
+                Message = $"Broker {self} leads {topic.Name}/{group.Partition} in term {term.Value}.",
+                Topic = topic.Name,
+                Partition = group.Partition,
+            }
             : null;
     }
 }

@@ -9,13 +9,20 @@ using RaftLog.Server.CoordinatorRuntime.Groups;
 namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>
-/// Builds this broker's contribution to a page of consumer groups. As with ListGroups, Describe on the cluster reveals every group's name and state.
-/// Members require Describe on the group, and offsets also on the topic.
+/// Builds this broker's contribution to a page of consumer groups. As with ListGroups, Describe on the cluster reveals
+/// every group's name and state. Members require Describe on the group, and offsets also on the topic.
 /// </summary>
-internal sealed class LocalGroups(NodeId selfId, GroupCoordinator coordinator, HighWatermarkFetcher highWatermarks, Caller caller, TimeProvider time)
+internal sealed class LocalGroups(
+    NodeId selfId,
+    GroupCoordinator coordinator,
+    HighWatermarkFetcher highWatermarks,
+    Caller caller,
+    TimeProvider time
+)
 {
     /// <summary>
-    /// Shorter than the requesting broker's timeout, so a hung leader leaves only the affected lags unknown and does not fail the whole report.
+    /// Shorter than the requesting broker's timeout, so a hung leader leaves only the affected lags unknown and does
+    /// not fail the whole report.
     /// </summary>
     private static readonly TimeSpan HighWatermarkTimeout = TimeSpan.FromSeconds(1);
 
@@ -27,23 +34,42 @@ internal sealed class LocalGroups(NodeId selfId, GroupCoordinator coordinator, H
         var coordinated = coordinator.LeaderShards.Count(static shard => shard.State == ShardState.Active);
         var isByLag = query.Paging.Key == "lag";
         var takesAllOffsets = isByLag || query.Topic is not null;
-        var groups = await _source.GroupsAsync(id => Paging.MatchesSearch(query.Search, id), takesAllOffsets, CancellationToken.None);
-        if (query.State is { } state) groups.RemoveAll(group => !group.StateName.Equals(state, StringComparison.OrdinalIgnoreCase));
-        if (query.Topic is { } topic) groups.RemoveAll(group => !OffsetsOf(group).Any(offset => offset.Topic == topic));
+        var groups = await _source.GroupsAsync(
+            id => Paging.MatchesSearch(query.Search, id),
+            takesAllOffsets,
+            CancellationToken.None
+        );
+        if (query.State is { } state)
+            groups.RemoveAll(group => !group.StateName.Equals(state, StringComparison.OrdinalIgnoreCase));
+        if (query.Topic is { } topic)
+            groups.RemoveAll(group => !OffsetsOf(group).Any(offset => offset.Topic == topic));
         var total = groups.Count;
-        if (!isByLag) groups = query.Paging.SelectPageItems(groups, group => query.SortPositionOf(Summarize(group, lag: null)));
-        if (!takesAllOffsets) groups = await WithOffsetsAsync(groups);
+        if (!isByLag)
+            groups = query.Paging.SelectPageItems(groups, group => query.SortPositionOf(Summarize(group, lag: null)));
+        if (!takesAllOffsets)
+            groups = await WithOffsetsAsync(groups);
 
         using var timeout = new CancellationTokenSource(HighWatermarkTimeout, time);
-        var known = await highWatermarks.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), timeout.Token);
-        var page = query.Paging.SelectPageItems(groups.Select(group => (Group: group, Summary: Summarize(group, LagOf(group, known)))), each => query.SortPositionOf(each.Summary));
-        return new PartialGroupPage(page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }), total, coordinated);
+        var known = await highWatermarks.FindAsync(
+            groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(),
+            timeout.Token
+        );
+        var page = query.Paging.SelectPageItems(
+            groups.Select(group => (Group: group, Summary: Summarize(group, LagOf(group, known)))),
+            each => query.SortPositionOf(each.Summary)
+        );
+        return new PartialGroupPage(
+            page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }),
+            total,
+            coordinated
+        );
     }
 
     private static TopicPartition PartitionOf(OffsetSample offset) => new(offset.Topic, offset.Partition);
 
     /// <summary>
-    /// Adds the current offsets. Other fields keep the values used to select the page, even if a group has since changed or been deleted.
+    /// Adds the current offsets. Other fields keep the values used to select the page, even if a group has since
+    /// changed or been deleted.
     /// </summary>
     private async Task<List<GroupSample>> WithOffsetsAsync(List<GroupSample> groups)
     {
@@ -54,18 +80,35 @@ internal sealed class LocalGroups(NodeId selfId, GroupCoordinator coordinator, H
     }
 
     /// <summary>Builds a summary without topics, which sorting does not need.</summary>
-    private GroupSummary Summarize(GroupSample group, long? lag) => new(
-        group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, selfId.Value, CanDescribe(group) ? group.Members : null, Topics: [], lag);
+    private GroupSummary Summarize(GroupSample group, long? lag) =>
+        new(
+            group.GroupId,
+            group.Type == GroupType.Classic ? "classic" : "consumer",
+            group.StateName,
+            selfId.Value,
+            CanDescribe(group) ? group.Members : null,
+            Topics: [],
+            lag
+        );
 
     private long? LagOf(GroupSample group, IReadOnlyDictionary<TopicPartition, long> known) =>
-        NullableMath.Sum(OffsetsOf(group).Select(offset => known.TryGetValue(PartitionOf(offset), out var end) ? NullableMath.Lag(offset.Position, end) : null));
+        NullableMath.Sum(
+            OffsetsOf(group)
+                .Select(offset =>
+                    known.TryGetValue(PartitionOf(offset), out var end) ? NullableMath.Lag(offset.Position, end) : null
+                )
+        );
 
-    private List<string> TopicsOf(GroupSample group) => [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
+    private List<string> TopicsOf(GroupSample group) =>
+        [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Returns the offsets that the caller is authorized to see.</summary>
-    private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) => CanDescribe(group) ? group.Offsets.Where(offset => offset.Position >= 0 && CanDescribe(offset.Topic)) : [];
+    private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) =>
+        CanDescribe(group) ? group.Offsets.Where(offset => offset.Position >= 0 && CanDescribe(offset.Topic)) : [];
 
-    private bool CanDescribe(GroupSample group) => caller.IsAuthorized(AclOperation.Describe, AclResource.Group, group.GroupId);
+    private bool CanDescribe(GroupSample group) =>
+        caller.IsAuthorized(AclOperation.Describe, AclResource.Group, group.GroupId);
 
-    private bool CanDescribe(string topic) => _seenTopics.TryGetValue(topic, out var isSeen) ? isSeen : _seenTopics[topic] = caller.CanDescribeTopic(topic);
+    private bool CanDescribe(string topic) =>
+        _seenTopics.TryGetValue(topic, out var isSeen) ? isSeen : _seenTopics[topic] = caller.CanDescribeTopic(topic);
 }

@@ -11,9 +11,18 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 
-/// <summary>Builds this broker's report from published partition status and existing metrics. It does not wake quiesced groups.</summary>
+/// <summary>
+/// Builds this broker's report from published partition status and existing metrics. It does not wake quiesced groups.
+/// </summary>
 internal sealed class LocalReporter(
-    BrokerNode node, ClusterMember member, CallerFactory callers, LocalBrokerSampler sampler, GroupCoordinator coordinator, HighWatermarkFetcher highWatermarks, BrokerMetrics metrics)
+    BrokerNode node,
+    ClusterMember member,
+    CallerFactory callers,
+    LocalBrokerSampler sampler,
+    GroupCoordinator coordinator,
+    HighWatermarkFetcher highWatermarks,
+    BrokerMetrics metrics
+)
 {
     private const int LargestCount = 10;
 
@@ -21,16 +30,30 @@ internal sealed class LocalReporter(
 
     internal async Task<BrokerReport> ReportAsync(BrokerReportRequest query)
     {
-        var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(query.Address), 0)) { Principal = query.Principal };
+        var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(query.Address), 0))
+        {
+            Principal = query.Principal,
+        };
         var caller = callers.Create(client);
-        var watch = query.Watch is { } wanted ? await sampler.SampleAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member))) : null;
+        var watch = query.Watch is { } wanted
+            ? await sampler.SampleAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member)))
+            : null;
         return new BrokerReport(
             Self,
             query.Vitals ? BuildStatus() : null,
             query.Topics is { } topics ? Replicas([.. topics]) : null,
-            query.Groups is { } groups ? await new LocalGroups(member.Metadata.SelfId, coordinator, highWatermarks, caller, node.Time).ListAsync(groups) : null,
+            query.Groups is { } groups
+                ? await new LocalGroups(
+                    member.Metadata.SelfId,
+                    coordinator,
+                    highWatermarks,
+                    caller,
+                    node.Time
+                ).ListAsync(groups)
+                : null,
             query.Events is { } events ? new LocalEvents(member.Metadata, metrics.History, caller).List(events) : null,
-            watch);
+            watch
+        );
     }
 
     private BrokerStatusReport BuildStatus()
@@ -44,30 +67,66 @@ internal sealed class LocalReporter(
         return new BrokerStatusReport(
             BuildIdentity.Version,
             new Traffic(
-                Self, metrics.History.StartedAtMs, node.Time.GetUtcNow().ToUnixTimeMilliseconds(), (long)bytesIn, (long)bytesOut, (long)recordsIn,
-                Durations.Of(produce), Durations.Of(produceWait), Durations.Of(metrics.Raft.Commits), Durations.Of(metrics.Storage.Syncs)),
+                Self,
+                metrics.History.StartedAtMs,
+                node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+                (long)bytesIn,
+                (long)bytesOut,
+                (long)recordsIn,
+                Durations.Of(produce),
+                Durations.Of(produceWait),
+                Durations.Of(metrics.Raft.Commits),
+                Durations.Of(metrics.Storage.Syncs)
+            ),
             Disk(replicaHealth),
             new ElectionCounts(Self, won, lost, leaderChanges),
-            [.. BrokerHealth.Checks(node, member, replicaHealth).Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail))],
+            [
+                .. BrokerHealth
+                    .Checks(node, member, replicaHealth)
+                    .Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail)),
+            ],
             [.. node.Host.FollowerLags.Select(static lag => new FollowerLag(lag.Follower.Value, lag.Entries))],
             replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.FormatNames(names) : null,
             metadata.Term.Value,
-            metadata.LastIndex.Value);
+            metadata.LastIndex.Value
+        );
     }
 
     private DiskUse Disk(ReplicaHealthSnapshot replicaHealth)
     {
-        List<ReplicaSize> sizes = [.. node.Host.Partitions.Select(static each => new ReplicaSize(each.Name.Topic, each.Name.Partition, each.SizeInBytes))];
+        List<ReplicaSize> sizes =
+        [
+            .. node.Host.Partitions.Select(static each => new ReplicaSize(
+                each.Name.Topic,
+                each.Name.Partition,
+                each.SizeInBytes
+            )),
+        ];
         var space = node.Options.Node.IsInMemory ? null : node.Host.Space;
         var reserve = new DiskSpaceMonitor(node.Options.Storage.MinFreeDisk).RejectBelow(space?.Total ?? long.MaxValue);
         return new DiskUse(
-            Self, node.Partitions.Path, space?.Total, space?.Free, reserve, sizes.Sum(static size => size.Bytes), replicaHealth.IsDiskFull(),
-            [.. sizes.OrderByDescending(static size => size.Bytes).ThenBy(static size => size.Topic, StringComparer.Ordinal).ThenBy(static size => size.Partition).Take(LargestCount)]);
+            Self,
+            node.Partitions.Path,
+            space?.Total,
+            space?.Free,
+            reserve,
+            sizes.Sum(static size => size.Bytes),
+            replicaHealth.IsDiskFull(),
+            [
+                .. sizes
+                    .OrderByDescending(static size => size.Bytes)
+                    .ThenBy(static size => size.Topic, StringComparer.Ordinal)
+                    .ThenBy(static size => size.Partition)
+                    .Take(LargestCount),
+            ]
+        );
     }
 
     private List<ReplicaStats> Replicas(HashSet<Guid> topics) =>
-    [
-        .. node.Host.Partitions.Where(each => topics.Contains(each.Id.TopicId)).Select(ReplicaStats.Of),
-        .. member.Unopened.Where(each => topics.Contains(each.Group.TopicId)).Select(static each => ReplicaStats.OfUnopened(each.Group)),
-    ];
+        [
+            .. node.Host.Partitions.Where(each => topics.Contains(each.Id.TopicId)).Select(ReplicaStats.Of),
+            .. member
+                .Unopened.Where(each => topics.Contains(each.Group.TopicId))
+                .Select(static each => ReplicaStats.OfUnopened(each.Group)),
+        ];
 }

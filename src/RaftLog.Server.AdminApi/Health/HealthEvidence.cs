@@ -2,30 +2,61 @@ using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Health;
 
-/// <summary>The input of <see cref="HealthRules"/>. The admin API gathers it from broker reports, and the CLI through the Kafka protocol.</summary>
+/// <summary>
+/// The input of <see cref="HealthRules"/>. The admin API gathers it from broker reports, and the CLI through the Kafka
+/// protocol.
+/// </summary>
 /// <param name="HasController">True if the metadata quorum has a leader.</param>
 /// <param name="Voters">The metadata voters; empty if unknown.</param>
 /// <param name="LaggingVoters">The voters known to exceed <see cref="HealthRules.VoterLagMax"/>.</param>
 /// <param name="Brokers">The registered brokers.</param>
 /// <param name="Partitions">The partitions. Healthy partitions may be omitted.</param>
 internal sealed record HealthEvidence(
-    bool HasController, IReadOnlyList<int> Voters, IEnumerable<int> LaggingVoters, IReadOnlyList<BrokerEvidence> Brokers, IEnumerable<PartitionEvidence> Partitions);
+    bool HasController,
+    IReadOnlyList<int> Voters,
+    IEnumerable<int> LaggingVoters,
+    IReadOnlyList<BrokerEvidence> Brokers,
+    IEnumerable<PartitionEvidence> Partitions
+);
 
 /// <summary>A broker's state.</summary>
 /// <param name="Id">The broker id.</param>
 /// <param name="IsFenced">True if the controller has fenced the broker.</param>
-/// <param name="RequestFailure">A sentence that describes the failed request to the broker, or null if the broker responded.</param>
+/// <param name="RequestFailure">
+/// A sentence that describes the failed request to the broker, or null if the broker responded.
+/// </param>
 /// <param name="Disks">The data directories.</param>
 /// <param name="Checks">The broker's own health checks, which the Kafka protocol does not expose.</param>
-/// <param name="UnderMinInSync">The names of the led partitions whose ISR is known to be below <c>min.insync.replicas</c>.</param>
+/// <param name="UnderMinInSync">
+/// The names of the led partitions whose ISR is known to be below <c>min.insync.replicas</c>.
+/// </param>
 internal sealed record BrokerEvidence(
-    int Id, bool IsFenced, string? RequestFailure, IEnumerable<DiskEvidence> Disks, IEnumerable<BrokerCheck> Checks, string? UnderMinInSync = null);
+    int Id,
+    bool IsFenced,
+    string? RequestFailure,
+    IEnumerable<DiskEvidence> Disks,
+    IEnumerable<BrokerCheck> Checks,
+    string? UnderMinInSync = null
+);
 
 /// <summary>A data directory. Unknown sizes are null.</summary>
-internal sealed record DiskEvidence(string Path, long? TotalBytes, long? FreeBytes, bool IsFull = false, bool IsOffline = false);
+internal sealed record DiskEvidence(
+    string Path,
+    long? TotalBytes,
+    long? FreeBytes,
+    bool IsFull = false,
+    bool IsOffline = false
+);
 
-/// <summary>A partition's condition from <see cref="HealthRules.ConditionOf"/>, and the brokers of its replicas outside the ISR.</summary>
-internal sealed record PartitionEvidence(string Topic, int Index, PartitionCondition Condition, IEnumerable<int> OutOfSync)
+/// <summary>
+/// A partition's condition from <see cref="HealthRules.ConditionOf"/>, and the brokers of its replicas outside the ISR.
+/// </summary>
+internal sealed record PartitionEvidence(
+    string Topic,
+    int Index,
+    PartitionCondition Condition,
+    IEnumerable<int> OutOfSync
+)
 {
     internal string Name => $"{Topic}/{Index}";
 }

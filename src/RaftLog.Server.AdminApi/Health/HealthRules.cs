@@ -3,41 +3,80 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Server.AdminApi.Health;
 
 /// <summary>
-/// The health rules and thresholds of the admin API's overview and <c>raftlog cluster health</c>. <c>explain</c> adds its evidence to the same findings.
+/// The health rules and thresholds of the admin API's overview and <c>raftlog cluster health</c>. <c>explain</c> adds
+/// its evidence to the same findings.
 /// </summary>
 internal static class HealthRules
 {
-    /// <summary>The maximum time since a metadata replica was last caught up. Apache Kafka's leader reports that time no matter how old it is.</summary>
+    /// <summary>
+    /// The maximum time since a metadata replica was last caught up. Apache Kafka's leader reports that time no matter
+    /// how old it is.
+    /// </summary>
     internal static readonly TimeSpan VoterLagMax = TimeSpan.FromSeconds(10);
 
-    private const int DiskLowPercent = 15, DiskNearlyFullPercent = 5;
-    private const string DiskAdvice = "Free disk space: enlarge the volume, shorten a large topic's retention or trim it, or reassign partitions to other brokers.";
+    private const int DiskLowPercent = 15,
+        DiskNearlyFullPercent = 5;
+    private const string DiskAdvice =
+        "Free disk space: enlarge the volume, shorten a large topic's retention or trim it, or reassign partitions to other brokers.";
 
     /// <returns>Errors first, and within each severity causes before their effects.</returns>
     internal static List<Finding> Evaluate(HealthEvidence cluster) =>
-        [.. OfQuorum(cluster).Concat(cluster.Brokers.SelectMany(OfBroker)).Concat(OfPartitions(cluster)).OrderByDescending(static each => each.Severity)];
+        [
+            .. OfQuorum(cluster)
+                .Concat(cluster.Brokers.SelectMany(OfBroker))
+                .Concat(OfPartitions(cluster))
+                .OrderByDescending(static each => each.Severity),
+        ];
 
     internal static ClusterHealth HealthOf(IReadOnlyList<Finding> findings) =>
-        findings.Any(static each => each.Severity == Severity.Error) ? ClusterHealth.Critical : findings.Count > 0 ? ClusterHealth.Degraded : ClusterHealth.Healthy;
+        findings.Any(static each => each.Severity == Severity.Error) ? ClusterHealth.Critical
+        : findings.Count > 0 ? ClusterHealth.Degraded
+        : ClusterHealth.Healthy;
 
-    /// <summary>Classifies a partition. As in Kafka, the replication factor excludes replicas that a reassignment is adding.</summary>
+    /// <summary>
+    /// Classifies a partition. As in Kafka, the replication factor excludes replicas that a reassignment is adding.
+    /// </summary>
     internal static PartitionCondition ConditionOf(bool hasLeader, int isrSize, int replicationFactor) =>
-        !hasLeader ? PartitionCondition.Leaderless : isrSize < replicationFactor ? PartitionCondition.UnderReplicated : PartitionCondition.Healthy;
+        !hasLeader ? PartitionCondition.Leaderless
+        : isrSize < replicationFactor ? PartitionCondition.UnderReplicated
+        : PartitionCondition.Healthy;
 
-    internal static Finding BrokerDown(int broker) => new(
-        Severity.Warning, "brokerDown", $"Broker {broker} is down or unreachable.",
-        $"Start the broker. If it is running, check its log and the inter-broker network. If it is permanently lost: raftlog cluster node drain {broker}", broker);
+    internal static Finding BrokerDown(int broker) =>
+        new(
+            Severity.Warning,
+            "brokerDown",
+            $"Broker {broker} is down or unreachable.",
+            $"Start the broker. If it is running, check its log and the inter-broker network. If it is permanently lost: raftlog cluster node drain {broker}",
+            broker
+        );
 
-    internal static Finding BrokerUnresponsive(int broker, string message) => new(
-        Severity.Warning, "brokerSilent", message,
-        "The broker may be starting, hung, or out of CPU or memory, and may have problems that are not listed here. Check its host and, for RaftLog, "
-        + "its /readyz?verbose. To test the connection: raftlog debug ping", broker);
+    internal static Finding BrokerUnresponsive(int broker, string message) =>
+        new(
+            Severity.Warning,
+            "brokerSilent",
+            message,
+            "The broker may be starting, hung, or out of CPU or memory, and may have problems that are not listed here. Check its host and, for RaftLog, "
+                + "its /readyz?verbose. To test the connection: raftlog debug ping",
+            broker
+        );
 
-    internal static Finding DiskFull(int broker) => new(
-        Severity.Error, ProblemCodes.DiskFull, $"The disk of broker {broker} is full, so the broker rejects produce requests.", $"{DiskAdvice} Writes then resume automatically.", broker);
+    internal static Finding DiskFull(int broker) =>
+        new(
+            Severity.Error,
+            ProblemCodes.DiskFull,
+            $"The disk of broker {broker} is full, so the broker rejects produce requests.",
+            $"{DiskAdvice} Writes then resume automatically.",
+            broker
+        );
 
-    internal static Finding UnreliableClock(int broker, string message) => new(
-        Severity.Warning, ProblemCodes.Clock, message, "Synchronize all hosts with NTP. Timestamps, retention, transaction timeouts and certificate validation depend on the clock.", broker);
+    internal static Finding UnreliableClock(int broker, string message) =>
+        new(
+            Severity.Warning,
+            ProblemCodes.Clock,
+            message,
+            "Synchronize all hosts with NTP. Timestamps, retention, transaction timeouts and certificate validation depend on the clock.",
+            broker
+        );
 
     internal static Cause ToCause(this Finding finding, IReadOnlyList<string> evidence, string? command = null) =>
         new(finding.Severity, finding.Code, finding.Message, evidence, finding.Advice, command, finding.Broker);
@@ -48,62 +87,124 @@ internal static class HealthRules
         {
             var voters = cluster.Voters.Count > 0 ? Phrases.Brokers(cluster.Voters) : "the metadata voters";
             yield return new(
-                Severity.Error, "noController", "No controller is available: topics, users and brokers cannot be changed, and the metadata may be stale.",
-                $"An election may be in progress. If this persists, check that a majority of {voters} are running and can reach each other.", null);
+                Severity.Error,
+                "noController",
+                "No controller is available: topics, users and brokers cannot be changed, and the metadata may be stale.",
+                $"An election may be in progress. If this persists, check that a majority of {voters} are running and can reach each other.",
+                null
+            );
         }
 
-        foreach (var voter in cluster.LaggingVoters.Except(cluster.Brokers.Where(static each => each.IsFenced).Select(static each => each.Id)))
-            yield return new(Severity.Warning, "voterBehind", $"Voter {voter} is lagging behind the metadata log.", "raftlog cluster raft", voter);
+        foreach (
+            var voter in cluster.LaggingVoters.Except(
+                cluster.Brokers.Where(static each => each.IsFenced).Select(static each => each.Id)
+            )
+        )
+            yield return new(
+                Severity.Warning,
+                "voterBehind",
+                $"Voter {voter} is lagging behind the metadata log.",
+                "raftlog cluster raft",
+                voter
+            );
     }
 
     private static IEnumerable<Finding> OfBroker(BrokerEvidence broker)
     {
         var id = broker.Id;
-        if (broker.IsFenced) yield return BrokerDown(id);
-        else if (broker.RequestFailure is { } failure) yield return BrokerUnresponsive(id, failure);
+        if (broker.IsFenced)
+            yield return BrokerDown(id);
+        else if (broker.RequestFailure is { } failure)
+            yield return BrokerUnresponsive(id, failure);
 
-        foreach (var finding in broker.Disks.Select(disk => OfDisk(id, disk)).OfType<Finding>()) yield return finding;
+        foreach (var finding in broker.Disks.Select(disk => OfDisk(id, disk)).OfType<Finding>())
+            yield return finding;
         foreach (var (name, _, detail) in broker.Checks.Where(static check => !check.IsPassed))
         {
-            if (name == "storage") yield return new(Severity.Warning, "replicasUnsound", $"Broker {id} has unhealthy replicas; {detail}.", "Check the broker's disk. Its log gives the next step for each replica.", id);
-            if (name == "metadata") yield return new(Severity.Warning, "metadataUnsound", $"Broker {id} cannot use its metadata replica: {detail}.", "Check the broker's disk and log.", id);
-            if (name == "clock") yield return UnreliableClock(id, $"Broker {id} reports an unreliable clock: {detail}.");
+            if (name == "storage")
+                yield return new(
+                    Severity.Warning,
+                    "replicasUnsound",
+                    $"Broker {id} has unhealthy replicas; {detail}.",
+                    "Check the broker's disk. Its log gives the next step for each replica.",
+                    id
+                );
+            if (name == "metadata")
+                yield return new(
+                    Severity.Warning,
+                    "metadataUnsound",
+                    $"Broker {id} cannot use its metadata replica: {detail}.",
+                    "Check the broker's disk and log.",
+                    id
+                );
+            if (name == "clock")
+                yield return UnreliableClock(id, $"Broker {id} reports an unreliable clock: {detail}.");
         }
 
-        if (broker.UnderMinInSync is not { } names) yield break;
+        if (broker.UnderMinInSync is not { } names)
+            yield break;
         yield return new(
-            Severity.Error, ProblemCodes.UnderMinInSync, $"Broker {id} rejects produce requests with acks=all, because the ISR is smaller than min.insync.replicas: {names}.",
-            "Bring back the brokers of the other replicas. To list them, and see the risk of lowering min.insync.replicas: raftlog explain slow", id);
+            Severity.Error,
+            ProblemCodes.UnderMinInSync,
+            $"Broker {id} rejects produce requests with acks=all, because the ISR is smaller than min.insync.replicas: {names}.",
+            "Bring back the brokers of the other replicas. To list them, and see the risk of lowering min.insync.replicas: raftlog explain slow",
+            id
+        );
     }
 
-    private static Finding? OfDisk(int broker, DiskEvidence disk) => disk switch
-    {
-        { IsOffline: true } => new(Severity.Error, "diskOffline", $"Log directory {disk.Path} of broker {broker} is offline.", "Check the broker's log.", broker),
-        { IsFull: true } => DiskFull(broker),
-        { TotalBytes: > 0 and { } total, FreeBytes: { } free } when (int)(100.0 * free / total) is < DiskLowPercent and var percent => new(
-            Severity.Warning, percent < DiskNearlyFullPercent ? ProblemCodes.DiskNearlyFull : ProblemCodes.DiskLow,
-            $"The disk of broker {broker} has {percent} % left ({DisplayFormat.Bytes(free)} of {DisplayFormat.Bytes(total)}).", DiskAdvice, broker),
-        _ => null,
-    };
+    private static Finding? OfDisk(int broker, DiskEvidence disk) =>
+        disk switch
+        {
+            { IsOffline: true } => new(
+                Severity.Error,
+                "diskOffline",
+                $"Log directory {disk.Path} of broker {broker} is offline.",
+                "Check the broker's log.",
+                broker
+            ),
+            { IsFull: true } => DiskFull(broker),
+            { TotalBytes: > 0 and { } total, FreeBytes: { } free }
+                when (int)(100.0 * free / total) is < DiskLowPercent and var percent => new(
+                Severity.Warning,
+                percent < DiskNearlyFullPercent ? ProblemCodes.DiskNearlyFull : ProblemCodes.DiskLow,
+                $"The disk of broker {broker} has {percent} % left ({DisplayFormat.Bytes(free)} of {DisplayFormat.Bytes(total)}).",
+                DiskAdvice,
+                broker
+            ),
+            _ => null,
+        };
 
     private static IEnumerable<Finding> OfPartitions(HealthEvidence cluster)
     {
-        var unhealthy = cluster.Partitions.Where(static each => each.Condition != PartitionCondition.Healthy).OrderBy(static each => each.Name, StringComparer.Ordinal);
+        var unhealthy = cluster
+            .Partitions.Where(static each => each.Condition != PartitionCondition.Healthy)
+            .OrderBy(static each => each.Name, StringComparer.Ordinal);
         foreach (var same in unhealthy.GroupBy(static each => each.Condition))
         {
-            var (count, names) = (DisplayFormat.Count(same.Count(), "partition has", "partitions have"), Phrases.List(same.Select(static each => each.Name)));
+            var (count, names) = (
+                DisplayFormat.Count(same.Count(), "partition has", "partitions have"),
+                Phrases.List(same.Select(static each => each.Name))
+            );
             var brokers = same.SelectMany(static each => each.OutOfSync).Distinct().ToList();
 
             // Without a controller, the CLI cannot distinguish RaftLog from Apache Kafka.
-            var explain = $"To find the cause (RaftLog only): raftlog explain partition {Phrases.ShellArgument(same.First().Topic)}/{same.First().Index}";
+            var explain =
+                $"To find the cause (RaftLog only): raftlog explain partition {Phrases.ShellArgument(same.First().Topic)}/{same.First().Index}";
             yield return same.Key == PartitionCondition.Leaderless
                 ? new(
-                    Severity.Error, "leaderless", $"{count} no leader, and cannot be written or read: {names}.",
-                    $"An election may be in progress. If this persists, bring back the replicas' brokers, which 'topic describe' lists. {explain}", null)
+                    Severity.Error,
+                    "leaderless",
+                    $"{count} no leader, and cannot be written or read: {names}.",
+                    $"An election may be in progress. If this persists, bring back the replicas' brokers, which 'topic describe' lists. {explain}",
+                    null
+                )
                 : new(
-                    Severity.Warning, "underReplicated", $"{count} a replica that is not in sync (under-replicated): {names}.",
+                    Severity.Warning,
+                    "underReplicated",
+                    $"{count} a replica that is not in sync (under-replicated): {names}.",
                     $"Check {Phrases.Brokers(brokers)}. Do not stop another broker until the replicas rejoin the ISR; 'cluster health --wait' waits for that. {explain}",
-                    brokers is [var only] ? only : null);
+                    brokers is [var only] ? only : null
+                );
         }
     }
 }

@@ -1,7 +1,8 @@
 namespace RaftLog.Server.AdminApi.Health;
 
 /// <summary>
-/// The codes of findings and causes that other rules depend on. They are strings and not an enum, because the CLI must accept codes from newer brokers.
+/// The codes of findings and causes that other rules depend on. They are strings and not an enum, because the CLI must
+/// accept codes from newer brokers.
 /// </summary>
 internal static class ProblemCodes
 {

@@ -22,8 +22,19 @@ internal sealed record BrokerList(IReadOnlyList<BrokerSummary> Items, IReadOnlyL
 /// <param name="Checks">The health check results.</param>
 /// <param name="Followers">The lag of other brokers in the partitions that this broker leads.</param>
 internal sealed record BrokerSummary(
-    int Id, BrokerAvailability State, bool IsController, string? Rack, IReadOnlyList<AdvertisedListener> Listeners, int Leaders, int Replicas, string? Version, long? StartedAt,
-    long? LogBytes, IReadOnlyList<BrokerCheck> Checks, IReadOnlyList<FollowerLag> Followers);
+    int Id,
+    BrokerAvailability State,
+    bool IsController,
+    string? Rack,
+    IReadOnlyList<AdvertisedListener> Listeners,
+    int Leaders,
+    int Replicas,
+    string? Version,
+    long? StartedAt,
+    long? LogBytes,
+    IReadOnlyList<BrokerCheck> Checks,
+    IReadOnlyList<FollowerLag> Followers
+);
 
 /// <summary>A broker's availability.</summary>
 [JsonConverter(typeof(CamelCaseEnumConverter<BrokerAvailability>))]

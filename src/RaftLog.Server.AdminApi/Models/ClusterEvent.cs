@@ -12,4 +12,14 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Topic">The affected topic, if any.</param>
 /// <param name="Partition">The affected partition, if any.</param>
 /// <param name="Group">The affected consumer group, if any.</param>
-internal sealed record ClusterEvent(string Id, long Time, int Broker, Severity Level, BrokerEventKind Kind, string Message, string? Topic, int? Partition, string? Group);
+internal sealed record ClusterEvent(
+    string Id,
+    long Time,
+    int Broker,
+    Severity Level,
+    BrokerEventKind Kind,
+    string Message,
+    string? Topic,
+    int? Partition,
+    string? Group
+);

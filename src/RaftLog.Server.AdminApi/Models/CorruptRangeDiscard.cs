@@ -3,7 +3,9 @@ using System.Text.Json.Serialization;
 namespace RaftLog.Server.AdminApi.Models;
 
 /// <summary>The corrupt ranges to discard permanently.</summary>
-/// <param name="Ranges">Lost ranges, with exactly the offsets that the leader lists. If one does not match, none is discarded.</param>
+/// <param name="Ranges">
+/// Lost ranges, with exactly the offsets that the leader lists. If one does not match, none is discarded.
+/// </param>
 /// <param name="DryRun">True to only check that the ranges are listed and lost.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record CorruptRangeDiscard(IReadOnlyList<OffsetRange> Ranges, bool DryRun = false);
@@ -16,12 +18,13 @@ internal sealed record OffsetRange(Int64Text FirstOffset, Int64Text EndOffset)
     internal static OffsetRange Of(CorruptRangeDetail range) => new(range.FirstOffset, range.EndOffset);
 
     /// <summary>The range for messages, with an inclusive end as in the broker log.</summary>
-    public override string ToString() => (EndOffset.Value - FirstOffset.Value) switch
-    {
-        0 => $"the entries without records at offset {FirstOffset.Value}",
-        1 => $"offset {FirstOffset.Value}",
-        _ => $"offsets {FirstOffset.Value} to {EndOffset.Value - 1}",
-    };
+    public override string ToString() =>
+        (EndOffset.Value - FirstOffset.Value) switch
+        {
+            0 => $"the entries without records at offset {FirstOffset.Value}",
+            1 => $"offset {FirstOffset.Value}",
+            _ => $"offsets {FirstOffset.Value} to {EndOffset.Value - 1}",
+        };
 }
 
 /// <summary>The ranges that were discarded, or would be.</summary>

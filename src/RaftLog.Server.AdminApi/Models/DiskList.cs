@@ -15,7 +15,15 @@ internal sealed record DiskList(IReadOnlyList<DiskUse> Items, IReadOnlyList<Gap>
 /// <param name="IsFull">True while produces are rejected for lack of disk space.</param>
 /// <param name="Largest">The ten largest replicas.</param>
 internal sealed record DiskUse(
-    int Broker, string Path, long? TotalBytes, long? FreeBytes, long ReserveBytes, long LogBytes, bool IsFull, IReadOnlyList<ReplicaSize> Largest);
+    int Broker,
+    string Path,
+    long? TotalBytes,
+    long? FreeBytes,
+    long ReserveBytes,
+    long LogBytes,
+    bool IsFull,
+    IReadOnlyList<ReplicaSize> Largest
+);
 
 /// <summary>The size of a replica.</summary>
 /// <param name="Topic">The topic.</param>

@@ -11,8 +11,16 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Positions">Each partition that is assigned, or has a committed offset.</param>
 /// <param name="Missing">The data missing from this response.</param>
 internal sealed record GroupDetail(
-    string Id, string Type, string State, int Coordinator, string? Assignor, long? Lag, IReadOnlyList<GroupMember> Members, IReadOnlyList<GroupPosition> Positions,
-    IReadOnlyList<Gap> Missing);
+    string Id,
+    string Type,
+    string State,
+    int Coordinator,
+    string? Assignor,
+    long? Lag,
+    IReadOnlyList<GroupMember> Members,
+    IReadOnlyList<GroupPosition> Positions,
+    IReadOnlyList<Gap> Missing
+);
 
 /// <summary>A member of a consumer group.</summary>
 /// <param name="Id">The member id.</param>
@@ -20,7 +28,13 @@ internal sealed record GroupDetail(
 /// <param name="ClientId">The member's client.id.</param>
 /// <param name="Host">The member's host.</param>
 /// <param name="Assignment">The assigned partitions.</param>
-internal sealed record GroupMember(string Id, string? InstanceId, string ClientId, string Host, IReadOnlyList<AssignedTopic> Assignment);
+internal sealed record GroupMember(
+    string Id,
+    string? InstanceId,
+    string ClientId,
+    string Host,
+    IReadOnlyList<AssignedTopic> Assignment
+);
 
 /// <summary>A member's assigned partitions in one topic.</summary>
 /// <param name="Topic">The topic.</param>
@@ -34,4 +48,11 @@ internal sealed record AssignedTopic(string Topic, IReadOnlyList<int> Partitions
 /// <param name="EndOffset">The partition's high watermark.</param>
 /// <param name="Lag">The end offset minus the committed offset.</param>
 /// <param name="Member">The id of the assigned member.</param>
-internal sealed record GroupPosition(string Topic, int Partition, Int64Text? CommittedOffset, Int64Text? EndOffset, long? Lag, string? Member);
+internal sealed record GroupPosition(
+    string Topic,
+    int Partition,
+    Int64Text? CommittedOffset,
+    Int64Text? EndOffset,
+    long? Lag,
+    string? Member
+);

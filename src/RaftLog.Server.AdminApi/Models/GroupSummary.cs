@@ -8,4 +8,12 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Members">The number of members; null without Describe on the group.</param>
 /// <param name="Topics">The topics with committed offsets.</param>
 /// <param name="Lag">The total lag; null if there are no committed offsets or an end offset is unknown.</param>
-internal sealed record GroupSummary(string Id, string Type, string State, int Coordinator, int? Members, IReadOnlyList<string> Topics, long? Lag);
+internal sealed record GroupSummary(
+    string Id,
+    string Type,
+    string State,
+    int Coordinator,
+    int? Members,
+    IReadOnlyList<string> Topics,
+    long? Lag
+);

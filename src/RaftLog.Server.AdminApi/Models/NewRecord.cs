@@ -3,12 +3,19 @@ using System.Text.Json.Serialization;
 namespace RaftLog.Server.AdminApi.Models;
 
 /// <summary>A record to produce.</summary>
-/// <param name="Partition">The partition. If omitted, the key is hashed as in Kafka's Java client; without a key, the choice is random.</param>
+/// <param name="Partition">
+/// The partition. If omitted, the key is hashed as in Kafka's Java client; without a key, the choice is random.
+/// </param>
 /// <param name="Key">The record key.</param>
 /// <param name="Value">The record value; null for a tombstone.</param>
 /// <param name="Headers">The record headers.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record NewRecord(int? Partition = null, NewBytes? Key = null, NewBytes? Value = null, IReadOnlyList<NewHeader?>? Headers = null);
+internal sealed record NewRecord(
+    int? Partition = null,
+    NewBytes? Key = null,
+    NewBytes? Value = null,
+    IReadOnlyList<NewHeader?>? Headers = null
+);
 
 /// <summary>A header to produce.</summary>
 /// <param name="Key">The header key.</param>

@@ -18,8 +18,18 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Traffic">The counters of each broker that responded.</param>
 /// <param name="Missing">The data missing from this response.</param>
 internal sealed record Overview(
-    string ClusterId, string Version, int Broker, string? BootstrapServer, int? Controller, string User, ClusterHealth Health, IReadOnlyList<Finding> Problems,
-    ClusterCounts Counts, IReadOnlyList<Traffic> Traffic, IReadOnlyList<Gap> Missing);
+    string ClusterId,
+    string Version,
+    int Broker,
+    string? BootstrapServer,
+    int? Controller,
+    string User,
+    ClusterHealth Health,
+    IReadOnlyList<Finding> Problems,
+    ClusterCounts Counts,
+    IReadOnlyList<Traffic> Traffic,
+    IReadOnlyList<Gap> Missing
+);
 
 /// <summary>The overall health of a cluster.</summary>
 [JsonConverter(typeof(CamelCaseEnumConverter<ClusterHealth>))]
@@ -44,10 +54,21 @@ internal sealed record Finding(Severity Severity, string Code, string Message, s
 /// <param name="Topics">Topics, excluding internal topics.</param>
 /// <param name="Partitions">Partitions, excluding internal topics.</param>
 /// <param name="Leaderless">Partitions without a leader, including internal topics.</param>
-/// <param name="UnderReplicated">Partitions with a leader and an out-of-sync replica, including internal topics.</param>
-internal sealed record ClusterCounts(int Brokers, int BrokersUp, int Topics, int Partitions, int Leaderless, int UnderReplicated);
+/// <param name="UnderReplicated">
+/// Partitions with a leader and an out-of-sync replica, including internal topics.
+/// </param>
+internal sealed record ClusterCounts(
+    int Brokers,
+    int BrokersUp,
+    int Topics,
+    int Partitions,
+    int Leaderless,
+    int UnderReplicated
+);
 
-/// <summary>A broker's cumulative counters since startup. Compute rates from the difference between two responses.</summary>
+/// <summary>
+/// A broker's cumulative counters since startup. Compute rates from the difference between two responses.
+/// </summary>
 /// <param name="Broker">The broker.</param>
 /// <param name="StartedAt">The broker's start time, in Unix milliseconds.</param>
 /// <param name="Time">The time at which the counters were read, by the broker's clock.</param>
@@ -59,7 +80,17 @@ internal sealed record ClusterCounts(int Brokers, int BrokersUp, int Topics, int
 /// <param name="Commit">Batch latency, from append to commit.</param>
 /// <param name="Fsync">The fsync latency.</param>
 internal sealed record Traffic(
-    int Broker, long StartedAt, long Time, long BytesIn, long BytesOut, long RecordsIn, Durations Produce, Durations ProduceWait, Durations Commit, Durations Fsync);
+    int Broker,
+    long StartedAt,
+    long Time,
+    long BytesIn,
+    long BytesOut,
+    long RecordsIn,
+    Durations Produce,
+    Durations ProduceWait,
+    Durations Commit,
+    Durations Fsync
+);
 
 /// <summary>The count and total duration of an operation.</summary>
 /// <param name="Count">The number of operations.</param>
@@ -69,7 +100,8 @@ internal sealed record Durations(long Count, double Seconds)
     /// <summary>The mean duration, or null if the count is zero.</summary>
     internal TimeSpan? Mean => Count > 0 ? TimeSpan.FromSeconds(Math.Max(0, Seconds) / Count) : null;
 
-    public static Durations operator -(Durations later, Durations earlier) => new(later.Count - earlier.Count, later.Seconds - earlier.Seconds);
+    public static Durations operator -(Durations later, Durations earlier) =>
+        new(later.Count - earlier.Count, later.Seconds - earlier.Seconds);
 
     internal static Durations Of((long Count, double Seconds) total) => new(total.Count, total.Seconds);
 }

@@ -4,7 +4,8 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.AdminApi.Models;
 
 /// <summary>
-/// A partition. Offsets and size come from the leader, or else the most up-to-date replica. They are null if no replica reported them.
+/// A partition. Offsets and size come from the leader, or else the most up-to-date replica. They are null if no replica
+/// reported them.
 /// </summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition index.</param>
@@ -19,8 +20,19 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="IsMoving">True during a reassignment.</param>
 /// <param name="Replicas">The replicas, with the preferred leader first and any witness last.</param>
 internal sealed record PartitionDetail(
-    string Topic, int Partition, PartitionCondition State, int? Leader, int? Term, Int64Text? StartOffset, Int64Text? EndOffset, Int64Text? StableOffset, long? Bytes,
-    long? Lag, bool IsMoving, IReadOnlyList<ReplicaDetail> Replicas);
+    string Topic,
+    int Partition,
+    PartitionCondition State,
+    int? Leader,
+    int? Term,
+    Int64Text? StartOffset,
+    Int64Text? EndOffset,
+    Int64Text? StableOffset,
+    long? Bytes,
+    long? Lag,
+    bool IsMoving,
+    IReadOnlyList<ReplicaDetail> Replicas
+);
 
 /// <summary>The health of a partition.</summary>
 [JsonConverter(typeof(CamelCaseEnumConverter<PartitionCondition>))]
@@ -31,7 +43,9 @@ internal enum PartitionCondition
     Leaderless,
 }
 
-/// <summary>A replica. Its term, offset, lag and size are null for a witness, or if its broker did not respond.</summary>
+/// <summary>
+/// A replica. Its term, offset, lag and size are null for a witness, or if its broker did not respond.
+/// </summary>
 /// <param name="Broker">The broker that hosts the replica.</param>
 /// <param name="Role">The replica's Raft role.</param>
 /// <param name="State">The replica's health.</param>
@@ -39,7 +53,15 @@ internal enum PartitionCondition
 /// <param name="EndOffset">The log end offset (exclusive), including uncommitted records.</param>
 /// <param name="Lag">The number of records by which the replica trails the leader.</param>
 /// <param name="Bytes">The replica's size.</param>
-internal sealed record ReplicaDetail(int Broker, MemberRole Role, ReplicaCondition State, int? Term, Int64Text? EndOffset, long? Lag, long? Bytes);
+internal sealed record ReplicaDetail(
+    int Broker,
+    MemberRole Role,
+    ReplicaCondition State,
+    int? Term,
+    Int64Text? EndOffset,
+    long? Lag,
+    long? Bytes
+);
 
 /// <summary>The role of a Raft group member.</summary>
 [JsonConverter(typeof(CamelCaseEnumConverter<MemberRole>))]

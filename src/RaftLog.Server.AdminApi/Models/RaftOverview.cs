@@ -8,14 +8,25 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="NextPageToken">The pageToken of the next page; null on the last.</param>
 /// <param name="Missing">The data missing from this response.</param>
 internal sealed record RaftOverview(
-    MetadataGroup Metadata, IReadOnlyList<ElectionCounts> Elections, IReadOnlyList<PartitionDetail> Items, int Total, string? NextPageToken, IReadOnlyList<Gap> Missing);
+    MetadataGroup Metadata,
+    IReadOnlyList<ElectionCounts> Elections,
+    IReadOnlyList<PartitionDetail> Items,
+    int Total,
+    string? NextPageToken,
+    IReadOnlyList<Gap> Missing
+);
 
 /// <summary>The metadata group, as seen by the responding broker.</summary>
 /// <param name="Leader">The controller.</param>
 /// <param name="Term">The current term.</param>
 /// <param name="CommitIndex">The last committed index.</param>
 /// <param name="Members">Voters and learners.</param>
-internal sealed record MetadataGroup(int? Leader, int Term, Int64Text CommitIndex, IReadOnlyList<MetadataMember> Members);
+internal sealed record MetadataGroup(
+    int? Leader,
+    int Term,
+    Int64Text CommitIndex,
+    IReadOnlyList<MetadataMember> Members
+);
 
 /// <summary>A member of the metadata group. Its term, index and lag are null if it did not respond.</summary>
 /// <param name="Broker">The broker.</param>

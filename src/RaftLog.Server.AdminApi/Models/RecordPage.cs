@@ -11,7 +11,13 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="NextPageToken">The pageToken of the next page; null at the end.</param>
 /// <param name="Missing">Partitions that could not be read.</param>
 internal sealed record RecordPage(
-    IReadOnlyList<StoredRecord> Items, long ScannedRecords, long ScannedBytes, ScanStop StoppedBy, string? NextPageToken, IReadOnlyList<Gap> Missing);
+    IReadOnlyList<StoredRecord> Items,
+    long ScannedRecords,
+    long ScannedBytes,
+    ScanStop StoppedBy,
+    string? NextPageToken,
+    IReadOnlyList<Gap> Missing
+);
 
 /// <summary>The reason that a record scan stopped.</summary>
 [JsonConverter(typeof(CamelCaseEnumConverter<ScanStop>))]
@@ -26,13 +32,22 @@ internal enum ScanStop
 /// <summary>A record.</summary>
 /// <param name="Partition">The record's partition.</param>
 /// <param name="Offset">The record's offset.</param>
-/// <param name="Timestamp">The timestamp, normally in Unix milliseconds, though a producer can set any value; -1 for none.</param>
+/// <param name="Timestamp">
+/// The timestamp, normally in Unix milliseconds, though a producer can set any value; -1 for none.
+/// </param>
 /// <param name="Key">The record key.</param>
 /// <param name="Value">The record value.</param>
 /// <param name="Headers">The first 100 headers.</param>
 /// <param name="HeaderCount">The total number of headers.</param>
 internal sealed record StoredRecord(
-    int Partition, Int64Text Offset, Int64Text Timestamp, StoredBytes? Key, StoredBytes? Value, IReadOnlyList<StoredHeader> Headers, int HeaderCount);
+    int Partition,
+    Int64Text Offset,
+    Int64Text Timestamp,
+    StoredBytes? Key,
+    StoredBytes? Value,
+    IReadOnlyList<StoredHeader> Headers,
+    int HeaderCount
+);
 
 /// <summary>A header of a record.</summary>
 /// <param name="Key">The header key, which should be UTF-8.</param>

@@ -10,7 +10,12 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="DryRun">True to only validate the request.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record TopicCreation(
-    string Name, int? Partitions = null, short? ReplicationFactor = null, IReadOnlyDictionary<string, string>? Configs = null, bool DryRun = false);
+    string Name,
+    int? Partitions = null,
+    short? ReplicationFactor = null,
+    IReadOnlyDictionary<string, string>? Configs = null,
+    bool DryRun = false
+);
 
 /// <summary>A topic that was created, or would be.</summary>
 /// <param name="Name">The topic name.</param>

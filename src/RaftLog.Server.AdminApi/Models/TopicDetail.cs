@@ -5,7 +5,12 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Summary">The same summary as in the topic list.</param>
 /// <param name="Partitions">The partitions, in order.</param>
 /// <param name="Missing">The data missing from this response.</param>
-internal sealed record TopicDetail(string Id, TopicSummary Summary, IReadOnlyList<PartitionDetail> Partitions, IReadOnlyList<Gap> Missing);
+internal sealed record TopicDetail(
+    string Id,
+    TopicSummary Summary,
+    IReadOnlyList<PartitionDetail> Partitions,
+    IReadOnlyList<Gap> Missing
+);
 
 /// <summary>A summary of a topic.</summary>
 /// <param name="Name">The topic name.</param>
@@ -14,8 +19,19 @@ internal sealed record TopicDetail(string Id, TopicSummary Summary, IReadOnlyLis
 /// <param name="ReplicationFactor">The number of replicas per partition.</param>
 /// <param name="CleanupPolicy">The cleanup.policy; null without DescribeConfigs on the topic.</param>
 /// <param name="Bytes">The size of one copy of the topic; null if any partition had no responding replica.</param>
-/// <param name="Records">End offsets minus start offsets, which also counts compacted records and markers; null if any offset is unknown.</param>
+/// <param name="Records">
+/// End offsets minus start offsets, which also counts compacted records and markers; null if any offset is unknown.
+/// </param>
 /// <param name="Leaderless">Partitions without a leader.</param>
 /// <param name="UnderReplicated">Partitions with a leader and a replica that is not in sync.</param>
 internal sealed record TopicSummary(
-    string Name, bool IsInternal, int Partitions, int ReplicationFactor, string? CleanupPolicy, long? Bytes, long? Records, int Leaderless, int UnderReplicated);
+    string Name,
+    bool IsInternal,
+    int Partitions,
+    int ReplicationFactor,
+    string? CleanupPolicy,
+    long? Bytes,
+    long? Records,
+    int Leaderless,
+    int UnderReplicated
+);

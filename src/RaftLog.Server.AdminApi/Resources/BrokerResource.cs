@@ -8,18 +8,39 @@ internal static class BrokerResource
 {
     internal static async Task<BrokerList> ListAsync(ApiRequest request)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Vitals: true));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(
+            request,
+            new BrokerReportRequest(Vitals: true)
+        );
         var partitions = PartitionSummary.Of(request, request.Image.TopicsByName.Values);
         List<BrokerSummary> brokers = [];
         foreach (var (id, broker) in request.Image.Brokers)
         {
             var status = reports.Find(report => report.Broker == id)?.Vitals;
             var availability = status is null ? BrokerAvailability.Silent : BrokerAvailability.Up;
-            brokers.Add(new BrokerSummary(
-                id, broker.IsFenced ? BrokerAvailability.Down : availability, broker.Id == request.Services.Cluster.Controller, broker.Rack,
-                [.. broker.Endpoints.Select(static each => new AdvertisedListener(each.Listener, each.Host, each.Port, each.SecurityProtocol))],
-                partitions.Count(each => each.Leader == id), partitions.Count(each => each.View.Replicas.Contains(id)),
-                status?.Version, status?.Traffic.StartedAt, status?.Disk.LogBytes, status?.Checks ?? [], status?.Followers ?? []));
+            brokers.Add(
+                new BrokerSummary(
+                    id,
+                    broker.IsFenced ? BrokerAvailability.Down : availability,
+                    broker.Id == request.Services.Cluster.Controller,
+                    broker.Rack,
+                    [
+                        .. broker.Endpoints.Select(static each => new AdvertisedListener(
+                            each.Listener,
+                            each.Host,
+                            each.Port,
+                            each.SecurityProtocol
+                        )),
+                    ],
+                    partitions.Count(each => each.Leader == id),
+                    partitions.Count(each => each.View.Replicas.Contains(id)),
+                    status?.Version,
+                    status?.Traffic.StartedAt,
+                    status?.Disk.LogBytes,
+                    status?.Checks ?? [],
+                    status?.Followers ?? []
+                )
+            );
         }
 
         return new BrokerList(brokers, missing);
@@ -27,7 +48,10 @@ internal static class BrokerResource
 
     internal static async Task<DiskList> ListDisksAsync(ApiRequest request)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Vitals: true));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(
+            request,
+            new BrokerReportRequest(Vitals: true)
+        );
         return new DiskList([.. reports.Select(static report => report.Vitals?.Disk).OfType<DiskUse>()], missing);
     }
 }

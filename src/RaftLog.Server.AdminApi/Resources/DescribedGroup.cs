@@ -8,27 +8,46 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>A consumer group of either protocol, as its coordinator describes it to the caller.</summary>
-internal sealed record DescribedGroup(NodeId Coordinator, string Type, string State, string Assignor, List<GroupMember> Members)
+internal sealed record DescribedGroup(
+    NodeId Coordinator,
+    string Type,
+    string State,
+    string Assignor,
+    List<GroupMember> Members
+)
 {
     /// <summary>The committed offsets in topics that the caller may describe.</summary>
     internal Dictionary<TopicPartition, long> Offsets { get; } = [];
 
     /// <summary>Describes the group named in the request path.</summary>
-    /// <exception cref="ApiException">The caller is not authorized, the group does not exist, or its coordinator does not respond.</exception>
+    /// <exception cref="ApiException">
+    /// The caller is not authorized, the group does not exist, or its coordinator does not respond.
+    /// </exception>
     internal static async Task<DescribedGroup> FindAsync(ApiRequest request)
     {
         request.Caller.Require(ApiKey.DescribeGroups, AclOperation.Describe, AclResource.Group, request.Name);
-        if (!request.Services.Groups.TryLocate(request.Name, out var partition)) throw NotFound(request);
+        if (!request.Services.Groups.TryLocate(request.Name, out var partition))
+            throw NotFound(request);
         var coordinator = Leaders.Of(request, partition);
-        if (coordinator.IsNone) throw Failed(request, ErrorCode.CoordinatorNotAvailable);
-        var group = await DescribeClassicAsync(request, coordinator) ?? await DescribeConsumerAsync(request, coordinator) ?? throw NotFound(request);
+        if (coordinator.IsNone)
+            throw Failed(request, ErrorCode.CoordinatorNotAvailable);
+        var group = await DescribeClassicAsync(request, coordinator)
+            ?? await DescribeConsumerAsync(request, coordinator)
+            ?? throw NotFound(request);
 
         var kafkaRequest = new OffsetFetchRequest { GroupId = request.Name, Topics = null };
-        var response = await request.Services.Calls.QueryAsync<OffsetFetchResponse>(request, coordinator, kafkaRequest, version: 7);
-        if (response.ErrorCode != ErrorCode.None) throw Failed(request, response.ErrorCode);
+        var response = await request.Services.Calls.QueryAsync<OffsetFetchResponse>(
+            request,
+            coordinator,
+            kafkaRequest,
+            version: 7
+        );
+        if (response.ErrorCode != ErrorCode.None)
+            throw Failed(request, response.ErrorCode);
         foreach (var topic in response.Topics)
         {
-            foreach (var row in topic.Partitions.Where(static row => row.CommittedOffset >= 0)) group.Offsets[new TopicPartition(topic.Name, row.PartitionIndex)] = row.CommittedOffset;
+            foreach (var row in topic.Partitions.Where(static row => row.CommittedOffset >= 0))
+                group.Offsets[new TopicPartition(topic.Name, row.PartitionIndex)] = row.CommittedOffset;
         }
 
         return group;
@@ -36,37 +55,83 @@ internal sealed record DescribedGroup(NodeId Coordinator, string Type, string St
 
     private static async Task<DescribedGroup?> DescribeClassicAsync(ApiRequest request, NodeId coordinator)
     {
-        var response = await request.Services.Calls.QueryAsync<DescribeGroupsResponse>(request, coordinator, new DescribeGroupsRequest { Groups = [request.Name] }, version: 6);
+        var response = await request.Services.Calls.QueryAsync<DescribeGroupsResponse>(
+            request,
+            coordinator,
+            new DescribeGroupsRequest { Groups = [request.Name] },
+            version: 6
+        );
         var group = response.Groups[0];
-        if (!Exists(request, group.ErrorCode)) return null;
-        return new DescribedGroup(coordinator, "classic", group.GroupState, group.ProtocolData, group.Members.ConvertAll(member =>
-        {
-            // Other protocol types, such as Kafka Connect's, use a different assignment format.
-            var assignment = group.ProtocolType == EmbeddedConsumerProtocol.ProtocolType ? EmbeddedConsumerProtocol.ReadAssignment(member.MemberAssignment) : null;
-            return new GroupMember(
-                member.MemberId, member.GroupInstanceId, member.ClientId, member.ClientHost,
-                assignment?.AssignedPartitions.ConvertAll(static topic => new AssignedTopic(topic.Topic, topic.Partitions)) ?? []);
-        }));
+        if (!Exists(request, group.ErrorCode))
+            return null;
+        return new DescribedGroup(
+            coordinator,
+            "classic",
+            group.GroupState,
+            group.ProtocolData,
+            group.Members.ConvertAll(member =>
+            {
+                // Other protocol types, such as Kafka Connect's, use a different assignment format.
+                var assignment =
+                    group.ProtocolType == EmbeddedConsumerProtocol.ProtocolType
+                        ? EmbeddedConsumerProtocol.ReadAssignment(member.MemberAssignment)
+                        : null;
+                return new GroupMember(
+                    member.MemberId,
+                    member.GroupInstanceId,
+                    member.ClientId,
+                    member.ClientHost,
+                    assignment?.AssignedPartitions.ConvertAll(static topic => new AssignedTopic(
+                        topic.Topic,
+                        topic.Partitions
+                    )) ?? []
+                );
+            })
+        );
     }
 
     private static async Task<DescribedGroup?> DescribeConsumerAsync(ApiRequest request, NodeId coordinator)
     {
         var kafkaRequest = new ConsumerGroupDescribeRequest { GroupIds = [request.Name] };
-        var group = (await request.Services.Calls.QueryAsync<ConsumerGroupDescribeResponse>(request, coordinator, kafkaRequest, version: 1)).Groups[0];
-        if (!Exists(request, group.ErrorCode)) return null;
-        return new DescribedGroup(coordinator, "consumer", group.GroupState, group.AssignorName, group.Members.ConvertAll(static member => new GroupMember(
-            member.MemberId, member.InstanceId, member.ClientId, member.ClientHost,
-            member.Assignment.TopicPartitions.ConvertAll(static topic => new AssignedTopic(topic.TopicName, topic.Partitions)))));
+        var group = (
+            await request.Services.Calls.QueryAsync<ConsumerGroupDescribeResponse>(
+                request,
+                coordinator,
+                kafkaRequest,
+                version: 1
+            )
+        ).Groups[0];
+        if (!Exists(request, group.ErrorCode))
+            return null;
+        return new DescribedGroup(
+            coordinator,
+            "consumer",
+            group.GroupState,
+            group.AssignorName,
+            group.Members.ConvertAll(static member => new GroupMember(
+                member.MemberId,
+                member.InstanceId,
+                member.ClientId,
+                member.ClientHost,
+                member.Assignment.TopicPartitions.ConvertAll(static topic => new AssignedTopic(
+                    topic.TopicName,
+                    topic.Partitions
+                ))
+            ))
+        );
     }
 
-    private static bool Exists(ApiRequest request, ErrorCode error) => error switch
-    {
-        ErrorCode.None => true,
-        ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId or ErrorCode.UnsupportedVersion => false,
-        _ => throw Failed(request, error),
-    };
+    private static bool Exists(ApiRequest request, ErrorCode error) =>
+        error switch
+        {
+            ErrorCode.None => true,
+            ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId or ErrorCode.UnsupportedVersion => false,
+            _ => throw Failed(request, error),
+        };
 
-    private static ApiException NotFound(ApiRequest request) => ApiException.NotFound(ErrorCode.GroupIdNotFound, $"There is no group '{request.Name}'.");
+    private static ApiException NotFound(ApiRequest request) =>
+        ApiException.NotFound(ErrorCode.GroupIdNotFound, $"There is no group '{request.Name}'.");
 
-    private static ApiException Failed(ApiRequest request, ErrorCode error) => ApiException.Of(error, $"Group '{request.Name}' cannot be described");
+    private static ApiException Failed(ApiRequest request, ErrorCode error) =>
+        ApiException.Of(error, $"Group '{request.Name}' cannot be described");
 }

@@ -11,50 +11,113 @@ internal static class GroupResource
 {
     private static readonly TimeSpan EndOffsetsTimeout = TimeSpan.FromSeconds(2);
     private static readonly ApiParameter Sort = Paging.SortBy("lag", "members");
-    private static readonly ApiParameter State = new("state", "Only groups in this Kafka group state, such as Stable (case-insensitive).");
-    private static readonly ApiParameter Topic = new("topic", "Only groups that have committed offsets for this topic.");
+    private static readonly ApiParameter State = new(
+        "state",
+        "Only groups in this Kafka group state, such as Stable (case-insensitive)."
+    );
+    private static readonly ApiParameter Topic = new(
+        "topic",
+        "Only groups that have committed offsets for this topic."
+    );
 
     internal static ApiParameter[] Parameters => [Paging.Search, State, Topic, Sort, Paging.Size, Paging.Token];
 
     internal static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
     {
-        var query = new GroupListQuery(request.Text(Paging.Search), request.Text(State), request.Text(Topic), Paging.Of(request, request.Text(Sort)!)); // Sort has a default
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Groups: query));
+        // Sort has a default
+        var query = new GroupListQuery(
+            request.Text(Paging.Search),
+            request.Text(State),
+            request.Text(Topic),
+            Paging.Of(request, request.Text(Sort)!)
+        );
+        var (reports, missing) = await request.Services.Reports.GatherAsync(
+            request,
+            new BrokerReportRequest(Groups: query)
+        );
         var brokerPages = reports.Select(static report => report.Groups).OfType<PartialGroupPage>().ToList();
-        if (request.Image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets) && offsets.Partitions.Length - brokerPages.Sum(static brokerPage => brokerPage.Coordinated) is > 0 and var lacking)
-            missing.Add(new Gap(null, $"Groups may be missing: no coordinator responded for {lacking} of the {offsets.Partitions.Length} partitions of {offsets.Name}."));
+        if (
+            request.Image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets)
+            && offsets.Partitions.Length - brokerPages.Sum(static brokerPage => brokerPage.Coordinated)
+                is > 0
+                    and var lacking
+        )
+            missing.Add(
+                new Gap(
+                    null,
+                    $"Groups may be missing: no coordinator responded for {lacking} of the {offsets.Partitions.Length} partitions of {offsets.Name}."
+                )
+            );
 
         // During a coordinator change, two brokers may report the same group.
         var groups = brokerPages.SelectMany(static brokerPage => brokerPage.Items).DistinctBy(static group => group.Id);
-        return query.Paging.PageOf(groups, query.SortPositionOf, brokerPages.Sum(static brokerPage => brokerPage.Total), missing);
+        return query.Paging.PageOf(
+            groups,
+            query.SortPositionOf,
+            brokerPages.Sum(static brokerPage => brokerPage.Total),
+            missing
+        );
     }
 
     internal static async Task<GroupDetail> GetAsync(ApiRequest request)
     {
         var group = await DescribedGroup.FindAsync(request);
-        var members = group.Members.ConvertAll(member => member with { Assignment = [.. member.Assignment.Where(assigned => request.Caller.CanDescribeTopic(assigned.Topic))] });
+        var members = group.Members.ConvertAll(member =>
+            member with
+            {
+                Assignment = [.. member.Assignment.Where(assigned => request.Caller.CanDescribeTopic(assigned.Topic))],
+            }
+        );
         var owners = new Dictionary<TopicPartition, string>();
         foreach (var member in members)
         {
             foreach (var (topic, partitions) in member.Assignment)
             {
-                foreach (var partition in partitions) owners[new TopicPartition(topic, partition)] = member.Id;
+                foreach (var partition in partitions)
+                    owners[new TopicPartition(topic, partition)] = member.Id;
             }
         }
 
-        var names = group.Offsets.Keys.Union(owners.Keys).OrderBy(static name => name.Topic, StringComparer.Ordinal).ThenBy(static name => name.Partition).ToList();
+        var names = group
+            .Offsets.Keys.Union(owners.Keys)
+            .OrderBy(static name => name.Topic, StringComparer.Ordinal)
+            .ThenBy(static name => name.Partition)
+            .ToList();
         using var timeout = new CancellationTokenSource(EndOffsetsTimeout, request.Services.Time);
         var ends = await request.Services.HighWatermarks.FindAsync(names, timeout.Token);
         var positions = names.ConvertAll(name =>
         {
             long? committed = group.Offsets.TryGetValue(name, out var offset) ? offset : null;
             long? end = ends.TryGetValue(name, out var known) ? known : null;
-            return new GroupPosition(name.Topic, name.Partition, committed, end, NullableMath.Lag(committed, end), owners.GetValueOrDefault(name));
+            return new GroupPosition(
+                name.Topic,
+                name.Partition,
+                committed,
+                end,
+                NullableMath.Lag(committed, end),
+                owners.GetValueOrDefault(name)
+            );
         });
-        List<string> unknown = [.. positions.Where(static each => each.EndOffset is null).Select(static each => $"{each.Topic}/{each.Partition}")];
+        List<string> unknown =
+        [
+            .. positions
+                .Where(static each => each.EndOffset is null)
+                .Select(static each => $"{each.Topic}/{each.Partition}"),
+        ];
         return new GroupDetail(
-            request.Name, group.Type, group.State, group.Coordinator.Value, group.Assignor.Length == 0 ? null : group.Assignor,
-            NullableMath.Sum(positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)), members, positions,
-            unknown.Count == 0 ? [] : [new Gap(null, $"No leader reported the end offset of {ReplicaHealthSnapshot.FormatNames(unknown)}.")]);
+            request.Name,
+            group.Type,
+            group.State,
+            group.Coordinator.Value,
+            group.Assignor.Length == 0 ? null : group.Assignor,
+            NullableMath.Sum(
+                positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)
+            ),
+            members,
+            positions,
+            unknown.Count == 0
+                ? []
+                : [new Gap(null, $"No leader reported the end offset of {ReplicaHealthSnapshot.FormatNames(unknown)}.")]
+        );
     }
 }

@@ -9,8 +9,8 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Resets a consumer group's offsets in one topic. A dry run skips only the commit and requires the same ACLs. Nothing is committed unless every
-/// partition's new offset is known.
+/// Resets a consumer group's offsets in one topic. A dry run skips only the commit and requires the same ACLs. Nothing
+/// is committed unless every partition's new offset is known.
 /// </summary>
 internal static class OffsetResetter
 {
@@ -19,37 +19,91 @@ internal static class OffsetResetter
         request.Caller.Require(ApiKey.OffsetCommit, AclOperation.Read, AclResource.Group, request.Name);
         var topic = request.Topic(reset.Topic, ApiKey.OffsetCommit, AclOperation.Read);
         Validate(reset);
-        var named = reset.Plan?.Select(static step => step.Partition) ?? reset.Partitions ?? Enumerable.Range(0, topic.Partitions.Length);
-        List<int> partitions = [.. named.Distinct().Order().Select(partition => ApiRequest.PartitionOf(topic, partition))];
+        var named = reset.Plan?.Select(static step => step.Partition)
+            ?? reset.Partitions
+            ?? Enumerable.Range(0, topic.Partitions.Length);
+        List<int> partitions =
+        [
+            .. named.Distinct().Order().Select(partition => ApiRequest.PartitionOf(topic, partition)),
+        ];
         var group = await DescribedGroup.FindAsync(request);
         var effects = await PlanAsync(request, reset, group, topic, partitions);
-        var obstacle = group.Members.Count == 0
-            ? null
-            : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, whose commits would overwrite the reset. Stop its consumers first.";
-        if (reset.DryRun) return new MoveEffect(IsApplied: false, obstacle, effects);
-        if (obstacle is not null) throw new ApiException(StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
+        var obstacle =
+            group.Members.Count == 0
+                ? null
+                : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, whose commits would overwrite the reset. Stop its consumers first.";
+        if (reset.DryRun)
+            return new MoveEffect(IsApplied: false, obstacle, effects);
+        if (obstacle is not null)
+            throw new ApiException(StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
 
-        var rows = effects.ConvertAll(static effect => new OffsetCommitRequest.Partition { PartitionIndex = effect.Partition, CommittedOffset = effect.After.Value });
-        var commit = new OffsetCommitRequest { GroupId = request.Name, Topics = [new() { Name = topic.Name, Partitions = rows }] };
-        var change = $"offsets of {topic.Name}: {string.Join(", ", effects.Select(static effect => $"{effect.Partition} from {effect.Before?.Value ?? -1} to {effect.After.Value}"))}";
-        var commitResponse = await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(request.Caller, group.Coordinator, commit, version: 8, ($"group {request.Name}", change), ErrorOf);
-        return ErrorOf(commitResponse) is not ErrorCode.None and var error ? throw ApiException.Of(error, "The offsets cannot be reset") : new MoveEffect(IsApplied: true, null, effects);
+        var rows = effects.ConvertAll(static effect => new OffsetCommitRequest.Partition
+        {
+            PartitionIndex = effect.Partition,
+            CommittedOffset = effect.After.Value,
+        });
+        var commit = new OffsetCommitRequest
+        {
+            GroupId = request.Name,
+            Topics = [new() { Name = topic.Name, Partitions = rows }],
+        };
+        var change =
+            $"offsets of {topic.Name}: {string.Join(", ", effects.Select(static effect => $"{effect.Partition} from {effect.Before?.Value ?? -1} to {effect.After.Value}"))}";
+        var commitResponse = await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(
+            request.Caller,
+            group.Coordinator,
+            commit,
+            version: 8,
+            ($"group {request.Name}", change),
+            ErrorOf
+        );
+        return ErrorOf(commitResponse) is not ErrorCode.None and var error
+            ? throw ApiException.Of(error, "The offsets cannot be reset")
+            : new MoveEffect(IsApplied: true, null, effects);
     }
 
     private static void Validate(OffsetMove reset)
     {
-        if (!Enum.IsDefined(reset.To)) throw ApiException.Invalid("The field 'to' must be one of: start, end, time, offset, shift, plan.");
-        if ((reset.To is OffsetResetTarget.Plan) != (reset.Plan is not null) || reset is { Plan: not null, Partitions: not null })
-            throw ApiException.Invalid("The field 'plan' is required if 'to' is plan, and not allowed otherwise. It cannot be combined with 'partitions'.");
-        if (reset.Plan is { } plan && (plan is [] || plan.Any(static step => step is null) || plan.DistinctBy(static step => step.Partition).Count() < plan.Count))
-            throw ApiException.Invalid("A plan must list at least one partition, without duplicates. Send the partitions from a dry run's response.");
-        if (reset.Partitions is []) throw ApiException.Invalid("The list of partitions is empty. Omit it to reset all partitions.");
-        if ((reset.To is OffsetResetTarget.Time or OffsetResetTarget.Offset or OffsetResetTarget.Shift) == (reset.Value is null))
-            throw ApiException.Invalid("The field 'value' is required if 'to' is time, offset or shift, and not allowed otherwise.");
-        if (reset is { To: OffsetResetTarget.Time or OffsetResetTarget.Offset, Value.Value: < 0 }) throw ApiException.Invalid("A time or an offset cannot be negative.");
+        if (!Enum.IsDefined(reset.To))
+            throw ApiException.Invalid("The field 'to' must be one of: start, end, time, offset, shift, plan.");
+        if (
+            (reset.To is OffsetResetTarget.Plan) != (reset.Plan is not null)
+            || reset is { Plan: not null, Partitions: not null }
+        )
+            throw ApiException.Invalid(
+                "The field 'plan' is required if 'to' is plan, and not allowed otherwise. It cannot be combined with 'partitions'."
+            );
+        if (
+            reset.Plan is { } plan
+            && (
+                plan is []
+                || plan.Any(static step => step is null)
+                || plan.DistinctBy(static step => step.Partition).Count() < plan.Count
+            )
+        )
+            throw ApiException.Invalid(
+                "A plan must list at least one partition, without duplicates. Send the partitions from a dry run's response."
+            );
+        if (reset.Partitions is [])
+            throw ApiException.Invalid("The list of partitions is empty. Omit it to reset all partitions.");
+        if (
+            (reset.To is OffsetResetTarget.Time or OffsetResetTarget.Offset or OffsetResetTarget.Shift)
+            == (reset.Value is null)
+        )
+            throw ApiException.Invalid(
+                "The field 'value' is required if 'to' is time, offset or shift, and not allowed otherwise."
+            );
+        if (reset is { To: OffsetResetTarget.Time or OffsetResetTarget.Offset, Value.Value: < 0 })
+            throw ApiException.Invalid("A time or an offset cannot be negative.");
     }
 
-    private static async Task<List<MovedOffset>> PlanAsync(ApiRequest request, OffsetMove reset, DescribedGroup group, TopicImage topic, List<int> partitions)
+    private static async Task<List<MovedOffset>> PlanAsync(
+        ApiRequest request,
+        OffsetMove reset,
+        DescribedGroup group,
+        TopicImage topic,
+        List<int> partitions
+    )
     {
         var value = reset.Value?.Value ?? 0;
         var plan = reset.Plan?.ToDictionary(static step => step.Partition) ?? [];
@@ -59,7 +113,9 @@ internal static class OffsetResetter
         return partitions.ConvertAll(partition =>
         {
             var (start, end) = (starts[partition], Math.Max(starts[partition], ends[partition]));
-            long? before = group.Offsets.TryGetValue(new TopicPartition(topic.Name, partition), out var committed) ? committed : null;
+            long? before = group.Offsets.TryGetValue(new TopicPartition(topic.Name, partition), out var committed)
+                ? committed
+                : null;
             var wanted = reset.To switch
             {
                 OffsetResetTarget.Start => start,
@@ -67,22 +123,40 @@ internal static class OffsetResetter
                 OffsetResetTarget.Time => timed[partition] < 0 ? end : timed[partition],
                 OffsetResetTarget.Offset => value,
                 OffsetResetTarget.Plan => Planned(plan[partition], before),
-                _ => (Int128)value + (before ?? throw ApiException.Invalid(
-                    $"Group '{request.Name}' has no offset in {topic.Name}/{partition} to shift. Select only the other partitions, or reset to a specific offset.")),
+                _ => (Int128)value
+                    + (
+                        before
+                        ?? throw ApiException.Invalid(
+                            $"Group '{request.Name}' has no offset in {topic.Name}/{partition} to shift. Select only the other partitions, or reset to a specific offset."
+                        )
+                    ),
             };
             var after = (long)Int128.Clamp(wanted, start, end);
 
             // Records deleted by retention count as neither skipped nor repeated.
             var distance = after - Math.Clamp(before ?? after, start, end);
-            return new MovedOffset(partition, before, after, start, end, NullableMath.Lag(before, end), end - after, Math.Max(0, distance), Math.Max(0, -distance));
+            return new MovedOffset(
+                partition,
+                before,
+                after,
+                start,
+                end,
+                NullableMath.Lag(before, end),
+                end - after,
+                Math.Max(0, distance),
+                Math.Max(0, -distance)
+            );
         });
 
         // Accept a step that is already applied, so that a request can be retried after a lost response.
-        long Planned(PlannedOffset step, long? now) => now == step.Before?.Value || now == step.After.Value
-            ? step.After.Value
-            : throw new ApiException(
-                StatusCodes.Status409Conflict, ErrorCode.InvalidRequest,
-                $"The offset of group '{request.Name}' in {topic.Name}/{step.Partition} has changed since the preview, so no offsets were reset. Review a new preview, then retry.");
+        long Planned(PlannedOffset step, long? now) =>
+            now == step.Before?.Value || now == step.After.Value
+                ? step.After.Value
+                : throw new ApiException(
+                    StatusCodes.Status409Conflict,
+                    ErrorCode.InvalidRequest,
+                    $"The offset of group '{request.Name}' in {topic.Name}/{step.Partition} has changed since the preview, so no offsets were reset. Review a new preview, then retry."
+                );
 
         async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)
         {
@@ -92,5 +166,8 @@ internal static class OffsetResetter
     }
 
     private static ErrorCode ErrorOf(OffsetCommitResponse response) =>
-        response.Topics.SelectMany(static topic => topic.Partitions).Select(static row => row.ErrorCode).FirstOrDefault(static error => error != ErrorCode.None);
+        response
+            .Topics.SelectMany(static topic => topic.Partitions)
+            .Select(static row => row.ErrorCode)
+            .FirstOrDefault(static error => error != ErrorCode.None);
 }

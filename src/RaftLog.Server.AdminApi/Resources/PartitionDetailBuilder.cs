@@ -16,7 +16,8 @@ internal sealed class PartitionDetailBuilder
         _image = image;
         foreach (var report in reports)
         {
-            foreach (var replica in report.Replicas ?? []) _stats[(replica.Topic, replica.Partition, report.Broker)] = replica;
+            foreach (var replica in report.Replicas ?? [])
+                _stats[(replica.Topic, replica.Partition, report.Broker)] = replica;
         }
     }
 
@@ -24,32 +25,67 @@ internal sealed class PartitionDetailBuilder
     {
         var (topic, partition, leader, view) = summary;
         var leaderStats = leader is { } id ? Usable(summary, id) : null;
-        var best = leaderStats ?? view.Replicas.Select(broker => Usable(summary, broker)).OfType<ReplicaStats>().MaxBy(static stats => stats.HighWatermark);
+        var best = leaderStats
+            ?? view.Replicas.Select(broker => Usable(summary, broker))
+                .OfType<ReplicaStats>()
+                .MaxBy(static stats => stats.HighWatermark);
         List<ReplicaDetail> replicas =
         [
             .. view.Replicas.Select(broker => Describe(summary, broker, leaderStats)),
-            .. partition.State.Voters.Where(static voter => voter.IsWitness).Select(witness => new ReplicaDetail(
-                witness.Node.Value, MemberRole.Witness, _image.IsReplicaLive(witness) ? ReplicaCondition.InSync : ReplicaCondition.Offline, null, null, null, null)),
+            .. partition
+                .State.Voters.Where(static voter => voter.IsWitness)
+                .Select(witness => new ReplicaDetail(
+                    witness.Node.Value,
+                    MemberRole.Witness,
+                    _image.IsReplicaLive(witness) ? ReplicaCondition.InSync : ReplicaCondition.Offline,
+                    null,
+                    null,
+                    null,
+                    null
+                )),
         ];
         return new PartitionDetail(
-            topic.Name, partition.Index, summary.Condition, leader, view.LeaderEpoch < 0 ? null : view.LeaderEpoch, best?.Start, best?.HighWatermark, best?.Stable,
-            best?.Bytes, replicas.Max(static replica => replica.Lag), partition.IsReassigning, replicas);
+            topic.Name,
+            partition.Index,
+            summary.Condition,
+            leader,
+            view.LeaderEpoch < 0 ? null : view.LeaderEpoch,
+            best?.Start,
+            best?.HighWatermark,
+            best?.Stable,
+            best?.Bytes,
+            replicas.Max(static replica => replica.Lag),
+            partition.IsReassigning,
+            replicas
+        );
     }
 
     private ReplicaDetail Describe(PartitionSummary summary, int broker, ReplicaStats? leaderStats)
     {
-        var role = summary.Partition.State.Learners.Any(learner => learner.Node.Value == broker) ? MemberRole.Learner : MemberRole.Follower;
+        var role = summary.Partition.State.Learners.Any(learner => learner.Node.Value == broker)
+            ? MemberRole.Learner
+            : MemberRole.Follower;
         var state = summary.IsInSync(broker) ? ReplicaCondition.InSync : ReplicaCondition.Behind;
         var replicaStats = Usable(summary, broker);
         return new ReplicaDetail(
             broker,
             broker == summary.Leader ? MemberRole.Leader : role,
-            summary.View.Offline.Contains(broker) ? ReplicaCondition.Offline : Reported(summary, broker)?.Trouble ?? state,
-            replicaStats?.Term, replicaStats?.End, NullableMath.Lag(replicaStats?.End, leaderStats?.End), replicaStats?.Bytes);
+            summary.View.Offline.Contains(broker)
+                ? ReplicaCondition.Offline
+                : Reported(summary, broker)?.Trouble ?? state,
+            replicaStats?.Term,
+            replicaStats?.End,
+            NullableMath.Lag(replicaStats?.End, leaderStats?.End),
+            replicaStats?.Bytes
+        );
     }
 
-    private ReplicaStats? Reported(PartitionSummary summary, int broker) => _stats.GetValueOrDefault((summary.Topic.Id, summary.Partition.Index, broker));
+    private ReplicaStats? Reported(PartitionSummary summary, int broker) =>
+        _stats.GetValueOrDefault((summary.Topic.Id, summary.Partition.Index, broker));
 
-    /// <summary>Returns a replica's report, or null if the replica has failed and its offsets and size are meaningless.</summary>
-    private ReplicaStats? Usable(PartitionSummary summary, int broker) => Reported(summary, broker) is { Trouble: not ReplicaCondition.Failed } stats ? stats : null;
+    /// <summary>
+    /// Returns a replica's report, or null if the replica has failed and its offsets and size are meaningless.
+    /// </summary>
+    private ReplicaStats? Usable(PartitionSummary summary, int broker) =>
+        Reported(summary, broker) is { Trouble: not ReplicaCondition.Failed } stats ? stats : null;
 }

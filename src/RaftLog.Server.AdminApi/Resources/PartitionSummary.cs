@@ -15,7 +15,8 @@ internal sealed record PartitionSummary(TopicImage Topic, PartitionImage Partiti
 {
     private const short MetadataVersion = 12;
 
-    internal PartitionCondition Condition => HealthRules.ConditionOf(Leader is not null, View.InSync.Count, Partition.Assignment.CopyCount());
+    internal PartitionCondition Condition =>
+        HealthRules.ConditionOf(Leader is not null, View.InSync.Count, Partition.Assignment.CopyCount());
 
     /// <summary>Returns the state of every partition of the given topics, in order.</summary>
     internal static List<PartitionSummary> Of(ApiRequest request, IEnumerable<TopicImage> topics)
@@ -23,7 +24,8 @@ internal sealed record PartitionSummary(TopicImage Topic, PartitionImage Partiti
         List<PartitionSummary> all = [];
         foreach (var topic in topics)
         {
-            foreach (var partition in topic.Partitions) all.Add(Of(request, topic, partition));
+            foreach (var partition in topic.Partitions)
+                all.Add(Of(request, topic, partition));
         }
 
         return all;

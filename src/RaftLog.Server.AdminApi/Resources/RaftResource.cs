@@ -3,11 +3,16 @@ using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>Handles the <c>raft</c> route. Each member reports its own state, so leaderless groups are shown too.</summary>
+/// <summary>
+/// Handles the <c>raft</c> route. Each member reports its own state, so leaderless groups are shown too.
+/// </summary>
 internal static class RaftResource
 {
     private static readonly ApiParameter Sort = Paging.SortBy("lag", "term");
-    private static readonly ApiParameter UnhealthyOnly = ApiParameter.Flag("troubled", "Only partitions that are not healthy.");
+    private static readonly ApiParameter UnhealthyOnly = ApiParameter.Flag(
+        "troubled",
+        "Only partitions that are not healthy."
+    );
 
     internal static ApiParameter[] Parameters => [Paging.Search, UnhealthyOnly, Sort, Paging.Size, Paging.Token];
 
@@ -15,35 +20,86 @@ internal static class RaftResource
     {
         var paging = Paging.Of(request, request.Text(Sort)!); // Sort has a default
         var (search, onlyUnhealthy) = (request.Text(Paging.Search), request.Flag(UnhealthyOnly));
-        var partitions = PartitionSummary.Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.CanDescribeTopic(topic.Name)))
-            .FindAll(each => (!onlyUnhealthy || each.Condition != PartitionCondition.Healthy) && (search is null || Paging.MatchesSearch(search, each.ToString())));
+        var partitions = PartitionSummary
+            .Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.CanDescribeTopic(topic.Name)))
+            .FindAll(each =>
+                (!onlyUnhealthy || each.Condition != PartitionCondition.Healthy)
+                && (search is null || Paging.MatchesSearch(search, each.ToString()))
+            );
         var total = partitions.Count;
-        if (paging.Key != "lag") partitions = paging.SelectPageItems(partitions, each => SortPositionOf(paging, each.Topic.Name, each.Partition.Index, each.View.LeaderEpoch, null));
+        if (paging.Key != "lag")
+            partitions = paging.SelectPageItems(partitions, each =>
+                SortPositionOf(paging, each.Topic.Name, each.Partition.Index, each.View.LeaderEpoch, null)
+            );
 
-        var query = new BrokerReportRequest(Vitals: true, Topics: [.. partitions.Select(static each => each.Topic.Id).Distinct()]);
+        var query = new BrokerReportRequest(
+            Vitals: true,
+            Topics: [.. partitions.Select(static each => each.Topic.Id).Distinct()]
+        );
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, query);
         var details = new PartitionDetailBuilder(request.Image, reports);
-        var page = paging.PageOf(partitions.Select(details.Describe), each => SortPositionOf(paging, each.Topic, each.Partition, each.Term, each.Lag), total, missing);
+        var page = paging.PageOf(
+            partitions.Select(details.Describe),
+            each => SortPositionOf(paging, each.Topic, each.Partition, each.Term, each.Lag),
+            total,
+            missing
+        );
         return new RaftOverview(
-            MetadataOf(request, reports), [.. reports.Select(static report => report.Vitals?.Elections).OfType<ElectionCounts>()], page.Items, total, page.NextPageToken, missing);
+            MetadataOf(request, reports),
+            [.. reports.Select(static report => report.Vitals?.Elections).OfType<ElectionCounts>()],
+            page.Items,
+            total,
+            page.NextPageToken,
+            missing
+        );
     }
 
-    private static Paging.SortPosition SortPositionOf(Paging paging, string topic, int partition, int? term, long? lag) =>
-        new(paging.Key switch { "lag" => lag ?? -1, "term" => term ?? -1, _ => 0 }, $"{topic} {partition:D10}");
+    private static Paging.SortPosition SortPositionOf(
+        Paging paging,
+        string topic,
+        int partition,
+        int? term,
+        long? lag
+    ) =>
+        new(
+            paging.Key switch
+            {
+                "lag" => lag ?? -1,
+                "term" => term ?? -1,
+                _ => 0,
+            },
+            $"{topic} {partition:D10}"
+        );
 
     private static MetadataGroup MetadataOf(ApiRequest request, List<BrokerReport> reports)
     {
         var status = request.Services.Quorum.Status;
-        var voters = status.Configuration.Voters.Concat(status.Configuration.OutgoingVoters).Select(static voter => voter.Node.Value).ToHashSet();
+        var voters = status
+            .Configuration.Voters.Concat(status.Configuration.OutgoingVoters)
+            .Select(static voter => voter.Node.Value)
+            .ToHashSet();
         var end = StatusOf(status.Leader.Value)?.MetadataLastIndex;
-        var members = voters.Union(status.Configuration.Learners.Select(static learner => learner.Node.Value)).Order().Select(broker =>
-        {
-            var role = voters.Contains(broker) ? MemberRole.Follower : MemberRole.Learner;
-            var memberStatus = StatusOf(broker);
-            return new MetadataMember(
-                broker, broker == status.Leader.Value ? MemberRole.Leader : role, memberStatus?.MetadataTerm, memberStatus?.MetadataLastIndex, NullableMath.Lag(memberStatus?.MetadataLastIndex, end));
-        });
-        return new MetadataGroup(status.Leader.IsNone ? null : status.Leader.Value, status.Term.Value, status.CommitIndex.Value, [.. members]);
+        var members = voters
+            .Union(status.Configuration.Learners.Select(static learner => learner.Node.Value))
+            .Order()
+            .Select(broker =>
+            {
+                var role = voters.Contains(broker) ? MemberRole.Follower : MemberRole.Learner;
+                var memberStatus = StatusOf(broker);
+                return new MetadataMember(
+                    broker,
+                    broker == status.Leader.Value ? MemberRole.Leader : role,
+                    memberStatus?.MetadataTerm,
+                    memberStatus?.MetadataLastIndex,
+                    NullableMath.Lag(memberStatus?.MetadataLastIndex, end)
+                );
+            });
+        return new MetadataGroup(
+            status.Leader.IsNone ? null : status.Leader.Value,
+            status.Term.Value,
+            status.CommitIndex.Value,
+            [.. members]
+        );
 
         BrokerStatusReport? StatusOf(int broker) => reports.Find(report => report.Broker == broker)?.Vitals;
     }

@@ -7,8 +7,8 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Builds a page of records by merging one <see cref="RecordCursor"/> per partition. The page token holds each cursor's position, so paging returns
-/// every record once and preserves the order within each partition.
+/// Builds a page of records by merging one <see cref="RecordCursor"/> per partition. The page token holds each cursor's
+/// position, so paging returns every record once and preserves the order within each partition.
 /// </summary>
 internal sealed class RecordBrowser
 {
@@ -37,7 +37,11 @@ internal sealed class RecordBrowser
         Dictionary<int, long> positions = [];
         foreach (var pair in token?.Split(',') ?? [])
         {
-            if (pair.Split(':') is not [var left, var right] || !int.TryParse(left, CultureInfo.InvariantCulture, out var partition) || !long.TryParse(right, CultureInfo.InvariantCulture, out var position))
+            if (
+                pair.Split(':') is not [var left, var right]
+                || !int.TryParse(left, CultureInfo.InvariantCulture, out var partition)
+                || !long.TryParse(right, CultureInfo.InvariantCulture, out var position)
+            )
                 throw Paging.InvalidToken();
             positions[partition] = position;
         }
@@ -50,22 +54,38 @@ internal sealed class RecordBrowser
         var cursors = await OpenAsync();
         var open = cursors.ToList();
         var (records, stop) = await MergeAsync(cursors, open);
-        if (open.Count == 0 && records.Count == 0 && _failures.Count > 0) throw _failures[0].Problem;
+        if (open.Count == 0 && records.Count == 0 && _failures.Count > 0)
+            throw _failures[0].Problem;
 
-        foreach (var cursor in cursors) _positions[cursor.Partition] = cursor.Position;
+        foreach (var cursor in cursors)
+            _positions[cursor.Partition] = cursor.Position;
         var isAtEnd = open.TrueForAll(static cursor => cursor.IsDone);
-        var token = isAtEnd ? null : Paging.WriteToken(_query.Order, string.Join(',', _positions.Select(static each => $"{each.Key}:{each.Value}")));
+        var token = isAtEnd
+            ? null
+            : Paging.WriteToken(
+                _query.Order,
+                string.Join(',', _positions.Select(static each => $"{each.Key}:{each.Value}"))
+            );
         return new RecordPage(
-            records, cursors.Sum(static cursor => cursor.ScannedRecords), cursors.Sum(static cursor => cursor.ScannedBytes), isAtEnd ? ScanStop.End : stop, token,
-            [.. _failures.Select(static failure => failure.Gap).Distinct()]);
+            records,
+            cursors.Sum(static cursor => cursor.ScannedRecords),
+            cursors.Sum(static cursor => cursor.ScannedBytes),
+            isAtEnd ? ScanStop.End : stop,
+            token,
+            [.. _failures.Select(static failure => failure.Gap).Distinct()]
+        );
     }
 
     /// <summary>Opens a cursor for each partition whose leader responds.</summary>
     private async Task<List<RecordCursor>> OpenAsync()
     {
-        List<int> partitions = _query.Partition is { } one ? [ApiRequest.PartitionOf(_topic, one)] : [.. Enumerable.Range(0, _topic.Partitions.Length)];
+        List<int> partitions = _query.Partition is { } one
+            ? [ApiRequest.PartitionOf(_topic, one)]
+            : [.. Enumerable.Range(0, _topic.Partitions.Length)];
         if (partitions.Count > PartitionsMax)
-            throw ApiException.Invalid($"Topic '{_topic.Name}' has {partitions.Count} partitions, and at most {PartitionsMax} can be read in one request. Specify a partition.");
+            throw ApiException.Invalid(
+                $"Topic '{_topic.Name}' has {partitions.Count} partitions, and at most {PartitionsMax} can be read in one request. Specify a partition."
+            );
         var back = _query.IsNewestFirst ? 1 : 0;
         var starts = await OffsetsAtAsync(Leaders.Earliest);
         var ends = await OffsetsAtAsync(Leaders.Latest);
@@ -79,12 +99,25 @@ internal sealed class RecordBrowser
                 < 0 => end,
                 { } offset => offset,
             };
-            return new RecordCursor(_request, _query, _topic, partition, (start, end), _positions.GetValueOrDefault(partition, first));
+            return new RecordCursor(
+                _request,
+                _query,
+                _topic,
+                partition,
+                (start, end),
+                _positions.GetValueOrDefault(partition, first)
+            );
         });
 
         async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)
         {
-            var (offsets, failures) = await Leaders.ListOffsetsAsync(_request, _topic, partitions, timestamp, _query.IsReadCommitted);
+            var (offsets, failures) = await Leaders.ListOffsetsAsync(
+                _request,
+                _topic,
+                partitions,
+                timestamp,
+                _query.IsReadCommitted
+            );
             _failures.AddRange(failures);
             partitions.RemoveAll(partition => !offsets.ContainsKey(partition));
             return offsets;
@@ -92,23 +125,35 @@ internal sealed class RecordBrowser
     }
 
     /// <summary>
-    /// Merges by timestamp: the cursor that sorts first either yields a record or fetches more. Once the byte or time budget is spent, buffered
-    /// records are returned without waiting for the other cursors, so every page makes progress.
+    /// Merges by timestamp: the cursor that sorts first either yields a record or fetches more. Once the byte or time
+    /// budget is spent, buffered records are returned without waiting for the other cursors, so every page makes
+    /// progress.
     /// </summary>
     /// <param name="all">All cursors.</param>
     /// <param name="open">The cursors that have not failed.</param>
-    private async Task<(List<StoredRecord> Records, ScanStop Stop)> MergeAsync(List<RecordCursor> all, List<RecordCursor> open)
+    private async Task<(List<StoredRecord> Records, ScanStop Stop)> MergeAsync(
+        List<RecordCursor> all,
+        List<RecordCursor> open
+    )
     {
         var time = _request.Services.Time;
         var started = time.GetTimestamp();
-        var fetchBytes = (int)Math.Clamp(_query.ScanBytesMax / (4 * Math.Max(1, all.Count)), 16 << 10, _query.Search is null ? 256 << 10 : 1 << 20);
+        var fetchBytes = (int)
+            Math.Clamp(
+                _query.ScanBytesMax / (4 * Math.Max(1, all.Count)),
+                16 << 10,
+                _query.Search is null ? 256 << 10 : 1 << 20
+            );
         List<StoredRecord> records = [];
         ScanStop? exhaustedBudget = null;
         while (records.Count < _query.Limit)
         {
             var candidates = open.Where(cursor => exhaustedBudget is null ? !cursor.IsDone : cursor.HasRecord);
-            var next = _query.IsNewestFirst ? candidates.MaxBy(static cursor => cursor.Timestamp) : candidates.MinBy(static cursor => cursor.Timestamp);
-            if (next is null) return (records, exhaustedBudget ?? ScanStop.End);
+            var next = _query.IsNewestFirst
+                ? candidates.MaxBy(static cursor => cursor.Timestamp)
+                : candidates.MinBy(static cursor => cursor.Timestamp);
+            if (next is null)
+                return (records, exhaustedBudget ?? ScanStop.End);
             if (next.HasRecord)
             {
                 records.Add(next.Take());
@@ -125,8 +170,10 @@ internal sealed class RecordBrowser
                 open.Remove(next);
             }
 
-            if (all.Sum(static cursor => cursor.ScannedBytes) >= _query.ScanBytesMax) exhaustedBudget = ScanStop.ScanBytes;
-            else if (time.GetElapsedTime(started) >= ScanTimeMax) exhaustedBudget = ScanStop.Time;
+            if (all.Sum(static cursor => cursor.ScannedBytes) >= _query.ScanBytesMax)
+                exhaustedBudget = ScanStop.ScanBytes;
+            else if (time.GetElapsedTime(started) >= ScanTimeMax)
+                exhaustedBudget = ScanStop.Time;
         }
 
         return (records, ScanStop.Limit);

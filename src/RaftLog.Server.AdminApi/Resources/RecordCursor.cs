@@ -13,7 +13,14 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <param name="partition">The partition.</param>
 /// <param name="log">The readable offset range; the end is exclusive.</param>
 /// <param name="position">See <see cref="Position"/>.</param>
-internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicImage topic, int partition, (long Start, long End) log, long position)
+internal sealed class RecordCursor(
+    ApiRequest request,
+    RecordQuery query,
+    TopicImage topic,
+    int partition,
+    (long Start, long End) log,
+    long position
+)
 {
     private readonly Queue<StoredRecord> _found = [];
 
@@ -27,8 +34,11 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
 
     internal int Partition => partition;
 
-    /// <summary>The resume position: the next offset to return, or that offset plus one when reading backwards.</summary>
-    internal long Position => _found.TryPeek(out var next) ? next.Offset.Value + (query.IsNewestFirst ? 1 : 0) : _scanBoundary;
+    /// <summary>
+    /// The resume position: the next offset to return, or that offset plus one when reading backwards.
+    /// </summary>
+    internal long Position =>
+        _found.TryPeek(out var next) ? next.Offset.Value + (query.IsNewestFirst ? 1 : 0) : _scanBoundary;
 
     /// <summary>The timestamp of the next buffered record, or else of the last scanned record.</summary>
     internal long Timestamp => _found.TryPeek(out var next) ? next.Timestamp.Value : _lastScannedTimestamp;
@@ -47,14 +57,20 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
     /// <exception cref="ApiException">The records cannot be read right now.</exception>
     internal async Task AdvanceAsync(int fetchBytes)
     {
-        var window = query.IsNewestFirst ? await StepBackAsync(fetchBytes) : await FetchAsync(_scanBoundary, log.End, fetchBytes);
-        foreach (var record in query.IsNewestFirst ? window.Found.Reverse() : window.Found) _found.Enqueue(record);
+        var window = query.IsNewestFirst
+            ? await StepBackAsync(fetchBytes)
+            : await FetchAsync(_scanBoundary, log.End, fetchBytes);
+        foreach (var record in query.IsNewestFirst ? window.Found.Reverse() : window.Found)
+            _found.Enqueue(record);
         _scanBoundary = query.IsNewestFirst ? window.Start : window.End;
         _lastScannedTimestamp = window.LastScannedTimestamp ?? _lastScannedTimestamp;
         ScannedRecords += window.Records;
     }
 
-    /// <summary>Fetches only read forwards, so a backward step estimates how many offsets fit in one fetch. A stride of one always fits.</summary>
+    /// <summary>
+    /// Fetches only read forwards, so a backward step estimates how many offsets fit in one fetch. A stride of one
+    /// always fits.
+    /// </summary>
     private async Task<RecordWindow> StepBackAsync(int fetchBytes)
     {
         while (true)
@@ -67,7 +83,8 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
                 continue;
             }
 
-            if (window.Bytes < fetchBytes / 4 && window.Found.Count < query.Limit) _stride = Math.Min(_stride, long.MaxValue / 4) * 3;
+            if (window.Bytes < fetchBytes / 4 && window.Found.Count < query.Limit)
+                _stride = Math.Min(_stride, long.MaxValue / 4) * 3;
             return window;
         }
     }
@@ -78,17 +95,45 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
         {
             IsolationLevel = (sbyte)(query.IsReadCommitted ? 1 : 0),
             MaxBytes = fetchBytes,
-            Topics = [new() { Topic = topic.Name, Partitions = [new() { Partition = partition, FetchOffset = from, PartitionMaxBytes = fetchBytes }] }],
+            Topics =
+            [
+                new()
+                {
+                    Topic = topic.Name,
+                    Partitions =
+                    [
+                        new()
+                        {
+                            Partition = partition,
+                            FetchOffset = from,
+                            PartitionMaxBytes = fetchBytes,
+                        },
+                    ],
+                },
+            ],
         };
-        var response = await request.Services.Calls.QueryAsync<FetchResponse>(request, Leaders.Require(request, topic, partition), fetchRequest, version: 12);
+        var response = await request.Services.Calls.QueryAsync<FetchResponse>(
+            request,
+            Leaders.Require(request, topic, partition),
+            fetchRequest,
+            version: 12
+        );
         var failure = $"{topic.Name}/{partition} cannot be read at offset {from}";
-        if (response.ErrorCode != ErrorCode.None) throw ApiException.Of(response.ErrorCode, failure);
+        if (response.ErrorCode != ErrorCode.None)
+            throw ApiException.Of(response.ErrorCode, failure);
         var fetched = response.Responses[0].Partitions[0];
-        if (fetched.ErrorCode != ErrorCode.None) throw ApiException.Of(fetched.ErrorCode, failure);
+        if (fetched.ErrorCode != ErrorCode.None)
+            throw ApiException.Of(fetched.ErrorCode, failure);
 
         var window = new RecordWindow(query, partition, from, end);
         window.Scan(fetched, log.Start, request.Services.DecompressedBytesMax);
         ScannedBytes += window.Bytes;
-        return window.End > from ? window : throw ApiException.Of(ErrorCode.OffsetNotAvailable, failure, "the leader has just changed, or the fetch was throttled by a quota. Retry the request.");
+        return window.End > from
+            ? window
+            : throw ApiException.Of(
+                ErrorCode.OffsetNotAvailable,
+                failure,
+                "the leader has just changed, or the fetch was throttled by a quota. Retry the request."
+            );
     }
 }

@@ -4,24 +4,79 @@ namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>A parsed record query. The parameter definitions below describe its fields.</summary>
 internal sealed record RecordQuery(
-    int? Partition, bool IsNewestFirst, long? Offset, long? TimeMs, byte[]? Search, bool IsReadCommitted, int Limit, int ValueBytesMax, long ScanBytesMax)
+    int? Partition,
+    bool IsNewestFirst,
+    long? Offset,
+    long? TimeMs,
+    byte[]? Search,
+    bool IsReadCommitted,
+    int Limit,
+    int ValueBytesMax,
+    long ScanBytesMax
+)
 {
-    private static readonly ApiParameter InPartition = ApiParameter.Integer("partition", "Only this partition. By default, all partitions are merged by timestamp.", 0, int.MaxValue);
-    private static readonly ApiParameter InOrder = new("order", "The sort order. Defaults to newest first, or to oldest first if offset or time is set.") { AllowedValues = ["newest", "oldest"] };
-    private static readonly ApiParameter AtOffset = ApiParameter.Integer("offset", "The start offset. Requires partition.", 0, long.MaxValue - 1);
-    private static readonly ApiParameter AtTime = ApiParameter.Integer("time", "The start time, in Unix milliseconds.", 0, long.MaxValue - 1);
-    private static readonly ApiParameter WithText = new("search", "Only records with this text in the key, the value or a header (case-insensitive for ASCII letters).");
-    private static readonly ApiParameter Size = ApiParameter.Integer("limit", "The maximum number of records per page.", 1, 500, defaultValue: 50);
-    private static readonly ApiParameter ValueBytes = ApiParameter.Integer("valueBytes", "Each key, value and header is truncated to this many bytes.", 0, 16 << 20, defaultValue: 64 << 10);
-    private static readonly ApiParameter ScanBytes = ApiParameter.Integer("scanBytes", "The page ends after this many bytes have been scanned.", 1, 64 << 20, defaultValue: 16 << 20);
+    private static readonly ApiParameter InPartition = ApiParameter.Integer(
+        "partition",
+        "Only this partition. By default, all partitions are merged by timestamp.",
+        0,
+        int.MaxValue
+    );
+    private static readonly ApiParameter InOrder = new(
+        "order",
+        "The sort order. Defaults to newest first, or to oldest first if offset or time is set."
+    )
+    {
+        AllowedValues = ["newest", "oldest"],
+    };
+    private static readonly ApiParameter AtOffset = ApiParameter.Integer(
+        "offset",
+        "The start offset. Requires partition.",
+        0,
+        long.MaxValue - 1
+    );
+    private static readonly ApiParameter AtTime = ApiParameter.Integer(
+        "time",
+        "The start time, in Unix milliseconds.",
+        0,
+        long.MaxValue - 1
+    );
+    private static readonly ApiParameter WithText = new(
+        "search",
+        "Only records with this text in the key, the value or a header (case-insensitive for ASCII letters)."
+    );
+    private static readonly ApiParameter Size = ApiParameter.Integer(
+        "limit",
+        "The maximum number of records per page.",
+        1,
+        500,
+        defaultValue: 50
+    );
+    private static readonly ApiParameter ValueBytes = ApiParameter.Integer(
+        "valueBytes",
+        "Each key, value and header is truncated to this many bytes.",
+        0,
+        16 << 20,
+        defaultValue: 64 << 10
+    );
+    private static readonly ApiParameter ScanBytes = ApiParameter.Integer(
+        "scanBytes",
+        "The page ends after this many bytes have been scanned.",
+        1,
+        64 << 20,
+        defaultValue: 16 << 20
+    );
 
-    private static readonly ApiParameter Isolation = new("isolation", "The isolation level. Use uncommitted to include records of open and aborted transactions.")
+    private static readonly ApiParameter Isolation = new(
+        "isolation",
+        "The isolation level. Use uncommitted to include records of open and aborted transactions."
+    )
     {
         AllowedValues = ["committed", "uncommitted"],
         Default = "committed",
     };
 
-    internal static ApiParameter[] Parameters => [InPartition, InOrder, AtOffset, AtTime, WithText, Isolation, Size, ValueBytes, ScanBytes, Paging.Token];
+    internal static ApiParameter[] Parameters =>
+        [InPartition, InOrder, AtOffset, AtTime, WithText, Isolation, Size, ValueBytes, ScanBytes, Paging.Token];
 
     /// <summary>The sort order that page tokens are bound to.</summary>
     internal string Order => IsNewestFirst ? "newest" : "oldest";
@@ -29,20 +84,37 @@ internal sealed record RecordQuery(
     /// <exception cref="ApiException">The parameters contradict each other.</exception>
     internal static RecordQuery Of(ApiRequest request)
     {
-        var (partition, offset, time) = ((int?)request.Integer(InPartition), request.Integer(AtOffset), request.Integer(AtTime));
-        if (offset is not null && time is not null) throw ApiException.Invalid("The parameters offset and time are mutually exclusive. Specify only one.");
-        if (offset is not null && partition is null) throw ApiException.Invalid("Offsets are per partition. Specify a partition with the offset.");
+        var (partition, offset, time) = (
+            (int?)request.Integer(InPartition),
+            request.Integer(AtOffset),
+            request.Integer(AtTime)
+        );
+        if (offset is not null && time is not null)
+            throw ApiException.Invalid("The parameters offset and time are mutually exclusive. Specify only one.");
+        if (offset is not null && partition is null)
+            throw ApiException.Invalid("Offsets are per partition. Specify a partition with the offset.");
         var search = request.Text(WithText) is { } text ? Encoding.UTF8.GetBytes(text) : null;
-        if (search is not null) ToLowerAscii(search, search);
+        if (search is not null)
+            ToLowerAscii(search, search);
         return new RecordQuery(
-            partition, request.Text(InOrder) is { } order ? order == "newest" : (offset ?? time) is null, offset, time, search, request.Text(Isolation) == "committed",
-            (int)request.Integer(Size).GetValueOrDefault(), (int)request.Integer(ValueBytes).GetValueOrDefault(),
-            Math.Min(request.Integer(ScanBytes).GetValueOrDefault(), request.Services.Bulk.ScanBytesMax));
+            partition,
+            request.Text(InOrder) is { } order ? order == "newest" : (offset ?? time) is null,
+            offset,
+            time,
+            search,
+            request.Text(Isolation) == "committed",
+            (int)request.Integer(Size).GetValueOrDefault(),
+            (int)request.Integer(ValueBytes).GetValueOrDefault(),
+            Math.Min(request.Integer(ScanBytes).GetValueOrDefault(), request.Services.Bulk.ScanBytesMax)
+        );
     }
 
-    /// <summary>Lowercases ASCII letters and leaves other bytes unchanged, so the input need not be valid text.</summary>
+    /// <summary>
+    /// Lowercases ASCII letters and leaves other bytes unchanged, so the input need not be valid text.
+    /// </summary>
     internal static void ToLowerAscii(ReadOnlySpan<byte> bytes, Span<byte> folded)
     {
-        for (var i = 0; i < bytes.Length; i++) folded[i] = char.IsAsciiLetterUpper((char)bytes[i]) ? (byte)(bytes[i] | 0x20) : bytes[i];
+        for (var i = 0; i < bytes.Length; i++)
+            folded[i] = char.IsAsciiLetterUpper((char)bytes[i]) ? (byte)(bytes[i] | 0x20) : bytes[i];
     }
 }

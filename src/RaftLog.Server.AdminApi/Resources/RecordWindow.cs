@@ -7,8 +7,9 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Scans one fetch response, skipping transaction markers and aborted records as a consumer does. Afterwards <see cref="Found"/> holds every match
-/// from <see cref="Start"/> to <see cref="End"/>; that range is narrowed to at most one page of matches.
+/// Scans one fetch response, skipping transaction markers and aborted records as a consumer does. Afterwards
+/// <see cref="Found"/> holds every match from <see cref="Start"/> to <see cref="End"/>; that range is narrowed to at
+/// most one page of matches.
 /// </summary>
 /// <param name="query">The record query.</param>
 /// <param name="partition">The partition that was fetched.</param>
@@ -16,7 +17,9 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <param name="end">The exclusive end offset of the scan.</param>
 internal sealed class RecordWindow(RecordQuery query, int partition, long from, long end)
 {
-    /// <summary>No new batch is started after this many decompressed bytes, since a small fetch can expand enormously.</summary>
+    /// <summary>
+    /// No new batch is started after this many decompressed bytes, since a small fetch can expand enormously.
+    /// </summary>
     private const int BytesMax = 4 << 20;
 
     private const int HeadersMax = 100;
@@ -46,22 +49,39 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
     /// <exception cref="ApiException">A batch cannot be read.</exception>
     internal void Scan(FetchResponse.PartitionData fetched, long logStart, int decompressedBytesMax)
     {
-        var aborted = new Queue<FetchResponse.AbortedTransaction>((fetched.AbortedTransactions ?? []).OrderBy(static each => each.FirstOffset));
+        var aborted = new Queue<FetchResponse.AbortedTransaction>(
+            (fetched.AbortedTransactions ?? []).OrderBy(static each => each.FirstOffset)
+        );
         HashSet<long> aborting = [];
         var rest = fetched.Records.Bytes.Span;
-        while (End < end && Bytes < BytesMax && !IsFull && RecordBatch.ReadFrame(rest, out var length) == OperationStatus.Done)
+        while (
+            End < end
+            && Bytes < BytesMax
+            && !IsFull
+            && RecordBatch.ReadFrame(rest, out var length) == OperationStatus.Done
+        )
         {
             var batch = rest[..length];
             rest = rest[length..];
             var header = new RecordBatchHeader(batch);
 
-            // When reading backwards, include the first batch's records below the fetch offset: they are needed next and already fetched.
-            if (query.IsNewestFirst && Bytes == 0) Start = Math.Max(logStart, Math.Min(Start, header.BaseOffset.Value));
+            // When reading backwards, include the first batch's records below the fetch offset: they are needed next
+            // and already fetched.
+            if (query.IsNewestFirst && Bytes == 0)
+                Start = Math.Max(logStart, Math.Min(Start, header.BaseOffset.Value));
             End = Math.Min(end, header.LastOffset.Value + 1);
-            while (aborted.TryPeek(out var next) && next.FirstOffset <= header.LastOffset.Value) aborting.Add(aborted.Dequeue().ProducerId);
-            if (header.IsControl) aborting.Remove(header.ProducerId);
-            if (header.IsControl || header.BaseOffset.Value >= end || (header.IsTransactional && aborting.Contains(header.ProducerId))) Bytes += length;
-            else Scan(batch, decompressedBytesMax);
+            while (aborted.TryPeek(out var next) && next.FirstOffset <= header.LastOffset.Value)
+                aborting.Add(aborted.Dequeue().ProducerId);
+            if (header.IsControl)
+                aborting.Remove(header.ProducerId);
+            if (
+                header.IsControl
+                || header.BaseOffset.Value >= end
+                || (header.IsTransactional && aborting.Contains(header.ProducerId))
+            )
+                Bytes += length;
+            else
+                Scan(batch, decompressedBytesMax);
         }
     }
 
@@ -75,32 +95,55 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
         {
             var record = records.Current;
             var offset = header.BaseOffset.Value + record.OffsetDelta;
-            if (offset < Start || offset >= end) continue;
-            var timestamp = header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : unchecked(header.BaseTimestamp + record.TimestampDelta);
+            if (offset < Start || offset >= end)
+                continue;
+            var timestamp =
+                header.TimestampType == TimestampType.LogAppendTime
+                    ? header.MaxTimestamp
+                    : unchecked(header.BaseTimestamp + record.TimestampDelta);
             Records++;
-            if (!query.IsNewestFirst || LastScannedTimestamp is null) LastScannedTimestamp = timestamp;
-            if (Matches(record)) AddMatch(new StoredRecord(partition, offset, timestamp, Truncate(record.Key), Truncate(record.Value), HeadersOf(record), record.HeadersCount));
+            if (!query.IsNewestFirst || LastScannedTimestamp is null)
+                LastScannedTimestamp = timestamp;
+            if (Matches(record))
+                AddMatch(
+                    new StoredRecord(
+                        partition,
+                        offset,
+                        timestamp,
+                        Truncate(record.Key),
+                        Truncate(record.Value),
+                        HeadersOf(record),
+                        record.HeadersCount
+                    )
+                );
         }
 
         if (reader.Fault != RecordFault.None || records.Fault != RecordFault.None)
-            throw ApiException.Of(ErrorCode.CorruptMessage, $"The batch at offset {header.BaseOffset.Value} of partition {partition} cannot be read");
+            throw ApiException.Of(
+                ErrorCode.CorruptMessage,
+                $"The batch at offset {header.BaseOffset.Value} of partition {partition} cannot be read"
+            );
     }
 
     private void AddMatch(StoredRecord record)
     {
         Found.Enqueue(record);
-        if (IsFull) End = record.Offset.Value + 1;
-        if (Found.Count <= query.Limit) return;
+        if (IsFull)
+            End = record.Offset.Value + 1;
+        if (Found.Count <= query.Limit)
+            return;
         Start = Found.Dequeue().Offset.Value + 1;
         LastScannedTimestamp = Found.Peek().Timestamp.Value;
     }
 
     private bool Matches(in RecordView record)
     {
-        if (query.Search is not { } search || Contains(record.Key.Span, search) || Contains(record.Value.Span, search)) return true;
+        if (query.Search is not { } search || Contains(record.Key.Span, search) || Contains(record.Value.Span, search))
+            return true;
         foreach (var header in record.Headers)
         {
-            if (Contains(header.Key, search) || Contains(header.Value.Span, search)) return true;
+            if (Contains(header.Key, search) || Contains(header.Value.Span, search))
+                return true;
         }
 
         return false;
@@ -108,7 +151,8 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
 
     private static bool Contains(ReadOnlySpan<byte> bytes, byte[] search)
     {
-        if (bytes.Length < search.Length) return false;
+        if (bytes.Length < search.Length)
+            return false;
         var folded = ArrayPool<byte>.Shared.Rent(bytes.Length);
         RecordQuery.ToLowerAscii(bytes, folded);
         var isFound = folded.AsSpan(0, bytes.Length).IndexOf(search) >= 0;
@@ -121,7 +165,8 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
         List<StoredHeader> headers = [];
         foreach (var header in record.Headers)
         {
-            if (headers.Count == HeadersMax) break;
+            if (headers.Count == HeadersMax)
+                break;
             headers.Add(new StoredHeader(Truncate(header.Key), Truncate(header.Value)));
         }
 
@@ -130,5 +175,10 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
 
     private StoredBytes? Truncate(NullableBytes bytes) => bytes.IsNull ? null : Truncate(bytes.Span);
 
-    private StoredBytes Truncate(ReadOnlySpan<byte> bytes) => new(bytes[..Math.Min(bytes.Length, query.ValueBytesMax)].ToArray(), bytes.Length, bytes.Length > query.ValueBytesMax);
+    private StoredBytes Truncate(ReadOnlySpan<byte> bytes) =>
+        new(
+            bytes[..Math.Min(bytes.Length, query.ValueBytesMax)].ToArray(),
+            bytes.Length,
+            bytes.Length > query.ValueBytesMax
+        );
 }

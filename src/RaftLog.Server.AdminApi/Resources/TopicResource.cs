@@ -12,9 +12,13 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>topics</c> routes.</summary>
 internal static class TopicResource
 {
-    private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!; // always registered
+    // always registered
+    private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!;
     private static readonly ApiParameter Sort = Paging.SortBy("partitions", "bytes", "records");
-    private static readonly ApiParameter Internal = ApiParameter.Flag("internal", "Whether to include internal topics.");
+    private static readonly ApiParameter Internal = ApiParameter.Flag(
+        "internal",
+        "Whether to include internal topics."
+    );
 
     internal static ApiParameter[] Parameters => [Paging.Search, Internal, Sort, Paging.Size, Paging.Token];
 
@@ -22,16 +26,30 @@ internal static class TopicResource
     {
         var paging = Paging.Of(request, request.Text(Sort)!); // Sort has a default
         var (search, withInternal) = (request.Text(Paging.Search), request.Flag(Internal));
-        var topics = request.Image.TopicsByName.Values
-            .Where(topic => (withInternal || !topic.IsInternal) && Paging.MatchesSearch(search, topic.Name) && request.Caller.CanDescribeTopic(topic.Name))
+        var topics = request
+            .Image.TopicsByName.Values.Where(topic =>
+                (withInternal || !topic.IsInternal)
+                && Paging.MatchesSearch(search, topic.Name)
+                && request.Caller.CanDescribeTopic(topic.Name)
+            )
             .ToList();
         var total = topics.Count;
 
         // If the sort key comes from the metadata, query the brokers only for this page's topics.
-        if (paging.Key is Paging.ByName or "partitions") topics = paging.SelectPageItems(topics, topic => SortPositionOf(paging, topic.Name, topic.Partitions.Length, null, null));
+        if (paging.Key is Paging.ByName or "partitions")
+            topics = paging.SelectPageItems(topics, topic =>
+                SortPositionOf(paging, topic.Name, topic.Partitions.Length, null, null)
+            );
         var (details, missing) = await CollectDetailsAsync(request, topics);
-        var summaries = topics.Select(topic => Summarize(topic, PartitionSummary.Of(request, [topic]).ConvertAll(details.Describe)));
-        var page = paging.PageOf(summaries, each => SortPositionOf(paging, each.Name, each.Partitions, each.Bytes, each.Records), total, missing);
+        var summaries = topics.Select(topic =>
+            Summarize(topic, PartitionSummary.Of(request, [topic]).ConvertAll(details.Describe))
+        );
+        var page = paging.PageOf(
+            summaries,
+            each => SortPositionOf(paging, each.Name, each.Partitions, each.Bytes, each.Records),
+            total,
+            missing
+        );
         return page with { Items = [.. page.Items.Select(summary => WithCleanupPolicy(request, summary))] };
     }
 
@@ -40,45 +58,117 @@ internal static class TopicResource
         var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
         var (details, missing) = await CollectDetailsAsync(request, [topic]);
         var partitions = PartitionSummary.Of(request, [topic]).ConvertAll(details.Describe);
-        return new TopicDetail(topic.Id.ToKafkaString(), WithCleanupPolicy(request, Summarize(topic, partitions)), partitions, missing);
+        return new TopicDetail(
+            topic.Id.ToKafkaString(),
+            WithCleanupPolicy(request, Summarize(topic, partitions)),
+            partitions,
+            missing
+        );
     }
 
     internal static async Task<TopicReceipt> CreateAsync(ApiRequest request, TopicCreation topic)
     {
         if (!request.Caller.IsAuthorized(AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName))
             request.Caller.Require(ApiKey.CreateTopics, AclOperation.Create, AclResource.Topic, topic.Name);
-        var row = new CreateTopicsRequest.CreatableTopic { Name = topic.Name, NumPartitions = topic.Partitions ?? -1, ReplicationFactor = topic.ReplicationFactor ?? -1 };
-        row.Configs.AddRange(topic.Configs?.Select(static config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Key, Value = config.Value }) ?? []);
-        var createRequest = new CreateTopicsRequest { Topics = [row], TimeoutMs = ClientCalls.ChangeTimeoutMs, ValidateOnly = topic.DryRun };
+        var row = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = topic.Name,
+            NumPartitions = topic.Partitions ?? -1,
+            ReplicationFactor = topic.ReplicationFactor ?? -1,
+        };
+        row.Configs.AddRange(
+            topic.Configs?.Select(static config => new CreateTopicsRequest.CreatableTopicConfig
+            {
+                Name = config.Key,
+                Value = config.Value,
+            }) ?? []
+        );
+        var createRequest = new CreateTopicsRequest
+        {
+            Topics = [row],
+            TimeoutMs = ClientCalls.ChangeTimeoutMs,
+            ValidateOnly = topic.DryRun,
+        };
 
         // The local handler forwards the request to the controller.
         var (calls, self) = (request.Services.Calls, request.Services.Cluster.SelfId);
         var createResponse = topic.DryRun
             ? await calls.QueryAsync<CreateTopicsResponse>(request, self, createRequest, version: 7)
             : await calls.ChangeAsync<CreateTopicsResponse>(
-                request.Caller, self, createRequest, version: 7, ($"topic {topic.Name}", "created"), static response => response.Topics[0].ErrorCode);
+                request.Caller,
+                self,
+                createRequest,
+                version: 7,
+                ($"topic {topic.Name}", "created"),
+                static response => response.Topics[0].ErrorCode
+            );
         var result = createResponse.Topics[0];
-        if (result.ErrorCode != ErrorCode.None) throw ApiException.Of(result.ErrorCode, "The topic cannot be created", result.ErrorMessage);
-        if (!topic.DryRun) request.Created($"topics/{topic.Name}");
+        if (result.ErrorCode != ErrorCode.None)
+            throw ApiException.Of(result.ErrorCode, "The topic cannot be created", result.ErrorMessage);
+        if (!topic.DryRun)
+            request.Created($"topics/{topic.Name}");
         return new TopicReceipt(
-            topic.Name, result.NumPartitions < 0 ? null : result.NumPartitions, result.ReplicationFactor < 0 ? null : result.ReplicationFactor, !topic.DryRun);
+            topic.Name,
+            result.NumPartitions < 0 ? null : result.NumPartitions,
+            result.ReplicationFactor < 0 ? null : result.ReplicationFactor,
+            !topic.DryRun
+        );
     }
 
-    private static Paging.SortPosition SortPositionOf(Paging paging, string name, int partitions, long? bytes, long? records) =>
-        new(paging.Key switch { "partitions" => partitions, "bytes" => bytes ?? -1, "records" => records ?? -1, _ => 0 }, name);
+    private static Paging.SortPosition SortPositionOf(
+        Paging paging,
+        string name,
+        int partitions,
+        long? bytes,
+        long? records
+    ) =>
+        new(
+            paging.Key switch
+            {
+                "partitions" => partitions,
+                "bytes" => bytes ?? -1,
+                "records" => records ?? -1,
+                _ => 0,
+            },
+            name
+        );
 
-    private static async Task<(PartitionDetailBuilder Survey, List<Gap> Missing)> CollectDetailsAsync(ApiRequest request, List<TopicImage> topics)
+    private static async Task<(PartitionDetailBuilder Survey, List<Gap> Missing)> CollectDetailsAsync(
+        ApiRequest request,
+        List<TopicImage> topics
+    )
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Topics: topics.ConvertAll(static topic => topic.Id)));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(
+            request,
+            new BrokerReportRequest(Topics: topics.ConvertAll(static topic => topic.Id))
+        );
         return (new PartitionDetailBuilder(request.Image, reports), missing);
     }
 
-    private static TopicSummary Summarize(TopicImage topic, List<PartitionDetail> partitions) => new(
-        topic.Name, topic.IsInternal, partitions.Count, topic.ReplicationFactor, CleanupPolicy: null,
-        NullableMath.Sum(partitions.Select(static each => each.Bytes)), NullableMath.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
-        partitions.Count(static each => each.State == PartitionCondition.Leaderless), partitions.Count(static each => each.State == PartitionCondition.UnderReplicated));
+    private static TopicSummary Summarize(TopicImage topic, List<PartitionDetail> partitions) =>
+        new(
+            topic.Name,
+            topic.IsInternal,
+            partitions.Count,
+            topic.ReplicationFactor,
+            CleanupPolicy: null,
+            NullableMath.Sum(partitions.Select(static each => each.Bytes)),
+            NullableMath.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
+            partitions.Count(static each => each.State == PartitionCondition.Leaderless),
+            partitions.Count(static each => each.State == PartitionCondition.UnderReplicated)
+        );
 
-    private static TopicSummary WithCleanupPolicy(ApiRequest request, TopicSummary summary) => request.Caller.IsAuthorized(AclOperation.DescribeConfigs, AclResource.Topic, summary.Name)
-        ? summary with { CleanupPolicy = request.Services.Cluster.Configs.TopicConfig(request.Image, request.Image.TopicsByName[summary.Name], CleanupPolicy).Value }
-        : summary;
+    private static TopicSummary WithCleanupPolicy(ApiRequest request, TopicSummary summary) =>
+        request.Caller.IsAuthorized(AclOperation.DescribeConfigs, AclResource.Topic, summary.Name)
+            ? summary with
+            {
+                CleanupPolicy = request
+                    .Services.Cluster.Configs.TopicConfig(
+                        request.Image,
+                        request.Image.TopicsByName[summary.Name],
+                        CleanupPolicy
+                    )
+                    .Value,
+            }
+            : summary;
 }

@@ -8,8 +8,8 @@ using RaftLog.Server.KafkaApi.Taps;
 namespace RaftLog.Server.AdminApi.Sampling;
 
 /// <summary>
-/// A broker's observations for a <see cref="ObservationRequest"/>. Counts cover the observation window; states are sampled at its end. The data is not
-/// filtered by the caller's ACLs.
+/// A broker's observations for a <see cref="ObservationRequest"/>. Counts cover the observation window; states are
+/// sampled at its end. The data is not filtered by the caller's ACLs.
 /// </summary>
 internal sealed record BrokerObservation
 {
@@ -42,14 +42,14 @@ internal sealed record BrokerObservation
     public required IReadOnlyList<ReplicaObservation> Replicas { get; init; }
 
     /// <summary>
-    /// The latest membership changes of <see cref="ObservationRequest.MembersOf"/>, oldest first, including changes before the observation window. Null if
-    /// not requested, or if the broker's release does not report them.
+    /// The latest membership changes of <see cref="ObservationRequest.MembersOf"/>, oldest first, including changes
+    /// before the observation window. Null if not requested, or if the broker's release does not report them.
     /// </summary>
     public IReadOnlyList<MemberChange>? MemberChanges { get; init; }
 
     /// <summary>
-    /// The election state of the broker's open replicas and witnesses, encoded by <see cref="ReplicaLogsCodec"/>. Null if the broker's release does
-    /// not report it.
+    /// The election state of the broker's open replicas and witnesses, encoded by <see cref="ReplicaLogsCodec"/>. Null
+    /// if the broker's release does not report it.
     /// </summary>
     public byte[]? Logs { get; init; }
 
@@ -64,15 +64,33 @@ internal sealed record CertificateExpiration(string Section, DateTimeOffset At);
 internal sealed record MemberChange(DateTimeOffset At, string Line);
 
 /// <summary>A client's throttle time under one quota, identified by its Kafka name.</summary>
-internal sealed record ClientThrottleTime(string Quota, double Rate, string Principal, ClientName Client, TimeSpan Waited);
+internal sealed record ClientThrottleTime(
+    string Quota,
+    double Rate,
+    string Principal,
+    ClientName Client,
+    TimeSpan Waited
+);
 
 /// <summary>A broker's produce statistics.</summary>
 /// <param name="Batches">The accepted batches.</param>
-/// <param name="Handling">The time from a request's arrival until its batches reached their partitions, across all topics.</param>
-/// <param name="Answering">The time from a request's completion until its response was written, across all topics.</param>
+/// <param name="Handling">
+/// The time from a request's arrival until its batches reached their partitions, across all topics.
+/// </param>
+/// <param name="Answering">
+/// The time from a request's completion until its response was written, across all topics.
+/// </param>
 /// <param name="Refusals">The most frequent errors.</param>
-/// <param name="Stuck">A bounded list of led partitions whose ISR is too small, or whose records stayed uncommitted throughout the window.</param>
-internal sealed record ProduceObservation(BatchTally Batches, Durations Handling, Durations Answering, IReadOnlyList<ProduceRejection> Refusals, IReadOnlyList<PartitionId> Stuck);
+/// <param name="Stuck">
+/// A bounded list of led partitions whose ISR is too small, or whose records stayed uncommitted throughout the window.
+/// </param>
+internal sealed record ProduceObservation(
+    BatchTally Batches,
+    Durations Handling,
+    Durations Answering,
+    IReadOnlyList<ProduceRejection> Refusals,
+    IReadOnlyList<PartitionId> Stuck
+);
 
 /// <summary>The count of a partition's batches that failed with the same error, and the last error message.</summary>
 internal sealed record ProduceRejection(PartitionId Partition, ErrorCode Error, int Count, string? Message);

@@ -7,7 +7,12 @@ namespace RaftLog.Server.AdminApi.Sampling;
 /// <param name="Partitions">The partitions whose replicas to sample.</param>
 /// <param name="Topic">The topic whose produces to measure, or null for all topics.</param>
 /// <param name="MembersOf">The consumer group whose membership changes to report.</param>
-internal sealed record ObservationRequest(TimeSpan Duration, IReadOnlyList<ObservedPartition> Partitions, Guid? Topic = null, string? MembersOf = null);
+internal sealed record ObservationRequest(
+    TimeSpan Duration,
+    IReadOnlyList<ObservedPartition> Partitions,
+    Guid? Topic = null,
+    string? MembersOf = null
+);
 
 /// <summary>A partition to observe.</summary>
 /// <param name="Id">The partition id.</param>

@@ -3,7 +3,9 @@ using RaftLog.Server.KafkaApi.Taps;
 
 namespace RaftLog.Server.AdminApi.Sampling;
 
-/// <summary>The observations of one replica. Counts cover the observation window; states are sampled at its end.</summary>
+/// <summary>
+/// The observations of one replica. Counts cover the observation window; states are sampled at its end.
+/// </summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Figures">The replica's offsets and health.</param>
 internal sealed record ReplicaObservation(PartitionId Partition, ReplicaStats Figures)
@@ -33,14 +35,25 @@ internal sealed record ReplicaObservation(PartitionId Partition, ReplicaStats Fi
 /// <param name="InSync">The ISR.</param>
 /// <param name="InSyncMin">The minimum ISR size for acks=all.</param>
 /// <param name="IsStalled">True if records stayed uncommitted throughout the window.</param>
-/// <param name="HeldBackMoves">The number of partitions sharing the replication throttle while it is saturated; otherwise null.</param>
+/// <param name="HeldBackMoves">
+/// The number of partitions sharing the replication throttle while it is saturated; otherwise null.
+/// </param>
 /// <param name="Transaction">The open transaction that held back the last stable offset.</param>
 /// <param name="Unread">The consumer group's next record; null if not requested or not found in time.</param>
 /// <param name="Readers">The clients that fetched from the partition, if requested.</param>
 internal sealed record LeaderObservation(
-    IReadOnlyList<int> InSync, int InSyncMin, bool IsStalled, int? HeldBackMoves, OpenTransaction? Transaction, NextRecord? Unread, IReadOnlyList<ReaderTally> Readers)
+    IReadOnlyList<int> InSync,
+    int InSyncMin,
+    bool IsStalled,
+    int? HeldBackMoves,
+    OpenTransaction? Transaction,
+    NextRecord? Unread,
+    IReadOnlyList<ReaderTally> Readers
+)
 {
-    /// <summary>The brokers that a reassignment needs for a quorum. Null from a release that does not report them.</summary>
+    /// <summary>
+    /// The brokers that a reassignment needs for a quorum. Null from a release that does not report them.
+    /// </summary>
     public IReadOnlyList<int>? AwaitedVoters { get; init; }
 }
 
@@ -51,7 +64,9 @@ internal sealed record LeaderObservation(
 internal sealed record OpenTransaction(long ProducerId, long Offset, TimeSpan Silence);
 
 /// <summary>The first record at or after an offset that a read_committed consumer would receive.</summary>
-/// <param name="Offset">The record's offset, or null if only markers, aborted records or an open transaction remain.</param>
+/// <param name="Offset">
+/// The record's offset, or null if only markers, aborted records or an open transaction remain.
+/// </param>
 /// <param name="Age">The age of the record's batch, from its maximum timestamp.</param>
 /// <param name="IsUnreadable">True if the record cannot be read from disk.</param>
 internal sealed record NextRecord(long? Offset, TimeSpan? Age = null, bool IsUnreadable = false);

@@ -6,7 +6,13 @@ using RaftLog.Server.KafkaApi.Taps;
 namespace RaftLog.Server.AdminApi.Sampling;
 
 /// <summary>Samples one replica at the start and end of the observation window.</summary>
-internal sealed class ReplicaSampler(IBlockingThreads blocking, TimeProvider calendar, Partition partition, long? readFrom, ReplicaInspection first)
+internal sealed class ReplicaSampler(
+    IBlockingThreads blocking,
+    TimeProvider calendar,
+    Partition partition,
+    long? readFrom,
+    ReplicaInspection first
+)
 {
     private readonly ReplicaStats _before = ReplicaStats.Of(partition);
     private volatile NextRecord? _unread;
@@ -14,25 +20,34 @@ internal sealed class ReplicaSampler(IBlockingThreads blocking, TimeProvider cal
     private long NowMs => calendar.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Takes the first sample of each requested partition that is open on this broker.</summary>
-    internal static Task<ReplicaSampler[]> BeginAsync(ObservationRequest request, IPartitionLookup partitions, IBlockingThreads blocking, TimeProvider calendar)
+    internal static Task<ReplicaSampler[]> BeginAsync(
+        ObservationRequest request,
+        IPartitionLookup partitions,
+        IBlockingThreads blocking,
+        TimeProvider calendar
+    )
     {
         List<Task<ReplicaSampler>> samplers = [];
         foreach (var requested in request.Partitions)
         {
-            if (partitions.TryGet(requested.Id.Group, out var open)) samplers.Add(BeginAsync(open, requested.ReadFrom));
+            if (partitions.TryGet(requested.Id.Group, out var open))
+                samplers.Add(BeginAsync(open, requested.ReadFrom));
         }
 
         return Task.WhenAll(samplers);
 
-        async Task<ReplicaSampler> BeginAsync(Partition open, long? from) => new(blocking, calendar, open, from, await open.InspectAsync());
+        async Task<ReplicaSampler> BeginAsync(Partition open, long? from) =>
+            new(blocking, calendar, open, from, await open.InspectAsync());
     }
 
     /// <summary>
-    /// Finds the group's next record in one partition at a time, until <paramref name="windowEnd"/> completes. The remaining partitions stay unknown.
+    /// Finds the group's next record in one partition at a time, until <paramref name="windowEnd"/> completes. The
+    /// remaining partitions stay unknown.
     /// </summary>
     internal static async Task FindUnreadAsync(IEnumerable<ReplicaSampler> samplers, Task windowEnd)
     {
-        foreach (var sampler in samplers.TakeWhile(_ => !windowEnd.IsCompleted)) await Task.WhenAny(sampler.FindUnreadAsync(), windowEnd);
+        foreach (var sampler in samplers.TakeWhile(_ => !windowEnd.IsCompleted))
+            await Task.WhenAny(sampler.FindUnreadAsync(), windowEnd);
     }
 
     /// <summary>Takes the second sample.</summary>
@@ -46,32 +61,45 @@ internal sealed class ReplicaSampler(IBlockingThreads blocking, TimeProvider cal
             Leader = leader.IsNone ? null : leader.Value,
             Terms = after.Term - _before.Term,
             Growth = Math.Max(0, after.Bytes - _before.Bytes),
-            IsDiskStalled = first.AckableIndex < first.LastIndex && last.AckableIndex == first.AckableIndex && last.LastIndex >= first.LastIndex,
-            Led = !last.Leads ? null : new LeaderObservation(
-                [.. last.InSync.Select(static node => node.Value)],
-                partition.InSyncReplicasMin,
-                IsStalled: first.Leads && after.HighWatermark < _before.End,
-                first.IsCatchUpThrottled || last.IsCatchUpThrottled ? Math.Max(1, last.Reassignments) : null,
-                after.Stable == _before.Stable && after.Stable < _before.HighWatermark ? await FindOpenTransactionAsync() : null,
-                _unread,
-                tap.ListReaders(partition.Id))
-            {
-                AwaitedVoters = [.. last.AwaitedVoters.Select(static node => node.Value)],
-            },
+            IsDiskStalled =
+                first.AckableIndex < first.LastIndex
+                && last.AckableIndex == first.AckableIndex
+                && last.LastIndex >= first.LastIndex,
+            Led = !last.Leads
+                ? null
+                : new LeaderObservation(
+                    [.. last.InSync.Select(static node => node.Value)],
+                    partition.InSyncReplicasMin,
+                    IsStalled: first.Leads && after.HighWatermark < _before.End,
+                    first.IsCatchUpThrottled || last.IsCatchUpThrottled ? Math.Max(1, last.Reassignments) : null,
+                    after.Stable == _before.Stable && after.Stable < _before.HighWatermark
+                        ? await FindOpenTransactionAsync()
+                        : null,
+                    _unread,
+                    tap.ListReaders(partition.Id)
+                )
+                {
+                    AwaitedVoters = [.. last.AwaitedVoters.Select(static node => node.Value)],
+                },
         };
     }
 
     private async Task FindUnreadAsync()
     {
-        if (readFrom is { } from && first.Leads) _unread = await NextRecordSearch.RunAsync(blocking, partition, new Offset(from), NowMs);
+        if (readFrom is { } from && first.Leads)
+            _unread = await NextRecordSearch.RunAsync(blocking, partition, new Offset(from), NowMs);
     }
 
     private async Task<OpenTransaction?> FindOpenTransactionAsync()
     {
-        var open = from producer in await partition.DescribeProducersAsync()
-                   where producer.TransactionFirstOffset is not null
-                   select new OpenTransaction(
-                       producer.ProducerId, producer.TransactionFirstOffset.GetValueOrDefault().Value, TimeSpan.FromMilliseconds(Math.Max(0, NowMs - producer.LastTimestampMs)));
+        var open =
+            from producer in await partition.DescribeProducersAsync()
+            where producer.TransactionFirstOffset is not null
+            select new OpenTransaction(
+                producer.ProducerId,
+                producer.TransactionFirstOffset.GetValueOrDefault().Value,
+                TimeSpan.FromMilliseconds(Math.Max(0, NowMs - producer.LastTimestampMs))
+            );
         return open.MinBy(static each => each.Offset);
     }
 }

@@ -6,28 +6,48 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Server.AdminApi.Sampling;
 
 /// <summary>
-/// A replica's self-reported state. <c>Trouble</c> is null for a healthy replica; only the leader knows whether such a replica is in sync.
+/// A replica's self-reported state. <c>Trouble</c> is null for a healthy replica; only the leader knows whether such a
+/// replica is in sync.
 /// </summary>
 internal sealed record ReplicaStats(
-    Guid Topic, int Partition, ReplicaCondition? Trouble, int Term, long Start, long HighWatermark, long Stable, long End, long Bytes)
+    Guid Topic,
+    int Partition,
+    ReplicaCondition? Trouble,
+    int Term,
+    long Start,
+    long HighWatermark,
+    long Stable,
+    long End,
+    long Bytes
+)
 {
     internal static ReplicaStats Of(Partition partition)
     {
         var status = partition.Status;
         return new ReplicaStats(
-            partition.Id.TopicId, partition.Id.Partition, FaultOf(partition, status.Health), status.LeaderEpoch.Value, status.LogStartOffset.Value,
-            status.HighWatermark.Value, status.LastStableOffset.Value, status.LogEndOffset.Value, partition.SizeInBytes);
+            partition.Id.TopicId,
+            partition.Id.Partition,
+            FaultOf(partition, status.Health),
+            status.LeaderEpoch.Value,
+            status.LogStartOffset.Value,
+            status.HighWatermark.Value,
+            status.LastStableOffset.Value,
+            status.LogEndOffset.Value,
+            partition.SizeInBytes
+        );
     }
 
-    internal static ReplicaStats OfUnopened(RaftGroupId group) => new(group.TopicId, group.Partition, ReplicaCondition.Failed, 0, 0, 0, 0, 0, 0);
+    internal static ReplicaStats OfUnopened(RaftGroupId group) =>
+        new(group.TopicId, group.Partition, ReplicaCondition.Failed, 0, 0, 0, 0, 0, 0);
 
-    private static ReplicaCondition? FaultOf(Partition partition, ReplicaHealth state) => state switch
-    {
-        ReplicaHealth.DiskFull => ReplicaCondition.DiskFull,
-        ReplicaHealth.Failed => ReplicaCondition.Failed,
-        ReplicaHealth.Damaged => ReplicaCondition.Damaged,
-        ReplicaHealth.Closed => ReplicaCondition.Offline,
-        _ when partition.IsRefilling => ReplicaCondition.Refilling,
-        _ => partition.Corruption is null ? null : ReplicaCondition.Damaged,
-    };
+    private static ReplicaCondition? FaultOf(Partition partition, ReplicaHealth state) =>
+        state switch
+        {
+            ReplicaHealth.DiskFull => ReplicaCondition.DiskFull,
+            ReplicaHealth.Failed => ReplicaCondition.Failed,
+            ReplicaHealth.Damaged => ReplicaCondition.Damaged,
+            ReplicaHealth.Closed => ReplicaCondition.Offline,
+            _ when partition.IsRefilling => ReplicaCondition.Refilling,
+            _ => partition.Corruption is null ? null : ReplicaCondition.Damaged,
+        };
 }

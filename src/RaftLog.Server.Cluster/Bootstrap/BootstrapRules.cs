@@ -5,14 +5,15 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Cluster.Bootstrap;
 
 /// <summary>
-/// The pull-only protocol by which seeds agree on one cluster (ADR 0008). Pure: computes one broker's next step from its persisted formation and the
-/// other seeds' responses.
+/// The pull-only protocol by which seeds agree on one cluster (ADR 0008). Pure: computes one broker's next step from
+/// its persisted formation and the other seeds' responses.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Once all seeds are reachable and empty, the lowest seed persists a formation: a cluster id and every seed's node uuid. Each other seed copies
-/// the formation if it lists that seed's current uuid. A seed marks the formation complete when it sees that every voter has persisted it. No seed
-/// votes under an incomplete formation, and a seed with any formation cannot help form another cluster. Therefore:
+/// Once all seeds are reachable and empty, the lowest seed persists a formation: a cluster id and every seed's node
+/// uuid. Each other seed copies the formation if it lists that seed's current uuid. A seed marks the formation complete
+/// when it sees that every voter has persisted it. No seed votes under an incomplete formation, and a seed with any
+/// formation cannot help form another cluster. Therefore:
 /// </para>
 /// <list type="number">
 /// <item>A complete formation was on every voter's disk, so it is rediscovered as long as one voter is not wiped.
@@ -21,29 +22,45 @@ namespace RaftLog.Server.Cluster.Bootstrap;
 /// <item>After a crash between any two steps, the next poll resumes from the persisted state.</item>
 /// </list>
 /// <para>
-/// If the lowest seed is wiped while another seed is still copying its formation, it begins a second one. All seeds then switch to the formation
-/// that <see cref="Formation.Supersedes"/> the other, and none completes a formation while it sees a competing one.
+/// If the lowest seed is wiped while another seed is still copying its formation, it begins a second one. All seeds
+/// then switch to the formation that <see cref="Formation.Supersedes"/> the other, and none completes a formation while
+/// it sees a competing one.
 /// </para>
 /// </remarks>
-internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<NodeId> seeds, string? wantedId, Func<string> newId)
+internal sealed class BootstrapRules(
+    NodeId self,
+    Guid selfUuid,
+    ImmutableArray<NodeId> seeds,
+    string? wantedId,
+    Func<string> newId
+)
 {
     /// <summary>Returns the next step.</summary>
     /// <param name="own">This broker's persisted formation, or null.</param>
     /// <param name="others">The other seeds' responses by broker id. Unreachable seeds are absent.</param>
     internal BootstrapStep Decide(Formation? own, IReadOnlyDictionary<NodeId, SeedDescription> others)
     {
-        if (own is { IsComplete: true }) return new BootstrapStep.Done(own);
-        var known = others.Values.Where(static o => o.Formation is not null).OrderByDescending(static o => o.Formation!.IsComplete).ToList();
+        if (own is { IsComplete: true })
+            return new BootstrapStep.Done(own);
+        var known = others
+            .Values.Where(static o => o.Formation is not null)
+            .OrderByDescending(static o => o.Formation!.IsComplete)
+            .ToList();
         foreach (var other in known)
         {
-            if (Conflict(own, known[0], other) is { } reason) return new BootstrapStep.Reject(reason);
+            if (Conflict(own, known[0], other) is { } reason)
+                return new BootstrapStep.Reject(reason);
         }
 
         // A complete formation wins: this broker joins it, as an original voter or as a new broker.
-        if (known.Count > 0 && known[0].Formation is { IsComplete: true } complete) return Join(own, complete);
-        if (!seeds.Contains(self)) return new BootstrapStep.Wait($"no seed has formed a cluster yet; {DescribeReachability(others)}");
-        if (own is not null && known.Find(o => o.Formation!.Supersedes(own)) is { Formation: { } winner }) return new BootstrapStep.Persist(winner);
-        if (own is not null) return Complete(own, others);
+        if (known.Count > 0 && known[0].Formation is { IsComplete: true } complete)
+            return Join(own, complete);
+        if (!seeds.Contains(self))
+            return new BootstrapStep.Wait($"no seed has formed a cluster yet; {DescribeReachability(others)}");
+        if (own is not null && known.Find(o => o.Formation!.Supersedes(own)) is { Formation: { } winner })
+            return new BootstrapStep.Persist(winner);
+        if (own is not null)
+            return Complete(own, others);
         return known.Count > 0 ? Adopt(known[0].Formation!, known[0].Node) : Begin(others);
     }
 
@@ -72,11 +89,13 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
 
     private BootstrapStep Join(Formation? own, Formation complete)
     {
-        // Every voter persisted the formation before it was completed, so a voter's directory without it is an old copy.
+        // Every voter persisted the formation before it was completed, so a voter's directory without it is an old
+        // copy.
         return own is null && complete.IsVoter(self, selfUuid)
             ? new BootstrapStep.Reject(
                 $"this broker helped to form cluster {complete.ClusterId}, but its data directory has no record of that: the directory is an old copy, which must not vote."
-                + " Restore the latest state of the directory, or empty it: the broker then rejoins as a new broker.")
+                    + " Restore the latest state of the directory, or empty it: the broker then rejoins as a new broker."
+            )
             : new BootstrapStep.Persist(complete);
     }
 
@@ -85,9 +104,12 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         var missing = new List<string>();
         foreach (var voter in own.Voters)
         {
-            if (voter.Node == self) continue;
-            if (!others.TryGetValue(voter.Node, out var other)) missing.Add($"{voter.Node}");
-            else if (other.Formation?.CompetesWith(own) ?? other.NodeUuid == voter.NodeUuid) missing.Add($"{voter.Node} (has not persisted it yet)");
+            if (voter.Node == self)
+                continue;
+            if (!others.TryGetValue(voter.Node, out var other))
+                missing.Add($"{voter.Node}");
+            else if (other.Formation?.CompetesWith(own) ?? other.NodeUuid == voter.NodeUuid)
+                missing.Add($"{voter.Node} (has not persisted it yet)");
 
             // A seed that has since been wiped can never persist the formation or vote, so do not wait for it.
         }
@@ -99,24 +121,36 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
 
     private BootstrapStep Adopt(Formation seen, NodeId where)
     {
-        if (!seen.Voters.Select(static v => v.Node.Value).Order().SequenceEqual(seeds.Select(static s => s.Value).Order()))
+        if (
+            !seen
+                .Voters.Select(static v => v.Node.Value)
+                .Order()
+                .SequenceEqual(seeds.Select(static s => s.Value).Order())
+        )
         {
             return new BootstrapStep.Reject(
                 $"seed {where} is forming a cluster with seeds {string.Join(", ", seen.Voters.Select(static v => v.Node.Value).Order())}, and this broker's"
-                + $" cluster.seeds are {string.Join(", ", seeds.Select(static s => s.Value).Order())}. They must be the same on all seeds.");
+                    + $" cluster.seeds are {string.Join(", ", seeds.Select(static s => s.Value).Order())}. They must be the same on all seeds."
+            );
         }
 
         return seen.IsVoter(self, selfUuid)
             ? new BootstrapStep.Persist(seen with { IsComplete = false })
-            : new BootstrapStep.Wait($"cluster {seen.ClusterId} is being formed with an earlier data directory of this broker; the other seeds complete it");
+            : new BootstrapStep.Wait(
+                $"cluster {seen.ClusterId} is being formed with an earlier data directory of this broker; the other seeds complete it"
+            );
     }
 
     private BootstrapStep Begin(IReadOnlyDictionary<NodeId, SeedDescription> others)
     {
-        if (seeds.Any(seed => seed != self && !others.ContainsKey(seed))) return new BootstrapStep.Wait($"forming a cluster needs all seeds; {DescribeReachability(others)}");
+        if (seeds.Any(seed => seed != self && !others.ContainsKey(seed)))
+            return new BootstrapStep.Wait($"forming a cluster needs all seeds; {DescribeReachability(others)}");
         var lowest = seeds.MinBy(static s => s.Value);
-        if (lowest != self) return new BootstrapStep.Wait($"seed {lowest} has not started the bootstrap yet");
-        var voters = seeds.OrderBy(static s => s.Value).Select(seed => new FormationVoter(seed, seed == self ? selfUuid : others[seed].NodeUuid));
+        if (lowest != self)
+            return new BootstrapStep.Wait($"seed {lowest} has not started the bootstrap yet");
+        var voters = seeds
+            .OrderBy(static s => s.Value)
+            .Select(seed => new FormationVoter(seed, seed == self ? selfUuid : others[seed].NodeUuid));
         return new BootstrapStep.Persist(new Formation(wantedId ?? newId(), [.. voters], IsComplete: false));
     }
 

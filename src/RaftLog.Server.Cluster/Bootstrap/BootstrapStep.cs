@@ -5,9 +5,7 @@ namespace RaftLog.Server.Cluster.Bootstrap;
 /// <summary>The next bootstrap action for a broker without a cluster.</summary>
 internal abstract record BootstrapStep
 {
-    private BootstrapStep()
-    {
-    }
+    private BootstrapStep() { }
 
     /// <summary>Poll again shortly, because a precondition is not met.</summary>
     /// <param name="Missing">The reason for waiting, for logging.</param>

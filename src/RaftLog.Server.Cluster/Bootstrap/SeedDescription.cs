@@ -15,8 +15,8 @@ internal sealed record SeedDescription(NodeId Node, Guid NodeUuid, Formation? Fo
     private const int VotersMax = 1024;
 
     /// <summary>
-    /// node int32 · uuid 16 bytes · known int8 (-1 for none, then nothing follows) · cluster id string · complete int8 · voters: count, then
-    /// node int32 and uuid each. Big-endian, strings and counts in Kafka's compact form.
+    /// node int32 · uuid 16 bytes · known int8 (-1 for none, then nothing follows) · cluster id string · complete int8
+    /// · voters: count, then node int32 and uuid each. Big-endian, strings and counts in Kafka's compact form.
     /// </summary>
     internal ReadOnlyMemory<byte> Encode()
     {
@@ -47,13 +47,18 @@ internal sealed record SeedDescription(NodeId Node, Guid NodeUuid, Formation? Fo
         var reader = new KafkaReader(bytes);
         var node = new NodeId(reader.ReadInt32());
         var uuid = reader.ReadUuid();
-        if (!reader.ReadPresence()) return new SeedDescription(node, uuid, Formation: null);
+        if (!reader.ReadPresence())
+            return new SeedDescription(node, uuid, Formation: null);
         var clusterId = reader.ReadString(flexible: true);
         var isComplete = reader.ReadBoolean();
         var count = (int)reader.ReadUnsignedVarint() - 1;
-        if (count is < 1 or > VotersMax || clusterId.Length == 0) throw new MalformedMessageException($"Invalid seed description: the cluster id is empty, or the voter count {count} is not between 1 and {VotersMax}.");
+        if (count is < 1 or > VotersMax || clusterId.Length == 0)
+            throw new MalformedMessageException(
+                $"Invalid seed description: the cluster id is empty, or the voter count {count} is not between 1 and {VotersMax}."
+            );
         var voters = ImmutableArray.CreateBuilder<FormationVoter>(count);
-        for (var i = 0; i < count; i++) voters.Add(new FormationVoter(new NodeId(reader.ReadInt32()), reader.ReadUuid()));
+        for (var i = 0; i < count; i++)
+            voters.Add(new FormationVoter(new NodeId(reader.ReadInt32()), reader.ReadUuid()));
         return new SeedDescription(node, uuid, new Formation(clusterId, voters.MoveToImmutable(), isComplete));
     }
 }

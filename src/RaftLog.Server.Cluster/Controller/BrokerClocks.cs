@@ -3,11 +3,13 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Cluster.Controller;
 
-/// <summary>Tracks wall-clock skew between brokers on the controller, using the time in each heartbeat. Thread-safe.</summary>
+/// <summary>
+/// Tracks wall-clock skew between brokers on the controller, using the time in each heartbeat. Thread-safe.
+/// </summary>
 /// <param name="time">The clock of this broker.</param>
 /// <param name="sessionTimeout">
-/// The time that skew must persist before it is logged, because a delayed heartbeat carries an old time. Also the age at which a broker's sample
-/// expires.
+/// The time that skew must persist before it is logged, because a delayed heartbeat carries an old time. Also the age
+/// at which a broker's sample expires.
 /// </param>
 /// <param name="logger">The logger.</param>
 internal sealed class BrokerClocks(TimeProvider time, TimeSpan sessionTimeout, ILogger logger)
@@ -20,12 +22,16 @@ internal sealed class BrokerClocks(TimeProvider time, TimeSpan sessionTimeout, I
     private long? _skewedSince;
     private bool _isLogged;
 
-    /// <summary>The largest skew between brokers with recent heartbeats. Zero without heartbeats, as on any broker but the controller.</summary>
+    /// <summary>
+    /// The largest skew between brokers with recent heartbeats. Zero without heartbeats, as on any broker but the
+    /// controller.
+    /// </summary>
     internal TimeSpan Skew
     {
         get
         {
-            lock (_lock) return Extremes() is { } found ? found.First.Ahead - found.Last.Ahead : TimeSpan.Zero;
+            lock (_lock)
+                return Extremes() is { } found ? found.First.Ahead - found.Last.Ahead : TimeSpan.Zero;
         }
     }
 
@@ -49,19 +55,29 @@ internal sealed class BrokerClocks(TimeProvider time, TimeSpan sessionTimeout, I
         }
 
         _skewedSince ??= time.GetTimestamp();
-        if (_isLogged || time.GetElapsedTime(_skewedSince.Value) < sessionTimeout) return;
+        if (_isLogged || time.GetElapsedTime(_skewedSince.Value) < sessionTimeout)
+            return;
         _isLogged = true;
-        ControllerLog.ClocksDiffer(logger, found.First.Broker.Value, found.Last.Broker.Value, (long)(found.First.Ahead - found.Last.Ahead).TotalSeconds);
+        ControllerLog.ClocksDiffer(
+            logger,
+            found.First.Broker.Value,
+            found.Last.Broker.Value,
+            (long)(found.First.Ahead - found.Last.Ahead).TotalSeconds
+        );
     }
 
     private ((NodeId Broker, TimeSpan Ahead) First, (NodeId Broker, TimeSpan Ahead) Last)? Extremes()
     {
-        (NodeId Broker, TimeSpan Ahead)? first = null, last = null;
+        (NodeId Broker, TimeSpan Ahead)? first = null,
+            last = null;
         foreach (var (broker, (ahead, receivedAt)) in _clocks)
         {
-            if (time.GetElapsedTime(receivedAt) > sessionTimeout) continue;
-            if (first is null || ahead > first.Value.Ahead) first = (broker, ahead);
-            if (last is null || ahead < last.Value.Ahead) last = (broker, ahead);
+            if (time.GetElapsedTime(receivedAt) > sessionTimeout)
+                continue;
+            if (first is null || ahead > first.Value.Ahead)
+                first = (broker, ahead);
+            if (last is null || ahead < last.Value.Ahead)
+                last = (broker, ahead);
         }
 
         return first is { } f && last is { } l ? (f, l) : null;

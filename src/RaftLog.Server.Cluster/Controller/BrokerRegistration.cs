@@ -11,12 +11,21 @@ namespace RaftLog.Server.Cluster.Controller;
 /// <param name="self">This broker's identity.</param>
 /// <param name="calls">The controller RPC client.</param>
 /// <param name="applied">Returns the last metadata index applied locally, including opening its partitions.</param>
-/// <param name="peers">Notified when the local metadata has caught up with the controller; null for a standalone broker.</param>
+/// <param name="peers">
+/// Notified when the local metadata has caught up with the controller; null for a standalone broker.
+/// </param>
 /// <param name="options">Heartbeat and session timing.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
 internal sealed class BrokerRegistration(
-    PeerIdentity self, ControllerCalls calls, Func<LogIndex> applied, PeerDirectory? peers, SessionOptions options, TimeProvider time, ILogger logger)
+    PeerIdentity self,
+    ControllerCalls calls,
+    Func<LogIndex> applied,
+    PeerDirectory? peers,
+    SessionOptions options,
+    TimeProvider time,
+    ILogger logger
+)
 {
     private BrokerImage? _broker;
     private Task _loop = Task.CompletedTask;
@@ -27,7 +36,9 @@ internal sealed class BrokerRegistration(
     /// <summary>This broker's status in the last heartbeat response.</summary>
     internal BrokerHeartbeatStatus Status => (BrokerHeartbeatStatus)Volatile.Read(ref _status);
 
-    /// <summary>True when no controller has responded for longer than a failover takes. Never true for a broker without peers.</summary>
+    /// <summary>
+    /// True when no controller has responded for longer than a failover takes. Never true for a broker without peers.
+    /// </summary>
     internal bool IsControllerUnreachable => peers is not null && TimeSinceResponse >= options.ControllerTimeout;
 
     private TimeSpan TimeSinceResponse => time.GetElapsedTime(Volatile.Read(ref _lastResponse));
@@ -36,7 +47,8 @@ internal sealed class BrokerRegistration(
     internal LogIndex RegisteredAt { get; private set; }
 
     /// <summary>
-    /// Registers the broker. Waits indefinitely for a controller, and for a limited time for another process with the same id to expire.
+    /// Registers the broker. Waits indefinitely for a controller, and for a limited time for another process with the
+    /// same id to expire.
     /// </summary>
     /// <exception cref="BrokerStartException">The cluster rejects this broker.</exception>
     internal async Task RegisterAsync(BrokerImage broker, CancellationToken cancellationToken)
@@ -46,16 +58,21 @@ internal sealed class BrokerRegistration(
         while (true)
         {
             var result = await TryRegisterAsync(cancellationToken);
-            if (result.Succeeded) return;
-            if (result.Error == ErrorCode.DuplicateBrokerRegistration) rejectedSince ??= time.GetTimestamp();
-            else if (result.Error != ErrorCode.NotController) throw RejectionError(result);
-            if (rejectedSince is { } since && time.GetElapsedTime(since) > options.DuplicateRegistrationTimeout) throw RejectionError(result);
+            if (result.Succeeded)
+                return;
+            if (result.Error == ErrorCode.DuplicateBrokerRegistration)
+                rejectedSince ??= time.GetTimestamp();
+            else if (result.Error != ErrorCode.NotController)
+                throw RejectionError(result);
+            if (rejectedSince is { } since && time.GetElapsedTime(since) > options.DuplicateRegistrationTimeout)
+                throw RejectionError(result);
             await Task.Delay(options.RetryInterval, time, cancellationToken);
         }
     }
 
     /// <summary>Sends periodic heartbeats until <paramref name="cancellationToken"/> is cancelled.</summary>
-    internal void StartHeartbeats(CancellationToken cancellationToken) => _loop = Task.Run(() => RunHeartbeatsAsync(cancellationToken), CancellationToken.None);
+    internal void StartHeartbeats(CancellationToken cancellationToken) =>
+        _loop = Task.Run(() => RunHeartbeatsAsync(cancellationToken), CancellationToken.None);
 
     /// <summary>Completes when the heartbeat loop has stopped.</summary>
     internal Task StoppedAsync() => _loop;
@@ -70,12 +87,22 @@ internal sealed class BrokerRegistration(
 
     private async Task SendHeartbeatAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var heartbeat = new BrokerHeartbeatMessage(self.NodeUuid, self.Incarnation, applied(), _isLeaving) { Clock = time.GetUtcNow() };
-        var response = await calls.CallAsync(PeerCallKind.BrokerHeartbeat, heartbeat.Encode(), timeout, cancellationToken);
-        if (response.Response.IsEmpty) throw new MetadataUnavailableException(ErrorCode.UnknownServerError);
+        var heartbeat = new BrokerHeartbeatMessage(self.NodeUuid, self.Incarnation, applied(), _isLeaving)
+        {
+            Clock = time.GetUtcNow(),
+        };
+        var response = await calls.CallAsync(
+            PeerCallKind.BrokerHeartbeat,
+            heartbeat.Encode(),
+            timeout,
+            cancellationToken
+        );
+        if (response.Response.IsEmpty)
+            throw new MetadataUnavailableException(ErrorCode.UnknownServerError);
         Volatile.Write(ref _lastResponse, time.GetTimestamp());
         Volatile.Write(ref _status, response.Response.Span[0]);
-        if (applied() >= response.Index) peers?.ClearDiscovered();
+        if (applied() >= response.Index)
+            peers?.ClearDiscovered();
     }
 
     private async Task RunHeartbeatsAsync(CancellationToken cancellationToken)
@@ -85,15 +112,23 @@ internal sealed class BrokerRegistration(
             try
             {
                 await SendHeartbeatAsync(options.HeartbeatInterval * 2, cancellationToken);
-                if (Status == BrokerHeartbeatStatus.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
+                if (Status == BrokerHeartbeatStatus.Unknown && !_isLeaving)
+                    await RegisterAgainAsync(cancellationToken);
 
                 // While fenced, send heartbeats more often, so that the broker is unfenced as soon as it catches up.
-                await Task.Delay(Status == BrokerHeartbeatStatus.Active || _isLeaving ? options.HeartbeatInterval : options.RetryInterval, time, cancellationToken);
+                await Task.Delay(
+                    Status == BrokerHeartbeatStatus.Active || _isLeaving
+                        ? options.HeartbeatInterval
+                        : options.RetryInterval,
+                    time,
+                    cancellationToken
+                );
             }
             catch (MetadataUnavailableException e)
             {
                 // Do not warn about an ordinary failover, which is shorter than the session timeout.
-                if (TimeSinceResponse >= options.Timeout) ControllerLog.NoController(logger, e.Error);
+                if (TimeSinceResponse >= options.Timeout)
+                    ControllerLog.NoController(logger, e.Error);
                 await BackoffAsync(cancellationToken);
             }
             catch (OperationCanceledException)
@@ -106,7 +141,8 @@ internal sealed class BrokerRegistration(
     private async Task RegisterAgainAsync(CancellationToken cancellationToken)
     {
         var result = await TryRegisterAsync(cancellationToken);
-        if (result.Succeeded) return;
+        if (result.Succeeded)
+            return;
         ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
     }
 
@@ -114,12 +150,20 @@ internal sealed class BrokerRegistration(
     {
         try
         {
-            var request = new RegistrationRequest(self.Incarnation, _broker!).Encode(); // set before anything is registered
-            var response = await calls.CallAsync(PeerCallKind.RegisterBroker, request, options.RequestTimeout, cancellationToken);
+            // set before anything is registered
+            var request = new RegistrationRequest(self.Incarnation, _broker!).Encode();
+            var response = await calls.CallAsync(
+                PeerCallKind.RegisterBroker,
+                request,
+                options.RequestTimeout,
+                cancellationToken
+            );
             Volatile.Write(ref _lastResponse, time.GetTimestamp());
             var result = ResultCodec.Decode(response.Response);
-            if (result.Succeeded) RegisteredAt = response.Index;
-            if (result.Error == ErrorCode.DuplicateBrokerRegistration) ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
+            if (result.Succeeded)
+                RegisteredAt = response.Index;
+            if (result.Error == ErrorCode.DuplicateBrokerRegistration)
+                ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
             return result;
         }
         catch (MetadataUnavailableException e)
@@ -141,17 +185,20 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    private BrokerStartException RejectionError(MetadataResult result) => new(
-        result.Error == ErrorCode.DuplicateBrokerRegistration
-            ? $"Broker {self.Node} is already running elsewhere: {result.Message} Give this broker another node.id, or stop the other one."
-            : $"The controller rejected this broker's registration: {result.Message ?? result.Error.ToString()}");
+    private BrokerStartException RejectionError(MetadataResult result) =>
+        new(
+            result.Error == ErrorCode.DuplicateBrokerRegistration
+                ? $"Broker {self.Node} is already running elsewhere: {result.Message} Give this broker another node.id, or stop the other one."
+                : $"The controller rejected this broker's registration: {result.Message ?? result.Error.ToString()}"
+        );
 }
 
 /// <summary>Timing of broker sessions with the controller.</summary>
 internal sealed record SessionOptions
 {
     /// <summary>
-    /// The time without heartbeats after which the controller fences a broker. Covers several missed heartbeats and transient pauses.
+    /// The time without heartbeats after which the controller fences a broker. Covers several missed heartbeats and
+    /// transient pauses.
     /// </summary>
     internal TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(6);
 
@@ -167,6 +214,8 @@ internal sealed record SessionOptions
     /// <summary>The timeout for one controller call, including retries.</summary>
     internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time that startup waits for another broker with the same id to expire. Longer than <see cref="Timeout"/>.</summary>
+    /// <summary>
+    /// The time that startup waits for another broker with the same id to expire. Longer than <see cref="Timeout"/>.
+    /// </summary>
     internal TimeSpan DuplicateRegistrationTimeout { get; init; } = TimeSpan.FromSeconds(12);
 }

@@ -4,8 +4,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// Tracks each broker's last heartbeat on the controller. This is soft state: a new controller starts empty and gives every broker a full grace
-/// period. Thread-safe.
+/// Tracks each broker's last heartbeat on the controller. This is soft state: a new controller starts empty and gives
+/// every broker a full grace period. Thread-safe.
 /// </summary>
 /// <param name="time">The clock; only monotonic timestamps are used.</param>
 /// <param name="timeout">The time without heartbeats after which a broker is fenced.</param>
@@ -27,13 +27,16 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
     {
         lock (_lock)
         {
-            if (_term == term) return;
+            if (_term == term)
+                return;
             (_term, _termStartedAt, _takenOverAt) = (term, time.GetTimestamp(), committed);
             _sessions.Clear();
         }
     }
 
-    /// <summary>False if a different process recently sent a heartbeat for this broker id and is not stopping.</summary>
+    /// <summary>
+    /// False if a different process recently sent a heartbeat for this broker id and is not stopping.
+    /// </summary>
     internal bool MayRegister(NodeId node, Guid incarnation)
     {
         lock (_lock)
@@ -45,10 +48,13 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
         }
     }
 
-    /// <summary>Starts the session of a broker whose registration committed at or before <paramref name="index"/>.</summary>
+    /// <summary>
+    /// Starts the session of a broker whose registration committed at or before <paramref name="index"/>.
+    /// </summary>
     internal void Registered(NodeId node, Guid incarnation, LogIndex index)
     {
-        lock (_lock) _sessions[node] = new Session(incarnation, time.GetTimestamp(), LogIndex.Zero, index, IsStopping: false);
+        lock (_lock)
+            _sessions[node] = new Session(incarnation, time.GetTimestamp(), LogIndex.Zero, index, IsStopping: false);
     }
 
     /// <summary>Records a heartbeat. Returns false if another process has since registered as that broker.</summary>
@@ -57,11 +63,19 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
         lock (_lock)
         {
             var isKnown = _sessions.TryGetValue(node, out var session);
-            if (isKnown && session.Incarnation != heartbeat.Incarnation) return false;
+            if (isKnown && session.Incarnation != heartbeat.Incarnation)
+                return false;
             var required = isKnown ? session.Required : _takenOverAt;
 
-            // IsStopping is sticky: a retried heartbeat may arrive after the shutdown heartbeat, and a shutdown is never cancelled.
-            _sessions[node] = new Session(heartbeat.Incarnation, time.GetTimestamp(), heartbeat.Applied, required, heartbeat.IsStopping || session.IsStopping);
+            // IsStopping is sticky: a retried heartbeat may arrive after the shutdown heartbeat, and a shutdown is
+            // never cancelled.
+            _sessions[node] = new Session(
+                heartbeat.Incarnation,
+                time.GetTimestamp(),
+                heartbeat.Applied,
+                required,
+                heartbeat.IsStopping || session.IsStopping
+            );
             return true;
         }
     }
@@ -72,12 +86,20 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
         lock (_lock)
         {
             var isKnown = _sessions.TryGetValue(broker.Id, out var session);
-            var isLive = time.GetElapsedTime(isKnown ? session.LastHeartbeat : _termStartedAt) < timeout && !session.IsStopping;
-            if (!isLive) return broker.IsFenced ? null : true;
+            var isLive =
+                time.GetElapsedTime(isKnown ? session.LastHeartbeat : _termStartedAt) < timeout && !session.IsStopping;
+            if (!isLive)
+                return broker.IsFenced ? null : true;
             var isCurrent = isKnown && session.Applied >= session.Required;
             return broker.IsFenced && isCurrent ? false : null;
         }
     }
 
-    private readonly record struct Session(Guid Incarnation, long LastHeartbeat, LogIndex Applied, LogIndex Required, bool IsStopping);
+    private readonly record struct Session(
+        Guid Incarnation,
+        long LastHeartbeat,
+        LogIndex Applied,
+        LogIndex Required,
+        bool IsStopping
+    );
 }

@@ -8,51 +8,79 @@ using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Cluster.Controller;
 
-/// <summary>The controller RPC client. Locates the controller and retries across failovers until a timeout. Thread-safe.</summary>
+/// <summary>
+/// The controller RPC client. Locates the controller and retries across failovers until a timeout. Thread-safe.
+/// </summary>
 /// <remarks>
-/// A member of the metadata group learns the leader from its replica; a non-member queries the other brokers. A request is resent if its connection
-/// breaks, so it may execute twice. The controller's decisions tolerate that, and the result flags the retry for callers that do not.
+/// A member of the metadata group learns the leader from its replica; a non-member queries the other brokers. A request
+/// is resent if its connection breaks, so it may execute twice. The controller's decisions tolerate that, and the
+/// result flags the retry for callers that do not.
 /// </remarks>
 internal sealed class ControllerCalls(
-    PeerIdentity self, StateMachineReplica group, PeerCallDispatcher dispatcher, IPeerCalls peers, PeerDirectory? directory, TimeProvider time, ILogger logger)
+    PeerIdentity self,
+    StateMachineReplica group,
+    PeerCallDispatcher dispatcher,
+    IPeerCalls peers,
+    PeerDirectory? directory,
+    TimeProvider time,
+    ILogger logger
+)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromSeconds(1);
 
-    // The controller that another broker reported. The local replica's leader takes precedence unless calling it failed, because a removed member
-    // never learns of later leaders.
+    // The controller that another broker reported. The local replica's leader takes precedence unless calling it
+    // failed, because a removed member never learns of later leaders.
     private int _hint = NodeId.None.Value;
     private int _lastFailedController = NodeId.None.Value;
 
-    /// <summary>Runs before a registration is sent to another broker, so that no broker registers with the controller of another metadata history (ADR 0030).</summary>
+    /// <summary>
+    /// Runs before a registration is sent to another broker, so that no broker registers with the controller of another
+    /// metadata history (ADR 0030).
+    /// </summary>
     internal required Func<NodeId, CancellationToken, Task> BeforeRegistering { get; init; }
 
     /// <summary>Registers the handlers that let other brokers find the controller.</summary>
     internal void Register(MetadataState metadata)
     {
-        dispatcher.Register(PeerCallKind.FindController, (_, _, _) => ValueTask.FromResult(Envelope(metadata, ErrorCode.None, default)));
-        dispatcher.Register(PeerCallKind.ListBrokers, (_, _, _) => ValueTask.FromResult(RegisteredBrokersCodec.Encode(metadata.Committed.Brokers.Values)));
-        dispatcher.ControllerEnvelope = call => async (from, request, cancellationToken) =>
-        {
-            if (!group.Status.CanServe) return Envelope(metadata, ErrorCode.NotController, default);
-            try
+        dispatcher.Register(PeerCallKind.FindController, (_, _, _) =>
+            ValueTask.FromResult(Envelope(metadata, ErrorCode.None, default))
+        );
+        dispatcher.Register(PeerCallKind.ListBrokers, (_, _, _) =>
+            ValueTask.FromResult(RegisteredBrokersCodec.Encode(metadata.Committed.Brokers.Values))
+        );
+        dispatcher.ControllerEnvelope = call =>
+            async (from, request, cancellationToken) =>
             {
-                var response = await call(from, request, cancellationToken);
-                return Envelope(metadata, ErrorCode.None, response);
-            }
-            catch (MetadataUnavailableException e)
-            {
-                return Envelope(metadata, e.Error, default);
-            }
-        };
+                if (!group.Status.CanServe)
+                    return Envelope(metadata, ErrorCode.NotController, default);
+                try
+                {
+                    var response = await call(from, request, cancellationToken);
+                    return Envelope(metadata, ErrorCode.None, response);
+                }
+                catch (MetadataUnavailableException e)
+                {
+                    return Envelope(metadata, e.Error, default);
+                }
+            };
     }
 
-    /// <summary>Calls the controller, with <paramref name="timeout"/> as the timeout. Does not wait for the local metadata to catch up.</summary>
-    /// <exception cref="MetadataUnavailableException">No controller responded in time, or the decision failed.</exception>
+    /// <summary>
+    /// Calls the controller, with <paramref name="timeout"/> as the timeout. Does not wait for the local metadata to
+    /// catch up.
+    /// </summary>
+    /// <exception cref="MetadataUnavailableException">
+    /// No controller responded in time, or the decision failed.
+    /// </exception>
     internal async Task<ControllerEnvelope> CallAsync(
-        PeerCallKind kind, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellationToken)
+        PeerCallKind kind,
+        ReadOnlyMemory<byte> request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         var started = time.GetTimestamp();
         var delay = RetryDelay;
@@ -62,22 +90,28 @@ internal sealed class ControllerCalls(
             var controller = await FindAsync(cancellationToken);
             if (!controller.IsNone)
             {
-                if (kind == PeerCallKind.RegisterBroker && controller != self.Node) await BeforeRegistering(controller, cancellationToken);
+                if (kind == PeerCallKind.RegisterBroker && controller != self.Node)
+                    await BeforeRegistering(controller, cancellationToken);
                 if (await TryCallAsync(controller, kind, request, started, timeout, cancellationToken) is { } response)
                 {
-                    if (response.Error != ErrorCode.NotController) Volatile.Write(ref _lastFailedController, NodeId.None.Value);
-                    if (response.Error == ErrorCode.None) return response with { IsRetried = isRetried };
-                    if (response.Error != ErrorCode.NotController) throw new MetadataUnavailableException(response.Error);
+                    if (response.Error != ErrorCode.NotController)
+                        Volatile.Write(ref _lastFailedController, NodeId.None.Value);
+                    if (response.Error == ErrorCode.None)
+                        return response with { IsRetried = isRetried };
+                    if (response.Error != ErrorCode.NotController)
+                        throw new MetadataUnavailableException(response.Error);
                     Volatile.Write(ref _hint, response.Controller.Value);
                 }
 
                 Volatile.Write(ref _lastFailedController, controller.Value);
 
-                // Even a deposed controller may have executed the request: its successor can commit the entries it appended.
+                // Even a deposed controller may have executed the request: its successor can commit the entries it
+                // appended.
                 isRetried = true;
             }
 
-            if (time.GetElapsedTime(started) >= timeout) throw new MetadataUnavailableException(ErrorCode.NotController);
+            if (time.GetElapsedTime(started) >= timeout)
+                throw new MetadataUnavailableException(ErrorCode.NotController);
             await Task.Delay(delay, time, cancellationToken);
             delay = delay * 2 < RetryDelayMax ? delay * 2 : RetryDelayMax;
         }
@@ -85,10 +119,14 @@ internal sealed class ControllerCalls(
 
     private async Task<NodeId> FindAsync(CancellationToken cancellationToken)
     {
-        if (KnownLeader() is { IsNone: false } leader) return leader;
+        if (KnownLeader() is { IsNone: false } leader)
+            return leader;
         var hint = new NodeId(Interlocked.Exchange(ref _hint, NodeId.None.Value));
-        if (!hint.IsNone) return hint;
-        var lookups = (directory?.Others ?? []).Select(other => QueryControllerAsync(other, cancellationToken)).ToList();
+        if (!hint.IsNone)
+            return hint;
+        var lookups = (directory?.Others ?? [])
+            .Select(other => QueryControllerAsync(other, cancellationToken))
+            .ToList();
         var found = NodeId.None;
         while (lookups.Count > 0 && found.IsNone)
         {
@@ -108,7 +146,9 @@ internal sealed class ControllerCalls(
         try
         {
             await DiscoverBrokersAsync(other, either.Token);
-            return ControllerEnvelope.Decode(await peers.CallAsync(other, (byte)PeerCallKind.FindController, default, either.Token)).Controller;
+            return ControllerEnvelope
+                .Decode(await peers.CallAsync(other, (byte)PeerCallKind.FindController, default, either.Token))
+                .Controller;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -121,14 +161,19 @@ internal sealed class ControllerCalls(
     }
 
     /// <summary>
-    /// Learns broker addresses from a peer. A non-seed broker may lead the metadata group, or need this broker's vote, and its address is only in the
-    /// metadata. Without that address, this broker could never reach it to get the metadata.
+    /// Learns broker addresses from a peer. A non-seed broker may lead the metadata group, or need this broker's vote,
+    /// and its address is only in the metadata. Without that address, this broker could never reach it to get the
+    /// metadata.
     /// </summary>
     private async Task DiscoverBrokersAsync(NodeId other, CancellationToken cancellationToken)
     {
         try
         {
-            directory?.AddDiscovered(RegisteredBrokersCodec.Decode(await peers.CallAsync(other, (byte)PeerCallKind.ListBrokers, default, cancellationToken)));
+            directory?.AddDiscovered(
+                RegisteredBrokersCodec.Decode(
+                    await peers.CallAsync(other, (byte)PeerCallKind.ListBrokers, default, cancellationToken)
+                )
+            );
         }
         catch (Exception e) when (e is PeerCallException or MetadataFormatException)
         {
@@ -137,22 +182,36 @@ internal sealed class ControllerCalls(
     }
 
     private async Task<ControllerEnvelope?> TryCallAsync(
-        NodeId controller, PeerCallKind kind, ReadOnlyMemory<byte> request, long started, TimeSpan timeout, CancellationToken cancellationToken)
+        NodeId controller,
+        PeerCallKind kind,
+        ReadOnlyMemory<byte> request,
+        long started,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            var call = controller == self.Node
-                ? dispatcher.HandleAsync(self, (byte)kind, request, abandon.Token).AsTask()
-                : peers.CallAsync(controller, (byte)kind, request, abandon.Token);
+            var call =
+                controller == self.Node
+                    ? dispatcher.HandleAsync(self, (byte)kind, request, abandon.Token).AsTask()
+                    : peers.CallAsync(controller, (byte)kind, request, abandon.Token);
             while (await Task.WhenAny(call, Task.Delay(PollInterval, time, abandon.Token)) != call)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 var isTimedOut = time.GetElapsedTime(started) >= timeout;
-                if (!isTimedOut && !HasControllerChanged(controller)) continue;
+                if (!isTimedOut && !HasControllerChanged(controller))
+                    continue;
                 await abandon.CancelAsync();
-                _ = call.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-                if (isTimedOut) throw new MetadataUnavailableException(ErrorCode.RequestTimedOut);
+                _ = call.ContinueWith(
+                    static t => t.Exception,
+                    CancellationToken.None,
+                    TaskContinuationOptions.OnlyOnFaulted,
+                    TaskScheduler.Default
+                );
+                if (isTimedOut)
+                    throw new MetadataUnavailableException(ErrorCode.RequestTimedOut);
                 return null;
             }
 
@@ -166,10 +225,16 @@ internal sealed class ControllerCalls(
         }
     }
 
-    /// <summary>True if there is a new controller. A paused or isolated controller never responds, so the call must go to its successor.</summary>
+    /// <summary>
+    /// True if there is a new controller. A paused or isolated controller never responds, so the call must go to its
+    /// successor.
+    /// </summary>
     private bool HasControllerChanged(NodeId called) => KnownLeader() is { IsNone: false } leader && leader != called;
 
-    private NodeId KnownLeader() => group.Status.Leader is var leader && leader.Value != Volatile.Read(ref _lastFailedController) ? leader : NodeId.None;
+    private NodeId KnownLeader() =>
+        group.Status.Leader is var leader && leader.Value != Volatile.Read(ref _lastFailedController)
+            ? leader
+            : NodeId.None;
 
     private ReadOnlyMemory<byte> Envelope(MetadataState metadata, ErrorCode error, ReadOnlyMemory<byte> response) =>
         new ControllerEnvelope(error, group.Status.Leader, metadata.CommittedIndex, response).Encode();

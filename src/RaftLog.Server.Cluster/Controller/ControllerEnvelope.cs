@@ -5,14 +5,19 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// The envelope of every controller response. Big-endian: error int16 · controller id int32, as known to the responder · index int64, which the
-/// caller's metadata must reach · response body.
+/// The envelope of every controller response. Big-endian: error int16 · controller id int32, as known to the responder
+/// · index int64, which the caller's metadata must reach · response body.
 /// </summary>
 /// <param name="Error">NONE, or the reason the call failed.</param>
 /// <param name="Controller">The leader of the metadata group; none when unknown.</param>
 /// <param name="Index">The metadata commit index (inclusive) at the time of the response.</param>
 /// <param name="Response">The response body; empty on error.</param>
-internal readonly record struct ControllerEnvelope(ErrorCode Error, NodeId Controller, LogIndex Index, ReadOnlyMemory<byte> Response)
+internal readonly record struct ControllerEnvelope(
+    ErrorCode Error,
+    NodeId Controller,
+    LogIndex Index,
+    ReadOnlyMemory<byte> Response
+)
 {
     private const int HeaderBytes = 2 + 4 + 8;
 

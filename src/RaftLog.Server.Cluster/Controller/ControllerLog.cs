@@ -26,24 +26,52 @@ internal static partial class ControllerLog
     [LoggerMessage(4015, LogLevel.Information, "Changing the metadata quorum: {What}")]
     internal static partial void MembersChange(ILogger logger, string what);
 
-    [LoggerMessage(4016, LogLevel.Warning, "Broker registration rejected by the controller; retrying: {Error} {Message}")]
+    [LoggerMessage(
+        4016,
+        LogLevel.Warning,
+        "Broker registration rejected by the controller; retrying: {Error} {Message}"
+    )]
     internal static partial void RegistrationRefused(ILogger logger, ErrorCode error, string message);
 
-    [LoggerMessage(4017, LogLevel.Warning, "No controller is reachable ({Error}); retrying. Start a majority of the metadata voters. If voters are lost permanently, use 'raftlog broker metadata recover': see docs/operating/lost-majority.md")]
+    [LoggerMessage(
+        4017,
+        LogLevel.Warning,
+        "No controller is reachable ({Error}); retrying. Start a majority of the metadata voters. If voters are lost permanently, use 'raftlog broker metadata recover': see docs/operating/lost-majority.md"
+    )]
     internal static partial void NoController(ILogger logger, ErrorCode error);
 
-    [LoggerMessage(4018, LogLevel.Warning, "The controller rejected the leader and ISR report for partition {Group} (topic id and index): {Reason}. Clients may see stale replica metadata until the next report")]
+    [LoggerMessage(
+        4018,
+        LogLevel.Warning,
+        "The controller rejected the leader and ISR report for partition {Group} (topic id and index): {Reason}. Clients may see stale replica metadata until the next report"
+    )]
     internal static partial void ReportRefused(ILogger logger, RaftGroupId group, string reason);
 
-    [LoggerMessage(4027, LogLevel.Information, "Upgraded to format level {Level}, which every broker supports. Releases that do not support it are now rejected")]
+    [LoggerMessage(
+        4027,
+        LogLevel.Information,
+        "Upgraded to format level {Level}, which every broker supports. Releases that do not support it are now rejected"
+    )]
     internal static partial void FormatLevelRaised(ILogger logger, int level);
 
-    [LoggerMessage(4028, LogLevel.Error, "The controller rejected a request after an unexpected exception. This is a bug in RaftLog: please report it")]
+    [LoggerMessage(
+        4028,
+        LogLevel.Error,
+        "The controller rejected a request after an unexpected exception. This is a bug in RaftLog: please report it"
+    )]
     internal static partial void Undecidable(ILogger logger, Exception exception);
 
-    [LoggerMessage(4032, LogLevel.Warning, "Clock skew: the clocks of brokers {Ahead} and {Behind} differ by {Seconds} s. Record timestamps and retention depend on them: synchronize the clocks with NTP")]
+    [LoggerMessage(
+        4032,
+        LogLevel.Warning,
+        "Clock skew: the clocks of brokers {Ahead} and {Behind} differ by {Seconds} s. Record timestamps and retention depend on them: synchronize the clocks with NTP"
+    )]
     internal static partial void ClocksDiffer(ILogger logger, int ahead, int behind, long seconds);
 
-    [LoggerMessage(4036, LogLevel.Information, "Promoting brokers {Seeds} to metadata voters: they are in cluster.seeds and caught up. The replication factor of internal topics is raised where possible")]
+    [LoggerMessage(
+        4036,
+        LogLevel.Information,
+        "Promoting brokers {Seeds} to metadata voters: they are in cluster.seeds and caught up. The replication factor of internal topics is raised where possible"
+    )]
     internal static partial void SeedsSeated(ILogger logger, string seeds);
 }

@@ -68,14 +68,19 @@ internal static class ResultCodec
 }
 
 /// <summary>
-/// A broker heartbeat. Bytes: uuid 16 · incarnation 16 · applied int64 · state int8 · clock int64, ms since the Unix epoch. Earlier releases neither
-/// write nor read the clock.
+/// A broker heartbeat. Bytes: uuid 16 · incarnation 16 · applied int64 · state int8 · clock int64, ms since the Unix
+/// epoch. Earlier releases neither write nor read the clock.
 /// </summary>
 /// <param name="NodeUuid">The id of the broker's data directory.</param>
 /// <param name="Incarnation">The id of the broker's process.</param>
 /// <param name="Applied">The last metadata index that the broker has applied, including opening its partitions.</param>
 /// <param name="IsStopping">True when the broker is shutting down.</param>
-internal readonly record struct BrokerHeartbeatMessage(Guid NodeUuid, Guid Incarnation, LogIndex Applied, bool IsStopping)
+internal readonly record struct BrokerHeartbeatMessage(
+    Guid NodeUuid,
+    Guid Incarnation,
+    LogIndex Applied,
+    bool IsStopping
+)
 {
     /// <summary>The broker's wall-clock time; null from earlier releases.</summary>
     internal DateTimeOffset? Clock { get; init; }
@@ -88,7 +93,8 @@ internal readonly record struct BrokerHeartbeatMessage(Guid NodeUuid, Guid Incar
         writer.WriteUuid(Incarnation);
         writer.WriteInt64(Applied.Value);
         writer.WriteBoolean(IsStopping);
-        if (Clock is { } clock) writer.WriteInt64(clock.ToUnixTimeMilliseconds());
+        if (Clock is { } clock)
+            writer.WriteInt64(clock.ToUnixTimeMilliseconds());
         writer.Complete();
         return output.WrittenMemory;
     }
@@ -96,13 +102,24 @@ internal readonly record struct BrokerHeartbeatMessage(Guid NodeUuid, Guid Incar
     internal static BrokerHeartbeatMessage Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);
-        var heartbeat = new BrokerHeartbeatMessage(reader.ReadUuid(), reader.ReadUuid(), new LogIndex(reader.ReadInt64()), reader.ReadBoolean());
+        var heartbeat = new BrokerHeartbeatMessage(
+            reader.ReadUuid(),
+            reader.ReadUuid(),
+            new LogIndex(reader.ReadInt64()),
+            reader.ReadBoolean()
+        );
         return reader.Remaining == 0 ? heartbeat : heartbeat with { Clock = ClockOf(reader.ReadInt64()) };
     }
 
     /// <summary>Clamps out-of-range times, so that even a wildly wrong clock is reported as skew.</summary>
-    private static DateTimeOffset ClockOf(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(
-        Math.Clamp(unixMs, DateTimeOffset.MinValue.ToUnixTimeMilliseconds(), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
+    private static DateTimeOffset ClockOf(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(
+            Math.Clamp(
+                unixMs,
+                DateTimeOffset.MinValue.ToUnixTimeMilliseconds(),
+                DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            )
+        );
 }
 
 /// <summary>A broker's status in a heartbeat response. One byte on the wire; numbers are never reused.</summary>
@@ -147,7 +164,8 @@ internal static class TopicNamesCodec
         var output = new ArrayBufferWriter<byte>(64);
         var writer = new KafkaWriter(output);
         writer.WriteCount(names.Count, flexible: true);
-        foreach (var name in names) writer.WriteString(name, flexible: true);
+        foreach (var name in names)
+            writer.WriteString(name, flexible: true);
         writer.Complete();
         return output.WrittenMemory;
     }
@@ -156,13 +174,15 @@ internal static class TopicNamesCodec
     {
         var reader = new KafkaReader(bytes);
         var names = ImmutableArray.CreateBuilder<string>();
-        for (var left = MessageCount.Read(ref reader, itemBytesMin: 1); left > 0; left--) names.Add(reader.ReadString(flexible: true));
+        for (var left = MessageCount.Read(ref reader, itemBytesMin: 1); left > 0; left--)
+            names.Add(reader.ReadString(flexible: true));
         return names.ToImmutable();
     }
 }
 
 /// <summary>
-/// Encodes topic creation results. Bytes: count, then name · id 16 · error int16 · message · partitions int32 · replicas int16 each.
+/// Encodes topic creation results. Bytes: count, then name · id 16 · error int16 · message · partitions int32 ·
+/// replicas int16 each.
 /// </summary>
 internal static class CreatedTopicsCodec
 {
@@ -191,15 +211,17 @@ internal static class CreatedTopicsCodec
         var results = ImmutableArray.CreateBuilder<CreateTopicResult>();
         for (var left = MessageCount.Read(ref reader, itemBytesMin: 26); left > 0; left--)
         {
-            results.Add(new CreateTopicResult
-            {
-                Name = reader.ReadString(flexible: true),
-                TopicId = reader.ReadUuid(),
-                Error = (ErrorCode)reader.ReadInt16(),
-                Message = reader.ReadNullableString(flexible: true),
-                Partitions = reader.ReadInt32(),
-                ReplicationFactor = reader.ReadInt16(),
-            });
+            results.Add(
+                new CreateTopicResult
+                {
+                    Name = reader.ReadString(flexible: true),
+                    TopicId = reader.ReadUuid(),
+                    Error = (ErrorCode)reader.ReadInt16(),
+                    Message = reader.ReadNullableString(flexible: true),
+                    Partitions = reader.ReadInt32(),
+                    ReplicationFactor = reader.ReadInt16(),
+                }
+            );
         }
 
         return results.ToImmutable();
@@ -214,7 +236,8 @@ internal static class TopicIdsCodec
         var output = new ArrayBufferWriter<byte>(64);
         var writer = new KafkaWriter(output);
         writer.WriteCount(ids.Count, flexible: true);
-        foreach (var id in ids) writer.WriteUuid(id);
+        foreach (var id in ids)
+            writer.WriteUuid(id);
         writer.Complete();
         return output.WrittenMemory;
     }
@@ -223,7 +246,8 @@ internal static class TopicIdsCodec
     {
         var reader = new KafkaReader(bytes);
         var ids = ImmutableArray.CreateBuilder<Guid>();
-        for (var left = MessageCount.Read(ref reader, itemBytesMin: 16); left > 0; left--) ids.Add(reader.ReadUuid());
+        for (var left = MessageCount.Read(ref reader, itemBytesMin: 16); left > 0; left--)
+            ids.Add(reader.ReadUuid());
         return ids.ToImmutable();
     }
 }
@@ -235,7 +259,10 @@ internal static class MessageCount
     internal static int Read(ref KafkaReader reader, int itemBytesMin)
     {
         var stated = reader.ReadUnsignedVarint();
-        if (stated == 0 || stated - 1 > (uint)(reader.Remaining / itemBytesMin)) throw new MalformedMessageException($"Invalid list length {stated - 1L} with {reader.Remaining} bytes remaining.");
+        if (stated == 0 || stated - 1 > (uint)(reader.Remaining / itemBytesMin))
+            throw new MalformedMessageException(
+                $"Invalid list length {stated - 1L} with {reader.Remaining} bytes remaining."
+            );
         return (int)stated - 1;
     }
 }

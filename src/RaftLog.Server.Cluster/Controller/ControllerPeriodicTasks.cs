@@ -8,8 +8,9 @@ using RaftLog.Replication;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// The controller's periodic tasks, run a few times per second: fences brokers that miss heartbeats, makes new seeds voters, assigns missing
-/// witnesses, and aligns the metadata group's membership with the registered brokers. Idle on other brokers. Fencing never changes leadership.
+/// The controller's periodic tasks, run a few times per second: fences brokers that miss heartbeats, makes new seeds
+/// voters, assigns missing witnesses, and aligns the metadata group's membership with the registered brokers. Idle on
+/// other brokers. Fencing never changes leadership.
 /// </summary>
 /// <param name="self">This broker.</param>
 /// <param name="seeds">The broker ids in <c>cluster.seeds</c>.</param>
@@ -27,18 +28,23 @@ internal sealed class ControllerPeriodicTasks(
     MetadataDecider decider,
     BrokerSessions sessions,
     TimeProvider time,
-    ILogger logger)
+    ILogger logger
+)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The longest sleep on a non-controller. If the broker is elected, the first entry of its term wakes it immediately.</summary>
+    /// <summary>
+    /// The longest sleep on a non-controller. If the broker is elected, the first entry of its term wakes it
+    /// immediately.
+    /// </summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
 
     private Task _loop = Task.CompletedTask;
     private MetadataImage? _withWitnesses;
 
     /// <summary>Runs the loop until <paramref name="cancellationToken"/> is cancelled.</summary>
-    internal void Start(CancellationToken cancellationToken) => _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
+    internal void Start(CancellationToken cancellationToken) =>
+        _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
 
     /// <summary>Completes when the loop has ended.</summary>
     internal Task StoppedAsync() => _loop;
@@ -47,31 +53,37 @@ internal sealed class ControllerPeriodicTasks(
     internal async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var status = group.Status;
-        if (!status.CanServe) return;
+        if (!status.CanServe)
+            return;
         sessions.BeginTerm(status.Term, status.CommitIndex);
         var image = state.Committed;
         foreach (var broker in image.Brokers.Values)
         {
-            if (sessions.PendingFenceChange(broker) is not { } isFenced) continue;
+            if (sessions.PendingFenceChange(broker) is not { } isFenced)
+                continue;
             await decider.DecideAsync(m => m.DecideFenceBroker(broker.Id, isFenced), cancellationToken);
             ControllerLog.FenceChanged(logger, broker.Id.Value, isFenced ? "fenced: it missed heartbeats" : "unfenced");
         }
 
-        if (image.FormatLevel == 0) return;
+        if (image.FormatLevel == 0)
+            return;
         await PromoteSeedsAsync(image, cancellationToken);
         await ReconcileWitnessesAsync(image, cancellationToken);
 
         // The group rejects a membership change until the previous change is committed.
         var members = await group.DescribeMembersAsync();
-        if (MetadataMembership.NextChange(group.Status.Configuration, image, members, self) is not { } change) return;
-        if (await group.ChangeConfigurationAsync(change) == ProposeResult.Accepted) ControllerLog.MembersChange(logger, Describe(change));
+        if (MetadataMembership.NextChange(group.Status.Configuration, image, members, self) is not { } change)
+            return;
+        if (await group.ChangeConfigurationAsync(change) == ProposeResult.Accepted)
+            ControllerLog.MembersChange(logger, Describe(change));
     }
 
     /// <summary>Makes the brokers in <c>cluster.seeds</c> metadata voters once they have caught up.</summary>
     private async Task PromoteSeedsAsync(MetadataImage image, CancellationToken cancellationToken)
     {
         var promoted = MetadataMachine.FindAutoJoinVoters(image, seeds);
-        if (promoted.IsEmpty) return;
+        if (promoted.IsEmpty)
+            return;
         await decider.DecideAsync(m => m.DecideAutoJoinVoters(seeds), cancellationToken);
         ControllerLog.SeedsSeated(logger, string.Join(", ", promoted));
     }
@@ -79,17 +91,23 @@ internal sealed class ControllerPeriodicTasks(
     /// <summary>Assigns missing witnesses, to a limited number of partitions per round (ADR 0012).</summary>
     private async Task ReconcileWitnessesAsync(MetadataImage image, CancellationToken cancellationToken)
     {
-        if (ReferenceEquals(image, _withWitnesses)) return;
-        if (MetadataMachine.DecideReconcileWitnesses(image).Records.IsEmpty) _withWitnesses = image;
-        else await decider.DecideAsync(static m => MetadataMachine.DecideReconcileWitnesses(m.Image), cancellationToken);
+        if (ReferenceEquals(image, _withWitnesses))
+            return;
+        if (MetadataMachine.DecideReconcileWitnesses(image).Records.IsEmpty)
+            _withWitnesses = image;
+        else
+            await decider.DecideAsync(static m => MetadataMachine.DecideReconcileWitnesses(m.Image), cancellationToken);
     }
 
     private static string Describe(RaftConfigurationChange change)
     {
         var parts = new List<string>();
-        if (change.Remove.Count > 0) parts.Add($"removing {string.Join(", ", change.Remove)}");
-        if (change.AddLearners.Count > 0) parts.Add($"{string.Join(", ", change.AddLearners.Select(m => m.Node))} joining as learner");
-        if (change.AddVoters.Count > 0) parts.Add($"{string.Join(", ", change.AddVoters.Select(m => m.Node))} promoted to voter");
+        if (change.Remove.Count > 0)
+            parts.Add($"removing {string.Join(", ", change.Remove)}");
+        if (change.AddLearners.Count > 0)
+            parts.Add($"{string.Join(", ", change.AddLearners.Select(m => m.Node))} joining as learner");
+        if (change.AddVoters.Count > 0)
+            parts.Add($"{string.Join(", ", change.AddVoters.Select(m => m.Node))} promoted to voter");
         return string.Join("; ", parts);
     }
 
@@ -100,7 +118,8 @@ internal sealed class ControllerPeriodicTasks(
         {
             while (true)
             {
-                if (advanced.IsCompleted) advanced = state.ReachedAsync(state.CommittedIndex + 1);
+                if (advanced.IsCompleted)
+                    advanced = state.ReachedAsync(state.CommittedIndex + 1);
                 await WaitForNextRunAsync(advanced, cancellationToken);
                 try
                 {
@@ -118,7 +137,9 @@ internal sealed class ControllerPeriodicTasks(
         }
     }
 
-    /// <summary>Waits for the next round. Non-controllers sleep longer and wake on metadata changes, to avoid needless wake-ups.</summary>
+    /// <summary>
+    /// Waits for the next round. Non-controllers sleep longer and wake on metadata changes, to avoid needless wake-ups.
+    /// </summary>
     private async Task WaitForNextRunAsync(Task advanced, CancellationToken cancellationToken)
     {
         if (group.Status.CanServe)

@@ -10,8 +10,8 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// Handles brokers' RPCs to the controller: registration, heartbeats, partition reports, producer id allocation and topic auto-creation. Registered
-/// on every broker, but only the controller's pump makes decisions.
+/// Handles brokers' RPCs to the controller: registration, heartbeats, partition reports, producer id allocation and
+/// topic auto-creation. Registered on every broker, but only the controller's pump makes decisions.
 /// </summary>
 /// <param name="state">The metadata.</param>
 /// <param name="group">The metadata Raft group.</param>
@@ -29,28 +29,40 @@ internal sealed class ControllerRpcHandler(
     BrokerClocks clocks,
     ImmutableSortedSet<int> voters,
     string clusterId,
-    ILogger logger)
+    ILogger logger
+)
 {
     internal void Register(PeerCallDispatcher dispatcher)
     {
         dispatcher.RegisterController(PeerCallKind.RegisterBroker, RegisterBrokerAsync);
         dispatcher.RegisterController(PeerCallKind.BrokerHeartbeat, HeartbeatAsync);
         dispatcher.RegisterController(PeerCallKind.AllocateProducerIds, async (from, _, token) =>
-            ProducerIdBlockCodec.Encode(await decider.DecideAsync(m => m.DecideAllocateProducerIds(from.Node), token)));
+            ProducerIdBlockCodec.Encode(await decider.DecideAsync(m => m.DecideAllocateProducerIds(from.Node), token))
+        );
         dispatcher.RegisterController(PeerCallKind.AutoCreateTopics, async (_, request, token) =>
         {
-            ImmutableArray<NewTopic> topics = [.. TopicNamesCodec.Decode(request).Select(name => new NewTopic { Name = name, Id = NewTopicId() })];
-            return CreatedTopicsCodec.Encode(await decider.DecideAsync(m => m.DecideAutoCreateTopics(topics, SeedsOf(m)), token));
+            ImmutableArray<NewTopic> topics =
+            [
+                .. TopicNamesCodec.Decode(request).Select(name => new NewTopic { Name = name, Id = NewTopicId() }),
+            ];
+            return CreatedTopicsCodec.Encode(
+                await decider.DecideAsync(m => m.DecideAutoCreateTopics(topics, SeedsOf(m)), token)
+            );
         });
         dispatcher.RegisterController(PeerCallKind.CreateInternalTopic, async (_, request, token) =>
         {
-            if (TopicNamesCodec.Decode(request) is not [var name]) throw new MalformedMessageException("Expected exactly one topic in the request.");
-            return CreatedTopicsCodec.Encode([await decider.DecideAsync(m => m.DecideCreateInternalTopic(name, NewTopicId(), SeedsOf(m)), token)]);
+            if (TopicNamesCodec.Decode(request) is not [var name])
+                throw new MalformedMessageException("Expected exactly one topic in the request.");
+            return CreatedTopicsCodec.Encode([
+                await decider.DecideAsync(m => m.DecideCreateInternalTopic(name, NewTopicId(), SeedsOf(m)), token),
+            ]);
         });
         dispatcher.RegisterController(PeerCallKind.ConfirmTopicDeletions, async (from, request, token) =>
         {
             var ids = TopicIdsCodec.Decode(request);
-            return ResultCodec.Encode(await decider.DecideAsync(m => m.DecideConfirmTopicDeletions(from.Node, ids), token));
+            return ResultCodec.Encode(
+                await decider.DecideAsync(m => m.DecideConfirmTopicDeletions(from.Node, ids), token)
+            );
         });
         dispatcher.RegisterController(PeerCallKind.ReportPartitions, async (from, request, token) =>
         {
@@ -58,7 +70,10 @@ internal sealed class ControllerRpcHandler(
             return ResultCodec.Encode(await decider.DecideAsync(m => m.DecideReportPartitions(from.Node, rows), token));
         });
         dispatcher.RegisterController(PeerCallKind.ConfirmMetadata, async (_, _, _) =>
-            await group.ConfirmLeadingAsync() ? ReadOnlyMemory<byte>.Empty : throw new MetadataUnavailableException(ErrorCode.NotController));
+            await group.ConfirmLeadingAsync()
+                ? ReadOnlyMemory<byte>.Empty
+                : throw new MetadataUnavailableException(ErrorCode.NotController)
+        );
     }
 
     /// <summary>Generates a random, valid topic id.</summary>
@@ -67,60 +82,90 @@ internal sealed class ControllerRpcHandler(
         while (true)
         {
             var id = Guid.NewGuid();
-            if (TopicNames.IsUsableId(id)) return id;
+            if (TopicNames.IsUsableId(id))
+                return id;
         }
     }
 
     /// <summary>
-    /// The intended number of voters. Creating an internal topic waits for that many registered brokers, up to its replication factor.
+    /// The intended number of voters. Creating an internal topic waits for that many registered brokers, up to its
+    /// replication factor.
     /// </summary>
-    private int SeedsOf(MetadataMachine machine) => Math.Max(1, machine.Image.MetadataVoters.IsEmpty ? voters.Count : machine.Image.MetadataVoters.Count);
+    private int SeedsOf(MetadataMachine machine) =>
+        Math.Max(1, machine.Image.MetadataVoters.IsEmpty ? voters.Count : machine.Image.MetadataVoters.Count);
 
-    private async ValueTask<ReadOnlyMemory<byte>> RegisterBrokerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    private async ValueTask<ReadOnlyMemory<byte>> RegisterBrokerAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         var (incarnation, broker) = RegistrationRequest.Decode(request);
         if (broker.Id != from.Node || broker.NodeUuid != from.NodeUuid)
-            return ResultCodec.Encode(new MetadataResult(ErrorCode.InvalidRegistration, $"Broker {from.Node} cannot register as {broker.Id}."));
+            return ResultCodec.Encode(
+                new MetadataResult(ErrorCode.InvalidRegistration, $"Broker {from.Node} cannot register as {broker.Id}.")
+            );
         if (state.Committed.FormatLevel == 0)
         {
             var wasFormed = false;
-            await decider.DecideAsync(m =>
-            {
-                wasFormed = m.Image.FormatLevel > 0;
-                return m.DecideForm(voters);
-            }, cancellationToken);
-            if (!wasFormed) ControllerLog.Formed(logger, clusterId, string.Join(", ", voters));
+            await decider.DecideAsync(
+                m =>
+                {
+                    wasFormed = m.Image.FormatLevel > 0;
+                    return m.DecideForm(voters);
+                },
+                cancellationToken
+            );
+            if (!wasFormed)
+                ControllerLog.Formed(logger, clusterId, string.Join(", ", voters));
         }
 
         BeginSessionsIfLeader();
         if (sessions is not null && !sessions.MayRegister(broker.Id, incarnation))
         {
-            return ResultCodec.Encode(new MetadataResult(
-                ErrorCode.DuplicateBrokerRegistration, $"Another process is registered as broker {broker.Id} and contacted the controller within the last second."));
+            return ResultCodec.Encode(
+                new MetadataResult(
+                    ErrorCode.DuplicateBrokerRegistration,
+                    $"Another process is registered as broker {broker.Id} and contacted the controller within the last second."
+                )
+            );
         }
 
         var before = state.Committed.FormatLevel;
-        var result = await decider.DecideAsync(m => m.DecideRegisterBroker(broker with { IsFenced = StartsFenced(m.Image, broker) }), cancellationToken);
-        if (!result.Succeeded) return ResultCodec.Encode(result);
-        if (state.Committed.FormatLevel is var level && level > before) ControllerLog.FormatLevelRaised(logger, level);
+        var result = await decider.DecideAsync(
+            m => m.DecideRegisterBroker(broker with { IsFenced = StartsFenced(m.Image, broker) }),
+            cancellationToken
+        );
+        if (!result.Succeeded)
+            return ResultCodec.Encode(result);
+        if (state.Committed.FormatLevel is var level && level > before)
+            ControllerLog.FormatLevelRaised(logger, level);
         sessions?.Registered(broker.Id, incarnation, state.CommittedIndex);
         ControllerLog.BrokerRegistered(logger, broker.Id.Value, broker.NodeUuid.ToKafkaString());
         return ResultCodec.Encode(result);
     }
 
     /// <summary>
-    /// A broker starts fenced until it reports that it has caught up. An unfenced broker that restarts with the same data directory stays unfenced.
+    /// A broker starts fenced until it reports that it has caught up. An unfenced broker that restarts with the same
+    /// data directory stays unfenced.
     /// </summary>
     private bool StartsFenced(MetadataImage image, BrokerImage broker) =>
-        sessions is not null && !(image.TryGetBroker(broker.Id, out var known) && known.NodeUuid == broker.NodeUuid && !known.IsFenced);
+        sessions is not null
+        && !(image.TryGetBroker(broker.Id, out var known) && known.NodeUuid == broker.NodeUuid && !known.IsFenced);
 
-    private async ValueTask<ReadOnlyMemory<byte>> HeartbeatAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    private async ValueTask<ReadOnlyMemory<byte>> HeartbeatAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         BeginSessionsIfLeader();
         var heartbeat = BrokerHeartbeatMessage.Decode(request);
         var isKnown = state.Committed.TryGetBroker(from.Node, out var broker) && broker.NodeUuid == heartbeat.NodeUuid;
-        if (!isKnown || sessions is null || !sessions.RecordHeartbeat(from.Node, heartbeat)) return new[] { (byte)BrokerHeartbeatStatus.Unknown };
-        if (heartbeat.Clock is { } clock) clocks.RecordClock(from.Node, clock);
+        if (!isKnown || sessions is null || !sessions.RecordHeartbeat(from.Node, heartbeat))
+            return new[] { (byte)BrokerHeartbeatStatus.Unknown };
+        if (heartbeat.Clock is { } clock)
+            clocks.RecordClock(from.Node, clock);
         if (sessions.PendingFenceChange(broker!) is { } isFenced)
         {
             await decider.DecideAsync(m => m.DecideFenceBroker(from.Node, isFenced), cancellationToken);
@@ -134,6 +179,7 @@ internal sealed class ControllerRpcHandler(
     private void BeginSessionsIfLeader()
     {
         var status = group.Status;
-        if (status.CanServe) sessions?.BeginTerm(status.Term, status.CommitIndex);
+        if (status.CanServe)
+            sessions?.BeginTerm(status.Term, status.CommitIndex);
     }
 }

@@ -10,8 +10,8 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// Sends local leaders' partition reports and completed topic deletions to the controller. They are batched briefly and retried until committed, so a
-/// new controller does not need them resent. Reports already in the metadata are skipped.
+/// Sends local leaders' partition reports and completed topic deletions to the controller. They are batched briefly and
+/// retried until committed, so a new controller does not need them resent. Reports already in the metadata are skipped.
 /// </summary>
 internal sealed class LeaderReports : IDisposable
 {
@@ -33,19 +33,29 @@ internal sealed class LeaderReports : IDisposable
     private ImmutableHashSet<Guid> _deleted = [];
     private Task _loop = Task.CompletedTask;
 
-    /// <param name="host">The source of the reports; null for a standalone broker, which is the only possible leader.</param>
+    /// <param name="host">
+    /// The source of the reports; null for a standalone broker, which is the only possible leader.
+    /// </param>
     /// <param name="metadata">The metadata, used to skip known reports.</param>
     /// <param name="calls">The controller RPC client.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">The logger.</param>
-    internal LeaderReports(ReplicationHost? host, MetadataState metadata, ControllerCalls calls, TimeProvider time, ILogger logger)
+    internal LeaderReports(
+        ReplicationHost? host,
+        MetadataState metadata,
+        ControllerCalls calls,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         (_host, _metadata, _calls, _time, _logger) = (host, metadata, calls, time, logger);
-        if (host is not null) host.ReportsPending += Wake;
+        if (host is not null)
+            host.ReportsPending += Wake;
     }
 
     /// <summary>Sends reports until <paramref name="cancellationToken"/> is cancelled.</summary>
-    internal void Start(CancellationToken cancellationToken) => _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
+    internal void Start(CancellationToken cancellationToken) =>
+        _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
 
     /// <summary>Completes when the loop has ended.</summary>
     internal Task StoppedAsync() => _loop;
@@ -53,24 +63,30 @@ internal sealed class LeaderReports : IDisposable
     /// <summary>Queues confirmation that this broker has fully removed these deleted topics.</summary>
     internal void Deleted(IEnumerable<Guid> topicIds)
     {
-        lock (_lock) _deleted = _deleted.Union(topicIds);
+        lock (_lock)
+            _deleted = _deleted.Union(topicIds);
         Wake();
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (_host is not null) _host.ReportsPending -= Wake;
+        if (_host is not null)
+            _host.ReportsPending -= Wake;
         _work.Dispose();
     }
 
     /// <summary>
-    /// True if the metadata contains this report or a newer one. Compares report numbers, not contents: local metadata lags, and an ISR that shrinks
-    /// and then expands would look unchanged.
+    /// True if the metadata contains this report or a newer one. Compares report numbers, not contents: local metadata
+    /// lags, and an ISR that shrinks and then expands would look unchanged.
     /// </summary>
     internal static bool IsKnown(MetadataImage image, PartitionReport report)
     {
-        if (!image.TryGetTopic(report.Group.TopicId, out var topic) || report.Group.Partition >= topic.Partitions.Length) return false;
+        if (
+            !image.TryGetTopic(report.Group.TopicId, out var topic)
+            || report.Group.Partition >= topic.Partitions.Length
+        )
+            return false;
         var state = topic.Partitions[report.Group.Partition].State;
         return state.Leader == report.Leader && state.LeaderEpoch == report.Term && state.ReportNumber >= report.Number;
     }
@@ -95,7 +111,8 @@ internal sealed class LeaderReports : IDisposable
             {
                 await _work.WaitAsync(cancellationToken);
                 await Task.Delay(Linger, _time, cancellationToken);
-                if (await SendAsync(cancellationToken)) continue;
+                if (await SendAsync(cancellationToken))
+                    continue;
                 await Task.Delay(RetryInterval, _time, cancellationToken);
                 Wake();
             }
@@ -112,13 +129,15 @@ internal sealed class LeaderReports : IDisposable
         var taken = new List<PartitionReport>();
         if (_host is not null && _host.TakeReports(taken))
         {
-            foreach (var report in taken) _pending[report.Group] = report;
+            foreach (var report in taken)
+                _pending[report.Group] = report;
         }
 
         var image = _metadata.Committed;
         foreach (var (group, report) in _pending)
         {
-            if (IsKnown(image, report)) _pending.Remove(group);
+            if (IsKnown(image, report))
+                _pending.Remove(group);
         }
 
         try
@@ -137,9 +156,15 @@ internal sealed class LeaderReports : IDisposable
         while (batches.TryPop(out var batch))
         {
             var request = PartitionReportsCodec.Encode([.. batch.Select(RowOf)]);
-            var response = await _calls.CallAsync(PeerCallKind.ReportPartitions, request, RequestTimeout, cancellationToken);
+            var response = await _calls.CallAsync(
+                PeerCallKind.ReportPartitions,
+                request,
+                RequestTimeout,
+                cancellationToken
+            );
             var result = ResultCodec.Decode(response.Response);
-            if (result.Error == ErrorCode.BrokerIdNotRegistered) return false;
+            if (result.Error == ErrorCode.BrokerIdNotRegistered)
+                return false;
             if (!result.Succeeded && batch.Length > 1)
             {
                 // One bad row fails the whole batch, so bisect to find it.
@@ -148,9 +173,12 @@ internal sealed class LeaderReports : IDisposable
                 continue;
             }
 
-            // A single row is rejected when another leader has already reported. Drop it; the new leader sends its own reports.
-            if (!result.Succeeded) ControllerLog.ReportRefused(_logger, batch[0].Group, result.Message ?? result.Error.ToString());
-            foreach (var report in batch) _pending.Remove(report.Group);
+            // A single row is rejected when another leader has already reported. Drop it; the new leader sends its own
+            // reports.
+            if (!result.Succeeded)
+                ControllerLog.ReportRefused(_logger, batch[0].Group, result.Message ?? result.Error.ToString());
+            foreach (var report in batch)
+                _pending.Remove(report.Group);
         }
 
         return true;
@@ -162,20 +190,29 @@ internal sealed class LeaderReports : IDisposable
         var awaited = deleted.Where(image.DeletedTopics.ContainsKey).ToList();
         if (awaited.Count > 0)
         {
-            var response = await _calls.CallAsync(PeerCallKind.ConfirmTopicDeletions, TopicIdsCodec.Encode(awaited), RequestTimeout, cancellationToken);
-            if (!ResultCodec.Decode(response.Response).Succeeded) return false;
+            var response = await _calls.CallAsync(
+                PeerCallKind.ConfirmTopicDeletions,
+                TopicIdsCodec.Encode(awaited),
+                RequestTimeout,
+                cancellationToken
+            );
+            if (!ResultCodec.Decode(response.Response).Succeeded)
+                return false;
         }
 
-        lock (_lock) _deleted = _deleted.Except(deleted);
+        lock (_lock)
+            _deleted = _deleted.Except(deleted);
         return true;
     }
 
-    private static PartitionReportRow RowOf(PartitionReport report) => new(
-        report.Group,
-        report.Term,
-        report.InSync,
-        [.. report.Voters.Select(static m => new ReplicaIdentity(m.Node, m.ReplicaUuid))],
-        [.. report.Learners.Select(static m => new ReplicaIdentity(m.Node, m.ReplicaUuid))],
-        report.ConfigurationIndex,
-        report.Number);
+    private static PartitionReportRow RowOf(PartitionReport report) =>
+        new(
+            report.Group,
+            report.Term,
+            report.InSync,
+            [.. report.Voters.Select(static m => new ReplicaIdentity(m.Node, m.ReplicaUuid))],
+            [.. report.Learners.Select(static m => new ReplicaIdentity(m.Node, m.ReplicaUuid))],
+            report.ConfigurationIndex,
+            report.Number
+        );
 }

@@ -6,11 +6,24 @@ using RaftLog.Replication;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>Runs controller decisions locally while this broker is the controller. Thread-safe.</summary>
-internal sealed class MetadataDecider(MetadataState state, StateMachineReplica group, PayloadPool payloads, ILogger logger)
+internal sealed class MetadataDecider(
+    MetadataState state,
+    StateMachineReplica group,
+    PayloadPool payloads,
+    ILogger logger
+)
 {
-    /// <summary>Runs a decision. Completes when its records are committed or, if it wrote none, when the state it read is committed.</summary>
-    /// <exception cref="MetadataUnavailableException">This broker is not the controller, its disk failed, or the decision threw.</exception>
-    internal Task<TResult> DecideAsync<TResult>(Func<MetadataMachine, Decision<TResult>> decide, CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs a decision. Completes when its records are committed or, if it wrote none, when the state it read is
+    /// committed.
+    /// </summary>
+    /// <exception cref="MetadataUnavailableException">
+    /// This broker is not the controller, its disk failed, or the decision threw.
+    /// </exception>
+    internal Task<TResult> DecideAsync<TResult>(
+        Func<MetadataMachine, Decision<TResult>> decide,
+        CancellationToken cancellationToken
+    )
     {
         var decision = new MetadataDecision<TResult>(state.Machine, payloads, decide, logger);
         group.Submit(decision);

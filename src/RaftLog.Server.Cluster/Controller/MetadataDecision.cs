@@ -7,15 +7,25 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Server.Cluster.Controller;
 
-/// <summary>One controller request. It is decided on the metadata group's pump and completes when its records are committed.</summary>
+/// <summary>
+/// One controller request. It is decided on the metadata group's pump and completes when its records are committed.
+/// </summary>
 internal sealed class MetadataDecision<TResult>(
-    MetadataMachine machine, PayloadPool payloads, Func<MetadataMachine, Decision<TResult>> decide, ILogger logger) : ReplicatedCommand
+    MetadataMachine machine,
+    PayloadPool payloads,
+    Func<MetadataMachine, Decision<TResult>> decide,
+    ILogger logger
+) : ReplicatedCommand
 {
-    private readonly TaskCompletionSource<TResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<TResult> _completion = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private TResult _result = default!; // set by Decide, read only after it
     private bool _hasFailed;
 
-    /// <summary>The result. Faults with <see cref="MetadataUnavailableException"/> if this broker cannot decide.</summary>
+    /// <summary>
+    /// The result. Faults with <see cref="MetadataUnavailableException"/> if this broker cannot decide.
+    /// </summary>
     internal Task<TResult> Task => _completion.Task;
 
     /// <inheritdoc/>
@@ -25,12 +35,14 @@ internal sealed class MetadataDecision<TResult>(
         {
             var decision = decide(machine);
             _result = decision.Result;
-            if (decision.Records.IsEmpty) return null;
+            if (decision.Records.IsEmpty)
+                return null;
             var bytes = new ArrayBufferWriter<byte>();
             MetadataRecordCodec.Write(bytes, decision.Records);
             return payloads.Copy(bytes.WrittenSpan);
         }
-#pragma warning disable CA1031 // Deciding changes no state. An exception must not crash this controller, and then each successor on retry.
+        // Deciding changes no state. An exception must not crash this controller, and then each successor on retry.
+#pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031
         {

@@ -5,8 +5,8 @@ using RaftLog.Raft;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// Chooses the metadata group's next membership change, one step at a time, until every registered broker is a member and the intended brokers are
-/// voters. Pure.
+/// Chooses the metadata group's next membership change, one step at a time, until every registered broker is a member
+/// and the intended brokers are voters. Pure.
 /// </summary>
 internal static class MetadataMembership
 {
@@ -16,59 +16,113 @@ internal static class MetadataMembership
     /// <param name="members">The leader's view of each member's progress.</param>
     /// <param name="self">The leader.</param>
     internal static RaftConfigurationChange? NextChange(
-        RaftConfiguration current, MetadataImage image, IReadOnlyList<PeerProgress> members, NodeId self)
+        RaftConfiguration current,
+        MetadataImage image,
+        IReadOnlyList<PeerProgress> members,
+        NodeId self
+    )
     {
-        if (current.IsJoint) return null;
+        if (current.IsJoint)
+            return null;
         RaftConfigurationChange?[] due =
         [
-            .. RemoveReplaced(current, image, self), .. RemoveUnregistered(current, image, self), AddUnlisted(current, image),
-            Promote(current, image, members), .. Demote(current, image, self),
+            .. RemoveReplaced(current, image, self),
+            .. RemoveUnregistered(current, image, self),
+            AddUnlisted(current, image),
+            Promote(current, image, members),
+            .. Demote(current, image, self),
         ];
 
-        // Skip changes that would lose the quorum. They must not block later changes, which may add the voters they need.
+        // Skip changes that would lose the quorum. They must not block later changes, which may add the voters they
+        // need.
         return Array.Find(due, change => change?.KeepsQuorum(current, IsAvailable) == true);
 
-        // A dead voter looks healthy for up to an election timeout. A voter that has the whole log was alive after the change was requested.
-        bool IsAvailable(Member voter) => members.Any(m => m.Member == voter && m.IsHealthy && m.MatchIndex >= members.Max(static other => other.MatchIndex));
+        // A dead voter looks healthy for up to an election timeout. A voter that has the whole log was alive after the
+        // change was requested.
+        bool IsAvailable(Member voter) =>
+            members.Any(m =>
+                m.Member == voter && m.IsHealthy && m.MatchIndex >= members.Max(static other => other.MatchIndex)
+            );
     }
 
     /// <summary>
-    /// Removes members whose broker has registered with a new data directory. The old member is removed first, in a separate change, so that the new
-    /// member inherits none of its acknowledgements.
+    /// Removes members whose broker has registered with a new data directory. The old member is removed first, in a
+    /// separate change, so that the new member inherits none of its acknowledgements.
     /// </summary>
-    private static IEnumerable<RaftConfigurationChange> RemoveReplaced(RaftConfiguration current, MetadataImage image, NodeId self) => current.AllMembers()
-        .Where(member => member.Node != self && image.TryGetBroker(member.Node, out var broker) && broker.NodeUuid != member.ReplicaUuid)
-        .Select(Without);
+    private static IEnumerable<RaftConfigurationChange> RemoveReplaced(
+        RaftConfiguration current,
+        MetadataImage image,
+        NodeId self
+    ) =>
+        current
+            .AllMembers()
+            .Where(member =>
+                member.Node != self
+                && image.TryGetBroker(member.Node, out var broker)
+                && broker.NodeUuid != member.ReplicaUuid
+            )
+            .Select(Without);
 
-    /// <summary>Removes unregistered brokers. Intended voters are kept, because they may not have registered yet.</summary>
-    private static IEnumerable<RaftConfigurationChange> RemoveUnregistered(RaftConfiguration current, MetadataImage image, NodeId self) => current.AllMembers()
-        .Where(member => member.Node != self && !image.TryGetBroker(member.Node, out _) && !image.MetadataVoters.Contains(member.Node.Value))
-        .Select(Without);
+    /// <summary>
+    /// Removes unregistered brokers. Intended voters are kept, because they may not have registered yet.
+    /// </summary>
+    private static IEnumerable<RaftConfigurationChange> RemoveUnregistered(
+        RaftConfiguration current,
+        MetadataImage image,
+        NodeId self
+    ) =>
+        current
+            .AllMembers()
+            .Where(member =>
+                member.Node != self
+                && !image.TryGetBroker(member.Node, out _)
+                && !image.MetadataVoters.Contains(member.Node.Value)
+            )
+            .Select(Without);
 
     private static RaftConfigurationChange? AddUnlisted(RaftConfiguration current, MetadataImage image)
     {
-        var unlisted = image.Brokers.Values.Where(broker => current.Find(broker.Id) is null).Select(static b => new Member(b.Id, b.NodeUuid)).ToList();
+        var unlisted = image
+            .Brokers.Values.Where(broker => current.Find(broker.Id) is null)
+            .Select(static b => new Member(b.Id, b.NodeUuid))
+            .ToList();
         return unlisted.Count == 0 ? null : new RaftConfigurationChange { AddLearners = unlisted };
     }
 
     /// <summary>
-    /// Promotes in-sync learners in one change; a lagging voter would make the majority harder to reach. Keeps the voter count odd while more voters
-    /// are expected, because two voters are less available than one: losing either stops the group.
+    /// Promotes in-sync learners in one change; a lagging voter would make the majority harder to reach. Keeps the
+    /// voter count odd while more voters are expected, because two voters are less available than one: losing either
+    /// stops the group.
     /// </summary>
-    private static RaftConfigurationChange? Promote(RaftConfiguration current, MetadataImage image, IReadOnlyList<PeerProgress> members)
+    private static RaftConfigurationChange? Promote(
+        RaftConfiguration current,
+        MetadataImage image,
+        IReadOnlyList<PeerProgress> members
+    )
     {
-        var ready = current.Learners.Where(learner => IsWanted(learner) && members.Any(m => m.Member == learner && m.IsActive && m.IsInSync)).ToList();
+        var ready = current
+            .Learners.Where(learner =>
+                IsWanted(learner) && members.Any(m => m.Member == learner && m.IsActive && m.IsInSync)
+            )
+            .ToList();
         var voters = current.Voters.Count(IsWanted) + ready.Count;
-        if (ready.Count > 0 && voters % 2 == 0 && voters < image.MetadataVoters.Count) ready.RemoveAt(ready.Count - 1);
+        if (ready.Count > 0 && voters % 2 == 0 && voters < image.MetadataVoters.Count)
+            ready.RemoveAt(ready.Count - 1);
         return ready.Count == 0 ? null : new RaftConfigurationChange { AddVoters = ready };
 
         bool IsWanted(Member member) => image.MetadataVoters.Contains(member.Node.Value);
     }
 
     /// <summary>Demotes unwanted voters to learners, once an intended voter other than the leader is voting.</summary>
-    private static IEnumerable<RaftConfigurationChange> Demote(RaftConfiguration current, MetadataImage image, NodeId self) =>
+    private static IEnumerable<RaftConfigurationChange> Demote(
+        RaftConfiguration current,
+        MetadataImage image,
+        NodeId self
+    ) =>
         current.Voters.Any(voter => image.MetadataVoters.Contains(voter.Node.Value) && voter.Node != self)
-            ? current.Voters.Where(voter => !image.MetadataVoters.Contains(voter.Node.Value)).Select(static voter => Without(voter) with { AddLearners = [voter] })
+            ? current
+                .Voters.Where(voter => !image.MetadataVoters.Contains(voter.Node.Value))
+                .Select(static voter => Without(voter) with { AddLearners = [voter] })
             : [];
 
     private static RaftConfigurationChange Without(Member member) => new() { Remove = [member.Node] };

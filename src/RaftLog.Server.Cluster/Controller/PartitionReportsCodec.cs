@@ -7,8 +7,9 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// Encodes leaders' partition reports. Bytes: count, then per report: topic id 16 · partition int32 · term int32 · configuration index int64 · number
-/// int64 · ISR, a count and int32 each · voters and learners, a count and (node int32, uuid 16) each. Big-endian, counts in Kafka's compact form.
+/// Encodes leaders' partition reports. Bytes: count, then per report: topic id 16 · partition int32 · term int32 ·
+/// configuration index int64 · number int64 · ISR, a count and int32 each · voters and learners, a count and (node
+/// int32, uuid 16) each. Big-endian, counts in Kafka's compact form.
 /// </summary>
 internal static class PartitionReportsCodec
 {
@@ -25,7 +26,8 @@ internal static class PartitionReportsCodec
             writer.WriteInt64(row.ConfigurationIndex.Value);
             writer.WriteInt64(row.Number);
             writer.WriteCount(row.InSync.Length, flexible: true);
-            foreach (var node in row.InSync) writer.WriteInt32(node.Value);
+            foreach (var node in row.InSync)
+                writer.WriteInt32(node.Value);
             WriteReplicas(ref writer, row.Voters);
             WriteReplicas(ref writer, row.Learners);
         }
@@ -47,8 +49,19 @@ internal static class PartitionReportsCodec
             var configurationIndex = new LogIndex(reader.ReadInt64());
             var number = reader.ReadInt64();
             var inSync = ImmutableArray.CreateBuilder<NodeId>();
-            for (var nodes = MessageCount.Read(ref reader, itemBytesMin: 4); nodes > 0; nodes--) inSync.Add(new NodeId(reader.ReadInt32()));
-            rows.Add(new PartitionReportRow(group, term, inSync.ToImmutable(), ReadReplicas(ref reader), ReadReplicas(ref reader), configurationIndex, number));
+            for (var nodes = MessageCount.Read(ref reader, itemBytesMin: 4); nodes > 0; nodes--)
+                inSync.Add(new NodeId(reader.ReadInt32()));
+            rows.Add(
+                new PartitionReportRow(
+                    group,
+                    term,
+                    inSync.ToImmutable(),
+                    ReadReplicas(ref reader),
+                    ReadReplicas(ref reader),
+                    configurationIndex,
+                    number
+                )
+            );
         }
 
         return rows.ToImmutable();

@@ -8,8 +8,8 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// The other brokers and their addresses. In order of precedence, the sources are the configured seeds, the registered brokers, and brokers learned
-/// from peers. Pushes changes to the network and the Raft groups.
+/// The other brokers and their addresses. In order of precedence, the sources are the configured seeds, the registered
+/// brokers, and brokers learned from peers. Pushes changes to the network and the Raft groups.
 /// </summary>
 internal sealed class PeerDirectory
 {
@@ -25,18 +25,25 @@ internal sealed class PeerDirectory
     internal PeerDirectory(NodeId self, ClusterOptions options, IPeerNetwork network, ReplicationHost host)
     {
         (_self, _network, _host) = (self, network, host);
-        _seeds = options.Seeds.Where(s => s.Id != self.Value).ToImmutableDictionary(static s => new NodeId(s.Id), static s =>
-        {
-            var (name, port) = HostAddress.Split(s.Address);
-            return new PeerEndpoint(name, port);
-        });
+        _seeds = options
+            .Seeds.Where(s => s.Id != self.Value)
+            .ToImmutableDictionary(
+                static s => new NodeId(s.Id),
+                static s =>
+                {
+                    var (name, port) = HostAddress.Split(s.Address);
+                    return new PeerEndpoint(name, port);
+                }
+            );
         _peers = _seeds;
     }
 
     /// <summary>The other brokers; any thread.</summary>
     internal IEnumerable<NodeId> Others => Volatile.Read(ref _peers).Keys;
 
-    /// <summary>Passes the configured seeds to the network, so that RPCs work before any metadata is available.</summary>
+    /// <summary>
+    /// Passes the configured seeds to the network, so that RPCs work before any metadata is available.
+    /// </summary>
     internal void ConnectToSeeds() => _network.SetPeers(_seeds);
 
     /// <summary>Enables failure detection for the peers, which allows Raft groups to quiesce.</summary>
@@ -54,8 +61,8 @@ internal sealed class PeerDirectory
     }
 
     /// <summary>
-    /// Adds brokers learned from a peer. Each entry lasts until the local metadata contains that broker or catches up with the controller.
-    /// Thread-safe.
+    /// Adds brokers learned from a peer. Each entry lasts until the local metadata contains that broker or catches up
+    /// with the controller. Thread-safe.
     /// </summary>
     internal void AddDiscovered(IEnumerable<BrokerImage> brokers)
     {
@@ -63,7 +70,8 @@ internal sealed class PeerDirectory
         {
             foreach (var broker in brokers)
             {
-                if (broker.Id != _self && broker.Peer is { } endpoint && !_image.TryGetBroker(broker.Id, out _)) _discovered = _discovered.SetItem(broker.Id, endpoint);
+                if (broker.Id != _self && broker.Peer is { } endpoint && !_image.TryGetBroker(broker.Id, out _))
+                    _discovered = _discovered.SetItem(broker.Id, endpoint);
             }
 
             Update();
@@ -71,13 +79,15 @@ internal sealed class PeerDirectory
     }
 
     /// <summary>
-    /// Drops the brokers learned from peers. Called once the local metadata is current, so any broker missing from it has left. Thread-safe.
+    /// Drops the brokers learned from peers. Called once the local metadata is current, so any broker missing from it
+    /// has left. Thread-safe.
     /// </summary>
     internal void ClearDiscovered()
     {
         lock (_gate)
         {
-            if (_discovered.IsEmpty) return;
+            if (_discovered.IsEmpty)
+                return;
             _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
             Update();
         }
@@ -89,12 +99,16 @@ internal sealed class PeerDirectory
         foreach (var broker in _image.Brokers.Values)
         {
             // Configured addresses take precedence, because operators use them to correct an address.
-            if (broker.Id != _self && broker.Peer is { } endpoint) peers.TryAdd(broker.Id, endpoint);
+            if (broker.Id != _self && broker.Peer is { } endpoint)
+                peers.TryAdd(broker.Id, endpoint);
         }
 
-        foreach (var (broker, endpoint) in _discovered) peers.TryAdd(broker, endpoint);
-        var isSame = peers.Count == _peers.Count && peers.All(p => _peers.TryGetValue(p.Key, out var known) && known == p.Value);
-        if (isSame) return;
+        foreach (var (broker, endpoint) in _discovered)
+            peers.TryAdd(broker, endpoint);
+        var isSame =
+            peers.Count == _peers.Count && peers.All(p => _peers.TryGetValue(p.Key, out var known) && known == p.Value);
+        if (isSame)
+            return;
         var changed = peers.ToImmutable();
         Volatile.Write(ref _peers, changed);
         _network.SetPeers(changed);

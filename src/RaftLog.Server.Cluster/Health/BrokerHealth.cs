@@ -23,25 +23,40 @@ internal sealed class BrokerHealth : IBrokerHealth
     public IReadOnlyList<HealthCheck> Checks()
     {
         (BrokerNode Node, ClusterMember Member)? watched;
-        lock (_lock) watched = _watched;
-        return watched is var (node, member) ? Checks(node, member, new ReplicaHealthSnapshot(node, member)) : [new HealthCheck("cluster", false, "not found or formed yet")];
+        lock (_lock)
+            watched = _watched;
+        return watched is var (node, member)
+            ? Checks(node, member, new ReplicaHealthSnapshot(node, member))
+            : [new HealthCheck("cluster", false, "not found or formed yet")];
     }
 
     /// <summary>Runs the checks with a <paramref name="replicaHealth"/> that the caller can reuse.</summary>
-    internal static IReadOnlyList<HealthCheck> Checks(BrokerNode node, ClusterMember member, ReplicaHealthSnapshot replicaHealth)
+    internal static IReadOnlyList<HealthCheck> Checks(
+        BrokerNode node,
+        ClusterMember member,
+        ReplicaHealthSnapshot replicaHealth
+    )
     {
         var metadata = member.Metadata.Status;
         var isUsable = node.IsStandalone ? metadata.CanServe : metadata.Health < ReplicaHealth.Failed;
         return
         [
             new HealthCheck("metadata", isUsable, $"{metadata.Health}, term {metadata.Term}"),
-
-            // Not required: partitions work without a controller, and a controller failure would otherwise make every broker unready at once.
+            // Not required: partitions work without a controller, and a controller failure would otherwise make every
+            // broker unready at once.
             new HealthCheck("controller", !metadata.Leader.IsNone, $"{metadata.Leader}", IsRequired: false),
-            new HealthCheck("cluster", member.IsUnfenced, member.IsUnfenced ? "registered and unfenced" : "not registered, or fenced"),
-            new HealthCheck("partitions", member.IsCaughtUp, member.IsCaughtUp ? "opened according to the metadata" : "the metadata is not applied yet"),
-
-            // Not required: one failed partition must not take the others out of service, or block an orchestrator forever.
+            new HealthCheck(
+                "cluster",
+                member.IsUnfenced,
+                member.IsUnfenced ? "registered and unfenced" : "not registered, or fenced"
+            ),
+            new HealthCheck(
+                "partitions",
+                member.IsCaughtUp,
+                member.IsCaughtUp ? "opened according to the metadata" : "the metadata is not applied yet"
+            ),
+            // Not required: one failed partition must not take the others out of service, or block an orchestrator
+            // forever.
             .. OptionalChecks(replicaHealth),
             Clock(node, member),
         ];
@@ -50,35 +65,67 @@ internal sealed class BrokerHealth : IBrokerHealth
     /// <inheritdoc/>
     public IReadOnlyList<string> ReasonsAgainstRestart()
     {
-        if (State != BrokerState.Ready) return ["this broker is starting or stopping"];
+        if (State != BrokerState.Ready)
+            return ["this broker is starting or stopping"];
         (BrokerNode Node, ClusterMember Member)? watched;
-        lock (_lock) watched = _watched;
-        return watched is { } broker ? new RestartCheck(broker.Node, broker.Member).Reasons() : ["this broker has not joined a cluster yet"];
+        lock (_lock)
+            watched = _watched;
+        return watched is { } broker
+            ? new RestartCheck(broker.Node, broker.Member).Reasons()
+            : ["this broker has not joined a cluster yet"];
     }
 
     internal void Watch(BrokerNode node, ClusterMember member)
     {
-        lock (_lock) _watched = (node, member);
+        lock (_lock)
+            _watched = (node, member);
     }
 
     /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
     private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth)
     {
         var problems = replicaHealth.StorageProblems();
-        yield return new HealthCheck("storage", problems.Count == 0, problems.Count == 0 ? "every replica is usable" : string.Join("; ", problems), IsRequired: false);
+        yield return new HealthCheck(
+            "storage",
+            problems.Count == 0,
+            problems.Count == 0 ? "every replica is usable" : string.Join("; ", problems),
+            IsRequired: false
+        );
         var leaderless = replicaHealth.Leaderless();
-        yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has a leader" : $"missing for {ReplicaHealthSnapshot.FormatNames(leaderless)}", IsRequired: false);
+        yield return new HealthCheck(
+            "leaders",
+            leaderless.Count == 0,
+            leaderless.Count == 0
+                ? "every partition has a leader"
+                : $"missing for {ReplicaHealthSnapshot.FormatNames(leaderless)}",
+            IsRequired: false
+        );
         var isFull = replicaHealth.IsDiskFull();
-        yield return new HealthCheck("disk", !isFull, isFull ? "full: produce requests are rejected until space is freed" : "accepts produce requests", IsRequired: false);
+        yield return new HealthCheck(
+            "disk",
+            !isFull,
+            isFull ? "full: produce requests are rejected until space is freed" : "accepts produce requests",
+            IsRequired: false
+        );
     }
 
     private static HealthCheck Clock(BrokerNode node, ClusterMember member)
     {
         if (!node.Host.IsClockTrusted)
-            return new HealthCheck("clock", false, "the clock jumped, or the machine was suspended: time-based retention is paused until the clock has been steady for 10 minutes, or for a day if it jumped ahead by more than a day", IsRequired: false);
+            return new HealthCheck(
+                "clock",
+                false,
+                "the clock jumped, or the machine was suspended: time-based retention is paused until the clock has been steady for 10 minutes, or for a day if it jumped ahead by more than a day",
+                IsRequired: false
+            );
         var difference = member.ClockSkew;
         return difference <= BrokerClocks.SkewMax
             ? new HealthCheck("clock", true, "steady", IsRequired: false)
-            : new HealthCheck("clock", false, $"clock skew between two brokers is {(long)difference.TotalSeconds} s", IsRequired: false);
+            : new HealthCheck(
+                "clock",
+                false,
+                $"clock skew between two brokers is {(long)difference.TotalSeconds} s",
+                IsRequired: false
+            );
     }
 }

@@ -28,7 +28,8 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
                 InSyncReplicas: status.IsLeader ? partition.InSyncCount : 0,
                 partition.InSyncReplicasMin,
                 partition.SizeInBytes,
-                partition.SegmentCount)
+                partition.SegmentCount
+            )
             {
                 IsInternal = TopicNames.IsInternal(partition.Name.Topic),
                 LastStableOffset = status.LastStableOffset.Value,
@@ -40,8 +41,19 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         foreach (var (group, name, _) in member.Unopened)
         {
             yield return new PartitionSample(
-                name.Topic, name.Partition, ReplicaRole.Failed, replicaHealth.ReportedLeaderOf(group).Value,
-                LogStartOffset: 0, HighWatermark: 0, LogEndOffset: 0, Replicas: 0, InSyncReplicas: 0, InSyncReplicasMin: 0, SizeBytes: 0, Segments: 0)
+                name.Topic,
+                name.Partition,
+                ReplicaRole.Failed,
+                replicaHealth.ReportedLeaderOf(group).Value,
+                LogStartOffset: 0,
+                HighWatermark: 0,
+                LogEndOffset: 0,
+                Replicas: 0,
+                InSyncReplicas: 0,
+                InSyncReplicasMin: 0,
+                SizeBytes: 0,
+                Segments: 0
+            )
             {
                 IsInternal = TopicNames.IsInternal(name.Topic),
                 IsOpen = false,
@@ -52,7 +64,11 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
     /// <inheritdoc/>
     public IEnumerable<DiskSample> Disks()
     {
-        if (node.Host.Space is { } space) yield return new DiskSample(node.Partitions.Path, space.Free, space.Total) { IsFull = new ReplicaHealthSnapshot(node, member).IsDiskFull() };
+        if (node.Host.Space is { } space)
+            yield return new DiskSample(node.Partitions.Path, space.Free, space.Total)
+            {
+                IsFull = new ReplicaHealthSnapshot(node, member).IsDiskFull(),
+            };
     }
 
     /// <inheritdoc/>
@@ -70,7 +86,8 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
             node.Network?.Connected.Intersect(peers).Count() ?? 0,
             metadata.CommitIndex.Value,
             RoleOf(metadata.Health, metadata.Leader == member.Metadata.SelfId),
-            node.Host.QuiescedCount)
+            node.Host.QuiescedCount
+        )
         {
             Moves = node.Host.ReassignmentsInProgress,
             IsClockTrusted = node.Host.IsClockTrusted,
@@ -81,13 +98,15 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
     }
 
     private int ReplicasOf(Partition partition) =>
-        member.Metadata.Image.TryGetTopic(partition.Id.TopicId, out var topic) && partition.Id.Partition < topic.Partitions.Length
+        member.Metadata.Image.TryGetTopic(partition.Id.TopicId, out var topic)
+        && partition.Id.Partition < topic.Partitions.Length
             ? topic.Partitions[partition.Id.Partition].Assignment.CopyCount()
             : 1;
 
     private static ReplicaRole RoleOf(ReplicaHealth health, bool isLeader)
     {
-        if (health >= ReplicaHealth.Failed) return ReplicaRole.Failed;
+        if (health >= ReplicaHealth.Failed)
+            return ReplicaRole.Failed;
         return isLeader ? ReplicaRole.Leader : ReplicaRole.Follower;
     }
 }

@@ -9,7 +9,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Cluster.Health;
 
 /// <summary>
-/// A snapshot of the health of this broker's partitions. Health checks, metrics and the restart check all use it, so they cannot disagree.
+/// A snapshot of the health of this broker's partitions. Health checks, metrics and the restart check all use it, so
+/// they cannot disagree.
 /// </summary>
 internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember member)
 {
@@ -29,12 +30,14 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
         UnderMinInSync,
     }
 
-    /// <summary>Computed in one pass for all queries, because CPU cache misses on quiesced partitions dominate the cost.</summary>
+    /// <summary>
+    /// Computed in one pass for all queries, because CPU cache misses on quiesced partitions dominate the cost.
+    /// </summary>
     private List<(TopicPartition Name, ReplicaProblem Trouble)> Problems => field ??= FindProblems();
 
     /// <summary>
-    /// Returns the leader known to the local replica. If that replica has failed, falls back to the last reported leader, unless that is this broker
-    /// or a fenced broker.
+    /// Returns the leader known to the local replica. If that replica has failed, falls back to the last reported
+    /// leader, unless that is this broker or a fenced broker.
     /// </summary>
     internal NodeId LeaderOf(Partition partition, in PartitionStatus status) =>
         status.Health < ReplicaHealth.Failed ? status.Leader : ReportedLeaderOf(partition.Id);
@@ -42,47 +45,61 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     /// <summary>Returns the last reported leader, unless that is this broker or a fenced broker.</summary>
     internal NodeId ReportedLeaderOf(RaftGroupId group)
     {
-        if (!_image.TryGetPartition(group, out var partition) || partition.Leader == member.Metadata.SelfId) return NodeId.None;
-        return _image.TryGetBroker(partition.Leader, out var broker) && !broker.IsFenced ? partition.Leader : NodeId.None;
+        if (!_image.TryGetPartition(group, out var partition) || partition.Leader == member.Metadata.SelfId)
+            return NodeId.None;
+        return _image.TryGetBroker(partition.Leader, out var broker) && !broker.IsFenced
+            ? partition.Leader
+            : NodeId.None;
     }
 
     /// <summary>
-    /// Describes replicas that are out of service or may lack records, with one entry per kind of problem. Empty if all are healthy.
+    /// Describes replicas that are out of service or may lack records, with one entry per kind of problem. Empty if all
+    /// are healthy.
     /// </summary>
     internal IReadOnlyList<string> StorageProblems() =>
-    [
-        .. Clause("corrupt", Names(ReplicaProblem.Corrupt)),
-        .. Clause("online with corrupt records", Names(ReplicaProblem.CorruptRecords)),
-        .. Clause("stopped by a failure", Names(ReplicaProblem.Failed)),
-        .. Clause("stalled by too many open files (EMFILE) or a lack of kernel memory", OutOfFiles()),
-        .. Clause("cannot be opened", [.. member.Unopened.Select(static each => $"{each.Name} ({each.Reason})")]),
-        .. Clause("recovering, may lack records until resynchronized by a leader", Names(ReplicaProblem.Refilling)),
-    ];
+        [
+            .. Clause("corrupt", Names(ReplicaProblem.Corrupt)),
+            .. Clause("online with corrupt records", Names(ReplicaProblem.CorruptRecords)),
+            .. Clause("stopped by a failure", Names(ReplicaProblem.Failed)),
+            .. Clause("stalled by too many open files (EMFILE) or a lack of kernel memory", OutOfFiles()),
+            .. Clause("cannot be opened", [.. member.Unopened.Select(static each => $"{each.Name} ({each.Reason})")]),
+            .. Clause("recovering, may lack records until resynchronized by a leader", Names(ReplicaProblem.Refilling)),
+        ];
 
     /// <summary>Partitions that are offline because they have no leader.</summary>
     internal IReadOnlyList<string> Leaderless() =>
-        [.. Names(ReplicaProblem.Leaderless), .. member.Unopened.Where(each => ReportedLeaderOf(each.Group).IsNone).Select(static each => $"{each.Name}")];
+        [
+            .. Names(ReplicaProblem.Leaderless),
+            .. member.Unopened.Where(each => ReportedLeaderOf(each.Group).IsNone).Select(static each => $"{each.Name}"),
+        ];
 
     /// <summary>Partitions led by this broker that reject acks=all because they are under min ISR.</summary>
     internal IReadOnlyList<string> UnderMinInSync() => Names(ReplicaProblem.UnderMinInSync);
 
     /// <summary>True when this broker, or any of its partitions, rejects produces because the disk is full.</summary>
-    internal bool IsDiskFull() => !node.Host.AcceptsProduces || Problems.Exists(static each => each.Trouble == ReplicaProblem.DiskFull);
+    internal bool IsDiskFull() =>
+        !node.Host.AcceptsProduces || Problems.Exists(static each => each.Trouble == ReplicaProblem.DiskFull);
 
     /// <summary>Partitions whose writes wait for a file descriptor or for kernel memory.</summary>
     internal List<string> OutOfFiles() => Names(ReplicaProblem.OutOfFiles);
 
     /// <summary>Formats the first few names and a count of the rest.</summary>
-    internal static string FormatNames(IReadOnlyCollection<string> names) => names.Count <= NamesMax
-        ? string.Join(", ", names.Order(StringComparer.Ordinal))
-        : string.Create(CultureInfo.InvariantCulture, $"{string.Join(", ", names.Order(StringComparer.Ordinal).Take(NamesMax))} and {names.Count - NamesMax} more");
+    internal static string FormatNames(IReadOnlyCollection<string> names) =>
+        names.Count <= NamesMax
+            ? string.Join(", ", names.Order(StringComparer.Ordinal))
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{string.Join(", ", names.Order(StringComparer.Ordinal).Take(NamesMax))} and {names.Count - NamesMax} more"
+            );
 
     private static IEnumerable<string> Clause(string what, List<string> names)
     {
-        if (names.Count > 0) yield return $"{what}: {FormatNames(names)}";
+        if (names.Count > 0)
+            yield return $"{what}: {FormatNames(names)}";
     }
 
-    private List<string> Names(ReplicaProblem problem) => [.. Problems.Where(each => each.Trouble == problem).Select(static each => $"{each.Name}")];
+    private List<string> Names(ReplicaProblem problem) =>
+        [.. Problems.Where(each => each.Trouble == problem).Select(static each => $"{each.Name}")];
 
     private List<(TopicPartition Name, ReplicaProblem Trouble)> FindProblems()
     {
@@ -91,13 +108,27 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
         {
             var status = partition.Status;
             var isInUse = status.Health is ReplicaHealth.Healthy or ReplicaHealth.DiskFull;
-            if (status.Health == ReplicaHealth.Damaged) found.Add((partition.Name, ReplicaProblem.Corrupt));
-            if (status.Health == ReplicaHealth.Failed) found.Add((partition.Name, ReplicaProblem.Failed));
-            if (status.Health == ReplicaHealth.DiskFull) found.Add((partition.Name, partition.StorageShortage == DiskFailure.Resources ? ReplicaProblem.OutOfFiles : ReplicaProblem.DiskFull));
-            if (isInUse && partition.Corruption is not null) found.Add((partition.Name, ReplicaProblem.CorruptRecords));
-            if (isInUse && partition.IsRefilling) found.Add((partition.Name, ReplicaProblem.Refilling));
-            if (LeaderOf(partition, status).IsNone) found.Add((partition.Name, ReplicaProblem.Leaderless));
-            if (partition.LacksInSyncReplicas) found.Add((partition.Name, ReplicaProblem.UnderMinInSync));
+            if (status.Health == ReplicaHealth.Damaged)
+                found.Add((partition.Name, ReplicaProblem.Corrupt));
+            if (status.Health == ReplicaHealth.Failed)
+                found.Add((partition.Name, ReplicaProblem.Failed));
+            if (status.Health == ReplicaHealth.DiskFull)
+                found.Add(
+                    (
+                        partition.Name,
+                        partition.StorageShortage == DiskFailure.Resources
+                            ? ReplicaProblem.OutOfFiles
+                            : ReplicaProblem.DiskFull
+                    )
+                );
+            if (isInUse && partition.Corruption is not null)
+                found.Add((partition.Name, ReplicaProblem.CorruptRecords));
+            if (isInUse && partition.IsRefilling)
+                found.Add((partition.Name, ReplicaProblem.Refilling));
+            if (LeaderOf(partition, status).IsNone)
+                found.Add((partition.Name, ReplicaProblem.Leaderless));
+            if (partition.LacksInSyncReplicas)
+                found.Add((partition.Name, ReplicaProblem.UnderMinInSync));
         }
 
         return found;

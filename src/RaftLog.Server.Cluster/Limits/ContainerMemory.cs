@@ -6,17 +6,22 @@ namespace RaftLog.Server.Cluster.Limits;
 internal static class ContainerMemory
 {
     /// <summary>
-    /// Returns the limit, or null if there is none. The runtime caps its heap at 75 % of the container limit, so an explicit heap limit is also
-    /// treated as 75 % of the budget.
+    /// Returns the limit, or null if there is none. The runtime caps its heap at 75 % of the container limit, so an
+    /// explicit heap limit is also treated as 75 % of the budget.
     /// </summary>
     internal static long? ReadLimit() => ReadHeapLimit() / 3 * 4;
 
     private static long? ReadHeapLimit()
     {
-        if (GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long limit and > 0) return limit;
+        if (GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long limit and > 0)
+            return limit;
 
         // The native runtime ignores a value with the prefix 0x, although the documentation of .NET writes it that way.
-        if (Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit") is not ['0', 'x' or 'X', .. var digits]) return null;
-        return long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out limit) && limit > 0 ? limit : null;
+        if (Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit") is not ['0', 'x' or 'X', .. var digits])
+            return null;
+        return
+            long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out limit) && limit > 0
+            ? limit
+            : null;
     }
 }

@@ -5,7 +5,9 @@ namespace RaftLog.Server.Cluster.Limits;
 
 /// <summary>The bounds that follow from the size of the data volume (docs/operating/limits.md).</summary>
 /// <param name="ReserveBytes">The size of the <see cref="DiskReserve"/>.</param>
-/// <param name="UncommittedBytes">The bound on records in flight, which are still written after produces have stopped.</param>
+/// <param name="UncommittedBytes">
+/// The bound on records in flight, which are still written after produces have stopped.
+/// </param>
 internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBytes)
 {
     private const long ReserveBytesMax = 64 << 20;
@@ -18,7 +20,9 @@ internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBy
         {
             // Produces stop with up to 1/20 of the volume free, which holds the records in flight from three leaders.
             var total = disk.GetSpace().Total;
-            return total > 0 ? new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64) : None;
+            return total > 0
+                ? new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64)
+                : None;
         }
         catch (DiskException)
         {

@@ -4,18 +4,21 @@ namespace RaftLog.Server.Cluster.Limits;
 internal sealed record FetchOptions
 {
     /// <summary>
-    /// The maximum record bytes per response, unless a single batch is larger. Lower than Kafka's 55 MiB (<c>fetch.max.bytes</c>), because the whole
-    /// response is in memory while it is sent, and a small response stays in the CPU cache between read and send. Clients fetch the rest immediately.
+    /// The maximum record bytes per response, unless a single batch is larger. Lower than Kafka's 55 MiB
+    /// (<c>fetch.max.bytes</c>), because the whole response is in memory while it is sent, and a small response stays
+    /// in the CPU cache between read and send. Clients fetch the rest immediately.
     /// </summary>
     public int ResponseBytesMax { get; init; } = 2 << 20;
 
     /// <summary>
-    /// The retained memory above which a response reads no more partitions. Even a small disk read retains a buffer of up to 64 KiB.
+    /// The retained memory above which a response reads no more partitions. Even a small disk read retains a buffer of
+    /// up to 64 KiB.
     /// </summary>
     public long RetainedBytesMax { get; init; } = 64 << 20;
 
     /// <summary>
-    /// The maximum number of fetch sessions (<c>max.incremental.fetch.session.cache.slots</c>). Further clients get sessionless fetches.
+    /// The maximum number of fetch sessions (<c>max.incremental.fetch.session.cache.slots</c>). Further clients get
+    /// sessionless fetches.
     /// </summary>
     public int SessionsMax { get; init; } = 1000;
 

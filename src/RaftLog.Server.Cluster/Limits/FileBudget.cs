@@ -20,7 +20,9 @@ internal readonly record struct FileBudget(int Limit)
 
     internal int ClientConnections => Math.Max(PoolMin, Remainder - SegmentFiles);
 
-    /// <summary>Descriptors for the runtime, listeners and short-lived files. With the JIT, each loaded assembly takes two.</summary>
+    /// <summary>
+    /// Descriptors for the runtime, listeners and short-lived files. With the JIT, each loaded assembly takes two.
+    /// </summary>
     private static int Overhead => RuntimeFeature.IsDynamicCodeCompiled ? 384 : 96;
 
     private int Remainder => Limit - Overhead - AdminConnections - (2 * PeerConnections);

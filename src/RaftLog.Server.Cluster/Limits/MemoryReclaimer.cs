@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.Cluster.Limits;
 
 /// <summary>
-/// Returns memory to the operating system after a burst, and when the budget is nearly used. The garbage collector would not: it runs only on allocation,
-/// and does not know the <c>memory</c> key.
+/// Returns memory to the operating system after a burst, and when the budget is nearly used. The garbage collector
+/// would not: it runs only on allocation, and does not know the <c>memory</c> key.
 /// </summary>
 internal sealed class MemoryReclaimer : IDisposable
 {
@@ -19,10 +19,16 @@ internal sealed class MemoryReclaimer : IDisposable
     private const long BusyBytesMin = 256 << 10;
     private const int QuietIntervalsMin = 3;
 
-    /// <summary>A collection is repeated once after this many quiet intervals: memory that was still in use, such as compaction's key map, is garbage by then.</summary>
+    /// <summary>
+    /// A collection is repeated once after this many quiet intervals: memory that was still in use, such as
+    /// compaction's key map, is garbage by then.
+    /// </summary>
     private const int SettledIntervals = 15;
 
-    /// <summary>A compacting collection stops all threads. With more small objects than this, the pause would come near the election timeout.</summary>
+    /// <summary>
+    /// A compacting collection stops all threads. With more small objects than this, the pause would come near the
+    /// election timeout.
+    /// </summary>
     private const long CompactedBytesMax = 64 << 20;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -49,11 +55,28 @@ internal sealed class MemoryReclaimer : IDisposable
     /// <param name="ownsProcess">False inside an application, whose garbage collector the broker leaves alone.</param>
     /// <param name="logger">Gets a warning when the budget is exceeded.</param>
     internal MemoryReclaimer(
-        PayloadPool buffers, TailCacheBudget tailCache, SocketBlockPool socketBlocks, MemoryBudget budget, bool ownsProcess, ILogger logger)
+        PayloadPool buffers,
+        TailCacheBudget tailCache,
+        SocketBlockPool socketBlocks,
+        MemoryBudget budget,
+        bool ownsProcess,
+        ILogger logger
+    )
     {
-        (_buffers, _socketBlocks, _budget, _ownsProcess, _logger) = (buffers, socketBlocks, budget.Bytes, ownsProcess, logger);
+        (_buffers, _socketBlocks, _budget, _ownsProcess, _logger) = (
+            buffers,
+            socketBlocks,
+            budget.Bytes,
+            ownsProcess,
+            logger
+        );
         _tailCache = tailCache;
-        _timer = TimeProvider.System.CreateTimer(static state => ((MemoryReclaimer)state!).Run(), this, Interval, Interval);
+        _timer = TimeProvider.System.CreateTimer(
+            static state => ((MemoryReclaimer)state!).Run(),
+            this,
+            Interval,
+            Interval
+        );
     }
 
     public void Dispose() => _timer.Dispose();
@@ -61,7 +84,8 @@ internal sealed class MemoryReclaimer : IDisposable
     private void Run()
     {
         var hasShrunk = TrimUnusedBuffers();
-        if (!_ownsProcess) return;
+        if (!_ownsProcess)
+            return;
         var allocated = GC.GetTotalAllocatedBytes();
         _quietIntervals = allocated - _allocated < BusyBytesMin ? _quietIntervals + 1 : 0;
         _allocated = allocated;
@@ -70,11 +94,14 @@ internal sealed class MemoryReclaimer : IDisposable
         var hasBecomeQuiet = _quietIntervals == QuietIntervalsMin && growth > ReclaimedBytesMin;
         var isNearBudget = resident > _budget / 8 * 7 && growth > resident / 16;
         var hasSettled = _isRepeatDue && _quietIntervals >= SettledIntervals;
-        if (!hasShrunk && !hasBecomeQuiet && !isNearBudget && !hasSettled) return;
+        if (!hasShrunk && !hasBecomeQuiet && !isNearBudget && !hasSettled)
+            return;
         (_isRepeatDue, _quietIntervals) = (!hasSettled, 0);
 
-        // After a burst the cached entries are scattered, and each keeps a whole slab alive. Late readers use the page cache.
-        if (hasSettled) _tailCache.EvictDownTo(0);
+        // After a burst the cached entries are scattered, and each keeps a whole slab alive. Late readers use the page
+        // cache.
+        if (hasSettled)
+            _tailCache.EvictDownTo(0);
         Collect();
     }
 
@@ -85,7 +112,8 @@ internal sealed class MemoryReclaimer : IDisposable
         var pooled = _buffers.AllocatedBytes;
         var used = pooled - _buffers.RetainedBytes;
         (_pooledPeak, _usedInWindow) = (Math.Max(_pooledPeak, pooled), Math.Max(_usedInWindow, used));
-        if (++_intervals < WindowIntervals) return false;
+        if (++_intervals < WindowIntervals)
+            return false;
         var needed = _usedInWindow;
         (_usedInWindow, _intervals) = (0, 0);
         _buffers.Trim(KeptBufferBytes + needed - used);
@@ -98,8 +126,14 @@ internal sealed class MemoryReclaimer : IDisposable
         _socketBlocks.Trim();
         _pooledPeak = 0;
         var compacts = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration].SizeAfterBytes <= CompactedBytesMax;
-        GC.Collect(GC.MaxGeneration, compacts ? GCCollectionMode.Aggressive : GCCollectionMode.Forced, blocking: compacts, compacting: compacts);
+        GC.Collect(
+            GC.MaxGeneration,
+            compacts ? GCCollectionMode.Aggressive : GCCollectionMode.Forced,
+            blocking: compacts,
+            compacting: compacts
+        );
         _residentAfterCollection = Environment.WorkingSet;
-        if (_residentAfterCollection > _budget) Log.MemoryBudgetExceeded(_logger, _residentAfterCollection >> 20, _budget.Value >> 20);
+        if (_residentAfterCollection > _budget)
+            Log.MemoryBudgetExceeded(_logger, _residentAfterCollection >> 20, _budget.Value >> 20);
     }
 }

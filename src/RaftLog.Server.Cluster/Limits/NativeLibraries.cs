@@ -6,5 +6,8 @@ namespace RaftLog.Server.Cluster.Limits;
 internal static class NativeLibraries
 {
     /// <summary>Loads the library without initialising it. A missing library is ignored.</summary>
-    internal static void Preload() => _ = OperatingSystem.IsLinux() && (NativeLibrary.TryLoad("libssl.so.3", out _) || NativeLibrary.TryLoad("libssl.so.1.1", out _));
+    internal static void Preload() =>
+        _ =
+            OperatingSystem.IsLinux()
+            && (NativeLibrary.TryLoad("libssl.so.3", out _) || NativeLibrary.TryLoad("libssl.so.1.1", out _));
 }

@@ -25,12 +25,22 @@ internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory)
 
     internal void Report(ILogger logger)
     {
-        Log.FileBudget(logger, Files.Limit, Files.SegmentFiles, Files.ClientConnections, Files.AdminConnections, Files.PeerConnections);
-        if (Memory.Bytes is { } bytes) Log.MemoryBudget(logger, bytes >> 20, Memory.Connections, Memory.RequestBytes >> 20);
-        else Log.NoMemoryBudget(logger);
+        Log.FileBudget(
+            logger,
+            Files.Limit,
+            Files.SegmentFiles,
+            Files.ClientConnections,
+            Files.AdminConnections,
+            Files.PeerConnections
+        );
+        if (Memory.Bytes is { } bytes)
+            Log.MemoryBudget(logger, bytes >> 20, Memory.Connections, Memory.RequestBytes >> 20);
+        else
+            Log.NoMemoryBudget(logger);
     }
 
-    private static ConnectionLimit Lower(int byFiles, int byMemory) => byMemory < byFiles ? new(byMemory, "the memory budget") : OfFiles(byFiles);
+    private static ConnectionLimit Lower(int byFiles, int byMemory) =>
+        byMemory < byFiles ? new(byMemory, "the memory budget") : OfFiles(byFiles);
 
     private static ConnectionLimit OfFiles(int count) => new(count, "the limit on open files (ulimit -n, LimitNOFILE)");
 }

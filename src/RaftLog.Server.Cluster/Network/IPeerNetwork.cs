@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Primitives;
 using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Cluster.Network;
 
@@ -12,20 +12,32 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     IReadOnlyCollection<NodeId> Connected { get; }
 
     /// <summary>The status of the links to other brokers. A broker that is not listed is unreachable.</summary>
-    IReadOnlyList<LinkStatus> Links => [.. Connected.Select(static broker => new LinkStatus(broker.Value, IsUp: true, RoundTrip: null, Failure: null))];
+    IReadOnlyList<LinkStatus> Links =>
+        [
+            .. Connected.Select(static broker => new LinkStatus(
+                broker.Value,
+                IsUp: true,
+                RoundTrip: null,
+                Failure: null
+            )),
+        ];
 
-    /// <summary>The number of messages dropped since startup because a connection was down or a queue was full.</summary>
+    /// <summary>
+    /// The number of messages dropped since startup because a connection was down or a queue was full.
+    /// </summary>
     long MessagesDropped { get; }
 
-    /// <summary>Starts delivering incoming traffic to <paramref name="receiver"/> and <paramref name="calls"/>. Called once.</summary>
+    /// <summary>
+    /// Starts delivering incoming traffic to <paramref name="receiver"/> and <paramref name="calls"/>. Called once.
+    /// </summary>
     void Start(IPeerReceiver receiver, IPeerCallHandler calls);
 
     /// <summary>Sets the peers and their addresses. Peers that are no longer listed are disconnected.</summary>
     void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers);
 
     /// <summary>
-    /// Completes when every current peer has responded or has failed its first connection attempt. By then, any reachable peer that remembers a newer
-    /// generation of this broker's data directory has reported it.
+    /// Completes when every current peer has responded or has failed its first connection attempt. By then, any
+    /// reachable peer that remembers a newer generation of this broker's data directory has reported it.
     /// </summary>
     Task WaitForFirstContactAsync() => Task.CompletedTask;
 

@@ -6,6 +6,13 @@ namespace RaftLog.Server.Cluster.Network;
 /// <param name="RoundTrip">The last measured round-trip time.</param>
 /// <param name="Failure">The reason the link is down, if known.</param>
 /// <param name="IsCertificateRefused">
-/// True when the link is down because the peer's certificate was rejected. Older releases report this only in the failure text.
+/// True when the link is down because the peer's certificate was rejected. Older releases report this only in the
+/// failure text.
 /// </param>
-internal sealed record LinkStatus(int Broker, bool IsUp, TimeSpan? RoundTrip, string? Failure, bool IsCertificateRefused = false);
+internal sealed record LinkStatus(
+    int Broker,
+    bool IsUp,
+    TimeSpan? RoundTrip,
+    string? Failure,
+    bool IsCertificateRefused = false
+);

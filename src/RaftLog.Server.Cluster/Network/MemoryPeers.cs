@@ -12,8 +12,8 @@ using RaftLog.Raft;
 namespace RaftLog.Server.Cluster.Network;
 
 /// <summary>
-/// An in-process network between brokers. Messages arrive in order and are dropped on cut links. As on the real network, brokers of different
-/// clusters cannot communicate.
+/// An in-process network between brokers. Messages arrive in order and are dropped on cut links. As on the real
+/// network, brokers of different clusters cannot communicate.
 /// </summary>
 internal sealed class MemoryPeers
 {
@@ -24,11 +24,14 @@ internal sealed class MemoryPeers
     internal ConcurrentDictionary<PeerCallKind, int> Calls { get; } = [];
 
     /// <param name="self">The connecting broker.</param>
-    /// <param name="isImpostor">True for a second broker with a duplicate id. It can send, but messages to that id go to the first broker.</param>
+    /// <param name="isImpostor">
+    /// True for a second broker with a duplicate id. It can send, but messages to that id go to the first broker.
+    /// </param>
     internal IPeerNetwork Open(PeerIdentity self, bool isImpostor = false)
     {
         var port = new Port(this, self);
-        if (!isImpostor) _ports[self.Node] = port;
+        if (!isImpostor)
+            _ports[self.Node] = port;
         return port;
     }
 
@@ -39,8 +42,10 @@ internal sealed class MemoryPeers
         {
             _cuts[(new NodeId(node), new NodeId(other))] = true;
             _cuts[(new NodeId(other), new NodeId(node))] = true;
-            if (_ports.TryGetValue(new NodeId(node), out var a)) a.NotifyUnreachable(new NodeId(other));
-            if (_ports.TryGetValue(new NodeId(other), out var b)) b.NotifyUnreachable(new NodeId(node));
+            if (_ports.TryGetValue(new NodeId(node), out var a))
+                a.NotifyUnreachable(new NodeId(other));
+            if (_ports.TryGetValue(new NodeId(other), out var b))
+                b.NotifyUnreachable(new NodeId(node));
         }
     }
 
@@ -48,9 +53,12 @@ internal sealed class MemoryPeers
 
     private Port? Reach(Port from, NodeId to, bool isCall)
     {
-        if (!_ports.TryGetValue(to, out var port) || !port.IsUp || !from.IsUp) return null;
-        if (_cuts.ContainsKey((from.Self.Node, to)) || (isCall && _cuts.ContainsKey((to, from.Self.Node)))) return null;
-        if (!from.Knows(to)) return null;
+        if (!_ports.TryGetValue(to, out var port) || !port.IsUp || !from.IsUp)
+            return null;
+        if (_cuts.ContainsKey((from.Self.Node, to)) || (isCall && _cuts.ContainsKey((to, from.Self.Node))))
+            return null;
+        if (!from.Knows(to))
+            return null;
         var isSameCluster = from.Self.ClusterId == port.Self.ClusterId;
         var isBootstrapCall = isCall && (from.Self.ClusterId is null || port.Self.ClusterId is null);
         return (isSameCluster && (isCall || from.Self.ClusterId is not null)) || isBootstrapCall ? port : null;
@@ -59,7 +67,8 @@ internal sealed class MemoryPeers
     private void Closed(Port port)
     {
         ((ICollection<KeyValuePair<NodeId, Port>>)_ports).Remove(new(port.Self.Node, port));
-        foreach (var other in _ports.Values) other.NotifyUnreachable(port.Self.Node);
+        foreach (var other in _ports.Values)
+            other.NotifyUnreachable(port.Self.Node);
     }
 
     private sealed class Port(MemoryPeers network, PeerIdentity self) : IPeerNetwork
@@ -74,7 +83,8 @@ internal sealed class MemoryPeers
 
         public bool IsUp => _calls is not null && !_closed.IsCancellationRequested;
 
-        public IReadOnlyCollection<NodeId> Connected => [.. _peers.Keys.Where(p => network.Reach(this, p, isCall: false) is not null)];
+        public IReadOnlyCollection<NodeId> Connected =>
+            [.. _peers.Keys.Where(p => network.Reach(this, p, isCall: false) is not null)];
 
         public long MessagesDropped => 0;
 
@@ -82,7 +92,8 @@ internal sealed class MemoryPeers
 
         public void NotifyUnreachable(NodeId peer)
         {
-            if (IsUp) QueueOf(peer).Writer.TryWrite(() => _receiver?.PeerUnreachable(peer));
+            if (IsUp)
+                QueueOf(peer).Writer.TryWrite(() => _receiver?.PeerUnreachable(peer));
         }
 
         public void Start(IPeerReceiver receiver, IPeerCallHandler calls) => (_receiver, _calls) = (receiver, calls);
@@ -91,12 +102,14 @@ internal sealed class MemoryPeers
 
         public void BindToCluster(string clusterId) => Self = Self with { ClusterId = clusterId };
 
-        public Task OnConnectedAsync(ConnectionContext connection) => throw new InvalidOperationException("The in-memory peer network does not accept connections.");
+        public Task OnConnectedAsync(ConnectionContext connection) =>
+            throw new InvalidOperationException("The in-memory peer network does not accept connections.");
 
         public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
         {
             const long FrameBytesMax = 1 << 20;
-            if (network.Reach(this, message.To, isCall: false) is not { } to) return;
+            if (network.Reach(this, message.To, isCall: false) is not { } to)
+                return;
             if (message.Kind != RaftMessageKind.AppendEntries || message.LastIndex <= message.PrevIndex)
             {
                 message.Chunk?.AddReference();
@@ -106,31 +119,50 @@ internal sealed class MemoryPeers
 
             var range = new List<LogEntry>();
             var sent = message;
-            if (entries.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, FrameBytesMax, range)) PostRange(to, group, sent, range);
-            else _ = Task.Run(() => ReadAndPost(to, group, sent, entries));
+            if (entries.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, FrameBytesMax, range))
+                PostRange(to, group, sent, range);
+            else
+                _ = Task.Run(() => ReadAndPost(to, group, sent, entries));
         }
 
         public void SendHeartbeat(NodeId to, SleepDigest digest)
         {
-            if (network.Reach(this, to, isCall: false) is { } port) Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, digest));
+            if (network.Reach(this, to, isCall: false) is { } port)
+                Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, digest));
         }
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var copy = tie;
-            if (network.Reach(this, to, isCall: false) is { } port) Enqueue(port, () => port._receiver!.QuiesceReceived(Self.Node, Self.Incarnation, step, copy));
+            if (network.Reach(this, to, isCall: false) is { } port)
+                Enqueue(port, () => port._receiver!.QuiesceReceived(Self.Node, Self.Incarnation, step, copy));
         }
 
-        public async Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+        public async Task<ReadOnlyMemory<byte>> CallAsync(
+            NodeId to,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken cancellationToken
+        )
         {
             await Task.Yield();
-            if (network.Reach(this, to, isCall: true) is not { } port) throw new PeerCallException("connection refused");
+            if (network.Reach(this, to, isCall: true) is not { } port)
+                throw new PeerCallException("connection refused");
             network.Calls.AddOrUpdate((PeerCallKind)kind, 1, static (_, n) => n + 1);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, port._closed.Token, _closed.Token);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(
+                cancellationToken,
+                port._closed.Token,
+                _closed.Token
+            );
             try
             {
-                var response = await port._calls!.HandleAsync(Self, kind, request, either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
-                return network.Reach(this, to, isCall: true) is null ? throw new PeerCallException("connection reset") : response;
+                var response = await port._calls!.HandleAsync(Self, kind, request, either.Token)
+                    .AsTask()
+                    .WaitAsync(either.Token)
+                    .ConfigureAwait(false);
+                return network.Reach(this, to, isCall: true) is null
+                    ? throw new PeerCallException("connection reset")
+                    : response;
             }
             catch (Exception e) when (e is not PeerCallException && !cancellationToken.IsCancellationRequested)
             {
@@ -140,9 +172,11 @@ internal sealed class MemoryPeers
 
         public ValueTask DisposeAsync()
         {
-            if (_closed.IsCancellationRequested) return ValueTask.CompletedTask;
+            if (_closed.IsCancellationRequested)
+                return ValueTask.CompletedTask;
             _closed.Cancel();
-            foreach (var queue in _queues.Values) queue.Writer.TryComplete();
+            foreach (var queue in _queues.Values)
+                queue.Writer.TryComplete();
             network.Closed(this);
             return ValueTask.CompletedTask;
         }
@@ -150,7 +184,8 @@ internal sealed class MemoryPeers
         private void ReadAndPost(Port to, RaftGroupId group, RaftMessage message, IEntrySource entries)
         {
             var range = new List<LogEntry>();
-            if (entries.TryRead(message.Term, message.PrevIndex + 1, message.LastIndex, bytesMax: 1 << 20, range)) PostRange(to, group, message, range);
+            if (entries.TryRead(message.Term, message.PrevIndex + 1, message.LastIndex, bytesMax: 1 << 20, range))
+                PostRange(to, group, message, range);
         }
 
         private void PostRange(Port to, RaftGroupId group, RaftMessage message, List<LogEntry> range) =>
@@ -160,28 +195,33 @@ internal sealed class MemoryPeers
         {
             var isQueued = Enqueue(to, () =>
             {
-                if (network.Reach(this, to.Self.Node, isCall: false) == to) to._receiver!.Deliver(group, message, entries);
-                else Release(message, entries);
+                if (network.Reach(this, to.Self.Node, isCall: false) == to)
+                    to._receiver!.Deliver(group, message, entries);
+                else
+                    Release(message, entries);
             });
-            if (!isQueued) Release(message, entries);
+            if (!isQueued)
+                Release(message, entries);
         }
 
         private static void Release(in RaftMessage message, LogEntry[] entries)
         {
-            foreach (var entry in entries) entry.Payload?.Release();
+            foreach (var entry in entries)
+                entry.Payload?.Release();
             message.Chunk?.Release();
         }
 
         private bool Enqueue(Port to, Action delivery) => QueueOf(to.Self.Node).Writer.TryWrite(delivery);
 
         private Channel<Action> QueueOf(NodeId to) => _queues.GetOrAdd(to, static node =>
-        {
-            var queue = Channel.CreateUnbounded<Action>(new UnboundedChannelOptions { SingleReader = true });
-            _ = Task.Run(async () =>
             {
-                await foreach (var delivery in queue.Reader.ReadAllAsync().ConfigureAwait(false)) delivery();
+                var queue = Channel.CreateUnbounded<Action>(new UnboundedChannelOptions { SingleReader = true });
+                _ = Task.Run(async () =>
+                {
+                    await foreach (var delivery in queue.Reader.ReadAllAsync().ConfigureAwait(false))
+                        delivery();
+                });
+                return queue;
             });
-            return queue;
-        });
     }
 }

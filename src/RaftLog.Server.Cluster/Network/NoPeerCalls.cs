@@ -1,5 +1,5 @@
-using RaftLog.Primitives;
 using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Cluster.Network;
 
@@ -7,6 +7,10 @@ namespace RaftLog.Server.Cluster.Network;
 internal sealed class NoPeerCalls : IPeerCalls
 {
     /// <inheritdoc/>
-    public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-        Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("this broker is standalone"));
+    public Task<ReadOnlyMemory<byte>> CallAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    ) => Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("this broker is standalone"));
 }

@@ -6,14 +6,20 @@ namespace RaftLog.Server.Cluster.Network;
 /// <param name="from">The calling broker.</param>
 /// <param name="request">Valid until the returned task completes.</param>
 /// <param name="cancellationToken">Cancelled when the caller stops waiting.</param>
-internal delegate ValueTask<ReadOnlyMemory<byte>> PeerCall(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
+internal delegate ValueTask<ReadOnlyMemory<byte>> PeerCall(
+    PeerIdentity from,
+    ReadOnlyMemory<byte> request,
+    CancellationToken cancellationToken
+);
 
 /// <summary>
-/// Routes inter-broker RPCs to the handler for their kind, and rejects kinds with no handler. All handlers are registered at startup. Thread-safe.
+/// Routes inter-broker RPCs to the handler for their kind, and rejects kinds with no handler. All handlers are
+/// registered at startup. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Controller RPCs are registered with <see cref="RegisterController"/> and sent with <see cref="IClusterMetadata.CallControllerAsync"/>. Their
-/// response envelope can signal "not the controller", and carries the metadata position that the caller must reach before using the response.
+/// Controller RPCs are registered with <see cref="RegisterController"/> and sent with
+/// <see cref="IClusterMetadata.CallControllerAsync"/>. Their response envelope can signal "not the controller", and
+/// carries the metadata position that the caller must reach before using the response.
 /// </remarks>
 internal sealed class PeerCallDispatcher : IPeerCallHandler
 {
@@ -24,21 +30,28 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
 
     private sealed record Entry(PeerCall Call, bool NeedsController);
 
-    /// <summary>Wraps controller responses in their envelope. Set once, before the first controller call is accepted.</summary>
+    /// <summary>
+    /// Wraps controller responses in their envelope. Set once, before the first controller call is accepted.
+    /// </summary>
     internal Func<PeerCall, PeerCall> ControllerEnvelope { get; set; } = static call => call;
 
     /// <summary>Registers <paramref name="call"/> as the handler for a kind that any broker serves.</summary>
     internal void Register(PeerCallKind kind, PeerCall call) => Add(kind, new Entry(call, NeedsController: false));
 
     /// <summary>
-    /// Registers <paramref name="call"/> as the handler for a kind that only the controller serves. A <see cref="MetadataUnavailableException"/> from
-    /// the handler is rethrown on the caller.
+    /// Registers <paramref name="call"/> as the handler for a kind that only the controller serves. A
+    /// <see cref="MetadataUnavailableException"/> from the handler is rethrown on the caller.
     /// </summary>
-    internal void RegisterController(PeerCallKind kind, PeerCall call) => Add(kind, new Entry(call, NeedsController: true));
+    internal void RegisterController(PeerCallKind kind, PeerCall call) =>
+        Add(kind, new Entry(call, NeedsController: true));
 
     /// <inheritdoc/>
     public ValueTask<ReadOnlyMemory<byte>> HandleAsync(
-        PeerIdentity from, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+        PeerIdentity from,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         if (Volatile.Read(ref _entries[kind]) is not { } entry)
             throw new PeerCallException($"{UnsupportedKindMessage} {kind} ({(PeerCallKind)kind}).");

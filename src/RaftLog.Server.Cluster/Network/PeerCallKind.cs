@@ -2,8 +2,9 @@ namespace RaftLog.Server.Cluster.Network;
 
 /// <summary>The kinds of inter-broker RPC. The numbers are part of the wire format and are never reused.</summary>
 /// <remarks>
-/// A kind's request and response formats never change, because two releases interoperate during an upgrade. A new format needs a new kind, and the
-/// old kind stays supported. Brokers send the new kind only once the format level guarantees that every broker supports it.
+/// A kind's request and response formats never change, because two releases interoperate during an upgrade. A new
+/// format needs a new kind, and the old kind stays supported. Brokers send the new kind only once the format level
+/// guarantees that every broker supports it.
 /// </remarks>
 internal enum PeerCallKind : byte
 {
@@ -16,13 +17,21 @@ internal enum PeerCallKind : byte
     /// <summary>Returns the metadata leader known to the receiver.</summary>
     FindController = 2,
 
-    /// <summary>Stores the generation of the caller's data directory on the receiver. Earlier releases reject it, which is harmless.</summary>
+    /// <summary>
+    /// Stores the generation of the caller's data directory on the receiver. Earlier releases reject it, which is
+    /// harmless.
+    /// </summary>
     RememberAge = 3,
 
-    /// <summary>Returns the registered brokers known to the receiver, with their addresses. Earlier releases reject it, which is harmless.</summary>
+    /// <summary>
+    /// Returns the registered brokers known to the receiver, with their addresses. Earlier releases reject it, which is
+    /// harmless.
+    /// </summary>
     ListBrokers = 4,
 
-    /// <summary>Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases reject it.</summary>
+    /// <summary>
+    /// Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases reject it.
+    /// </summary>
     CompareMetadataHistory = 5,
 
     /// <summary>To the controller: register a broker.</summary>
@@ -62,11 +71,14 @@ internal enum PeerCallKind : byte
     ReadPartitionEnds = 34,
 
     /// <summary>
-    /// Describes the receiver's replicas of the given partitions. Requires <see cref="Coordination.Configs.ClusterFeatures.UncleanElectionLevel"/>.
+    /// Describes the receiver's replicas of the given partitions. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.UncleanElectionLevel"/>.
     /// </summary>
     DescribeReplicas = 35,
 
-    /// <summary>To a leader: append broker-generated records. Earlier releases reject it, and the records stay queued.</summary>
+    /// <summary>
+    /// To a leader: append broker-generated records. Earlier releases reject it, and the records stay queued.
+    /// </summary>
     AppendOwnRecords = 36,
 
     /// <summary>
@@ -75,17 +87,27 @@ internal enum PeerCallKind : byte
     /// </summary>
     JoinTransactions = 37,
 
-    /// <summary>To a leader: append transaction markers. Requires <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.</summary>
+    /// <summary>
+    /// To a leader: append transaction markers. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
+    /// </summary>
     AppendMarkers = 38,
 
-    /// <summary>Handles a Kafka request on behalf of an admin API caller. Earlier releases reject it, and the caller gets an error.</summary>
+    /// <summary>
+    /// Handles a Kafka request on behalf of an admin API caller. Earlier releases reject it, and the caller gets an
+    /// error.
+    /// </summary>
     HandleAsClient = 39,
 
     /// <summary>
-    /// Returns the receiver's status for the admin API. Brokers on earlier releases reject it and are omitted from the API response.
+    /// Returns the receiver's status for the admin API. Brokers on earlier releases reject it and are omitted from the
+    /// API response.
     /// </summary>
     Report = 40,
 
-    /// <summary>To a leader: list or discard a partition's corrupt ranges. Earlier releases reject it, and the admin API returns 503.</summary>
+    /// <summary>
+    /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject it, and the admin API returns
+    /// 503.
+    /// </summary>
     CorruptRanges = 48,
 }

@@ -21,38 +21,51 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     private Dictionary<NodeId, PeerAddress> _peers = [];
 
     internal TcpPeerNetwork(
-        PeerIdentity self, ClusterOptions options, MemoryBudget memory, IDirectoryGenerations generations, PayloadPool payloads, CertificateMetrics certificates,
-        TimeProvider time, ILoggerFactory loggers)
+        PeerIdentity self,
+        ClusterOptions options,
+        MemoryBudget memory,
+        IDirectoryGenerations generations,
+        PayloadPool payloads,
+        CertificateMetrics certificates,
+        TimeProvider time,
+        ILoggerFactory loggers
+    )
     {
         _clusterId = self.ClusterId;
         _tls = PeerTls.Open(options.Listener.Tls, certificates.Expire, time, loggers.CreateLogger("RaftLog.Transport"));
-        _options = memory.Apply(new PeerTransportOptions
-        {
-            SelfId = self.Node,
-            NodeUuid = self.NodeUuid,
-            Incarnation = self.Incarnation,
-            Generations = generations,
-            SharedSecret = ClusterSecret.Read(options.SecretFile),
-            ServerTls = _tls is null ? null : _tls.ServerOptions,
-            ClientTls = _tls is null ? null : _tls.ClientOptions,
-            IsTlsRequired = options.Listener.Tls.Required,
-            LoggerFactory = loggers,
-            Payloads = payloads,
-            Time = time,
-        });
+        _options = memory.Apply(
+            new PeerTransportOptions
+            {
+                SelfId = self.Node,
+                NodeUuid = self.NodeUuid,
+                Incarnation = self.Incarnation,
+                Generations = generations,
+                SharedSecret = ClusterSecret.Read(options.SecretFile),
+                ServerTls = _tls is null ? null : _tls.ServerOptions,
+                ClientTls = _tls is null ? null : _tls.ClientOptions,
+                IsTlsRequired = options.Listener.Tls.Required,
+                LoggerFactory = loggers,
+                Payloads = payloads,
+                Time = time,
+            }
+        );
     }
 
     /// <inheritdoc/>
     public IReadOnlyCollection<NodeId> Connected =>
-        _transport is { } transport ? [.. transport.ListPeers().Where(static p => p.IsConnected).Select(static p => p.Node)] : [];
+        _transport is { } transport
+            ? [.. transport.ListPeers().Where(static p => p.IsConnected).Select(static p => p.Node)]
+            : [];
 
     /// <inheritdoc/>
     public IReadOnlyList<LinkStatus> Links =>
-    [
-        .. (_transport?.ListPeers() ?? []).Select(static p => p.IsConnected
-            ? new LinkStatus(p.Node.Value, IsUp: true, p.RoundTrip, Failure: null)
-            : new LinkStatus(p.Node.Value, IsUp: false, p.RoundTrip, p.LastFailure, p.IsCertificateRejected)),
-    ];
+        [
+            .. (_transport?.ListPeers() ?? []).Select(static p =>
+                p.IsConnected
+                    ? new LinkStatus(p.Node.Value, IsUp: true, p.RoundTrip, Failure: null)
+                    : new LinkStatus(p.Node.Value, IsUp: false, p.RoundTrip, p.LastFailure, p.IsCertificateRejected)
+            ),
+        ];
 
     /// <inheritdoc/>
     public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;
@@ -62,7 +75,8 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     {
         var transport = new PeerTransport(_options, receiver, calls);
         transport.SetPeers(_peers);
-        if (_clusterId is { } id) transport.BindToCluster(id);
+        if (_clusterId is { } id)
+            transport.BindToCluster(id);
         transport.Start();
         _tls?.Watch();
         Volatile.Write(ref _transport, transport);
@@ -85,13 +99,15 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public Task OnConnectedAsync(ConnectionContext connection)
     {
         // The transport has not started, so drop the connection. The peer reconnects.
-        if (Volatile.Read(ref _transport) is { } transport) return new PeerConnectionHandler(transport).OnConnectedAsync(connection);
+        if (Volatile.Read(ref _transport) is { } transport)
+            return new PeerConnectionHandler(transport).OnConnectedAsync(connection);
         connection.Abort();
         return Task.CompletedTask;
     }
 
     /// <inheritdoc/>
-    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) => _transport?.Send(group, message, entries);
+    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
+        _transport?.Send(group, message, entries);
 
     /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, SleepDigest digest) => _transport?.SendHeartbeat(to, digest);
@@ -100,7 +116,12 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie) => _transport?.SendQuiesce(to, step, tie);
 
     /// <inheritdoc/>
-    public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
+    public Task<ReadOnlyMemory<byte>> CallAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    ) =>
         _transport is { } transport
             ? transport.CallAsync(to, kind, request, cancellationToken)
             : Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("the network has not been started"));
@@ -109,6 +130,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public async ValueTask DisposeAsync()
     {
         _tls?.Dispose();
-        if (_transport is { } transport) await transport.DisposeAsync();
+        if (_transport is { } transport)
+            await transport.DisposeAsync();
     }
 }

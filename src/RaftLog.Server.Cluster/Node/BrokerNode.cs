@@ -29,7 +29,14 @@ internal sealed class BrokerNode
     private readonly SessionOptions _sessions;
 
     private BrokerNode(
-        BrokerOptions options, ResourceLimits limits, BrokerStorage storage, NodeDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+        BrokerOptions options,
+        ResourceLimits limits,
+        BrokerStorage storage,
+        NodeDependencies dependencies,
+        BrokerMetrics metrics,
+        TimeProvider time,
+        ILoggerFactory loggers
+    )
     {
         (Options, Limits, _storage, Time, Calendar) = (options, limits, storage, time, dependencies.Calendar ?? time);
         Logger = loggers.CreateLogger("RaftLog.Server");
@@ -46,37 +53,56 @@ internal sealed class BrokerNode
         _rollbacks = new RollbackDetector(storage.Generation, BrokerStorage.PathOf(options.Node), time, Logger);
         if (!PeerListener.IsStandalone(options))
         {
-            _network = dependencies.OpenPeerNetwork?.Invoke(Identity) ?? new TcpPeerNetwork(Identity, options.Cluster, memory, _rollbacks, Payloads, metrics.Certificates, time, loggers);
+            _network = dependencies.OpenPeerNetwork?.Invoke(Identity)
+                ?? new TcpPeerNetwork(
+                    Identity,
+                    options.Cluster,
+                    memory,
+                    _rollbacks,
+                    Payloads,
+                    metrics.Certificates,
+                    time,
+                    loggers
+                );
         }
 
-        Host = new ReplicationHost(new ReplicationEnvironment
-        {
-            Directory = directory,
-            Journal = storage.Journal,
-            Flusher = storage.Flusher,
-            Io = storage.Io,
-            Payloads = Payloads,
-            TailBudget = TailCache,
-            Transport = (IPeerTransport?)_network ?? new NoPeers(),
-            Random = new SystemRandom(),
-            Time = time,
-            Calendar = Calendar,
-            Loggers = loggers,
-            Checkpoints = storage.Checkpoints,
-            Checkpoint = storage.Checkpoint,
-            Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
-            Options = memory.Apply(new ReplicationOptions
+        Host = new ReplicationHost(
+            new ReplicationEnvironment
             {
-                ElectionTimeout = options.Cluster.ElectionTimeout,
-                Heartbeat = options.Cluster.Heartbeat,
-                PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
-                FreeDiskBytesMin = options.Storage.MinFreeDisk,
-                UncommittedBytesTotalMax = Math.Min(new ReplicationOptions().UncommittedBytesTotalMax, storage.Budget.UncommittedBytes),
-            }),
-        });
+                Directory = directory,
+                Journal = storage.Journal,
+                Flusher = storage.Flusher,
+                Io = storage.Io,
+                Payloads = Payloads,
+                TailBudget = TailCache,
+                Transport = (IPeerTransport?)_network ?? new NoPeers(),
+                Random = new SystemRandom(),
+                Time = time,
+                Calendar = Calendar,
+                Loggers = loggers,
+                Checkpoints = storage.Checkpoints,
+                Checkpoint = storage.Checkpoint,
+                Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
+                Options = memory.Apply(
+                    new ReplicationOptions
+                    {
+                        ElectionTimeout = options.Cluster.ElectionTimeout,
+                        Heartbeat = options.Cluster.Heartbeat,
+                        PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
+                        FreeDiskBytesMin = options.Storage.MinFreeDisk,
+                        UncommittedBytesTotalMax = Math.Min(
+                            new ReplicationOptions().UncommittedBytesTotalMax,
+                            storage.Budget.UncommittedBytes
+                        ),
+                    }
+                ),
+            }
+        );
         metrics.Compaction.Watch(Host.Cleaner);
         Peers = _network is null ? null : new PeerDirectory(Identity.Node, options.Cluster, _network, Host);
-        _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, static () => KafkaUuid.NewTypeable().ToKafkaString());
+        _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, static () =>
+            KafkaUuid.NewTypeable().ToKafkaString()
+        );
         _formation.Register(Calls);
         Partitions = new BrokerPartitions(Host, BrokerStorage.PathOf(options.Node));
         Blocking = new BlockingThreads(storage.Io);
@@ -131,7 +157,9 @@ internal sealed class BrokerNode
     /// <summary>The newest format level that this broker can run.</summary>
     internal int FormatLevelMax { get; }
 
-    /// <summary>The configured administrator, who can authenticate before any users exist; null if there is none.</summary>
+    /// <summary>
+    /// The configured administrator, who can authenticate before any users exist; null if there is none.
+    /// </summary>
     internal (string Name, string Password)? Administrator { get; private init; }
 
     /// <summary>Sends RPCs to other brokers.</summary>
@@ -140,7 +168,9 @@ internal sealed class BrokerNode
     /// <summary>The other brokers; null for a standalone broker.</summary>
     internal PeerDirectory? Peers { get; }
 
-    /// <summary>Advances the data directory's generation. Null before <see cref="ConnectAsync"/> and for a standalone broker.</summary>
+    /// <summary>
+    /// Advances the data directory's generation. Null before <see cref="ConnectAsync"/> and for a standalone broker.
+    /// </summary>
     internal DirectoryGenerationUpdater? GenerationUpdater => Volatile.Read(ref _generationUpdater);
 
     /// <summary>The peer network; null for a standalone broker.</summary>
@@ -148,14 +178,31 @@ internal sealed class BrokerNode
 
     /// <summary>Opens the data directory. Blocks.</summary>
     internal static BrokerNode Open(
-        BrokerOptions options, ResourceLimits limits, NodeDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+        BrokerOptions options,
+        ResourceLimits limits,
+        NodeDependencies dependencies,
+        BrokerMetrics metrics,
+        TimeProvider time,
+        ILoggerFactory loggers
+    )
     {
         var logger = loggers.CreateLogger("RaftLog.Server");
         var administrator = AuthenticationChecks.ReadAdministrator(options);
-        var storage = BrokerStorage.Open(options, limits.Files, BuildIdentity.Version, metrics, time, logger, dependencies);
+        var storage = BrokerStorage.Open(
+            options,
+            limits.Files,
+            BuildIdentity.Version,
+            metrics,
+            time,
+            logger,
+            dependencies
+        );
         try
         {
-            return new BrokerNode(options, limits, storage, dependencies, metrics, time, loggers) { Administrator = administrator };
+            return new BrokerNode(options, limits, storage, dependencies, metrics, time, loggers)
+            {
+                Administrator = administrator,
+            };
         }
         catch
         {
@@ -167,7 +214,9 @@ internal sealed class BrokerNode
     /// <summary>Starts connecting to other brokers and serving their calls.</summary>
     internal async Task ConnectAsync()
     {
-        if (_network is null) return; // no peers to compare with: a standalone broker's directory may be moved or restored freely
+        // no peers to compare with: a standalone broker's directory may be moved or restored freely
+        if (_network is null)
+            return;
         await _rollbacks.StartAsync(Host);
         Peers!.ConnectToSeeds();
         _generationUpdater = DirectoryGenerationUpdater.Start(_storage, PeerCalls, () => Peers.Others, Calls, Time);
@@ -196,7 +245,8 @@ internal sealed class BrokerNode
     /// <summary>Called once all partitions assigned to this broker are open. Blocks.</summary>
     internal void OnPartitionsOpened()
     {
-        if (!IsStandalone) _rollbacks.Complete();
+        if (!IsStandalone)
+            _rollbacks.Complete();
     }
 
     /// <summary>Starts writing to the data directory, after all startup checks on it have passed. Blocks.</summary>
@@ -207,16 +257,23 @@ internal sealed class BrokerNode
         Host.ScheduleTrashPurge();
 
         // Allocates the reserve and measures the free space before the first produce.
-        if (_storage.Budget.ReserveBytes > 0) _ = Host.RunMaintenanceAsync();
+        if (_storage.Budget.ReserveBytes > 0)
+            _ = Host.RunMaintenanceAsync();
     }
 
-    /// <summary>Writes <c>meta.properties</c> for Kafka's tools. Blocks. A write failure affects only those tools, so it is just logged.</summary>
+    /// <summary>
+    /// Writes <c>meta.properties</c> for Kafka's tools. Blocks. A write failure affects only those tools, so it is just
+    /// logged.
+    /// </summary>
     internal void WriteMetaProperties(string clusterId, BrokerEndpoint endpoint)
     {
         try
         {
             var location = BrokerStorage.PathOf(Options.Node);
-            _storage.Directory.WriteFileIfChanged(MetaProperties.FileName, MetaProperties.Write(Identity.Node, Identity.NodeUuid, clusterId, location, endpoint));
+            _storage.Directory.WriteFileIfChanged(
+                MetaProperties.FileName,
+                MetaProperties.Write(Identity.Node, Identity.NodeUuid, clusterId, location, endpoint)
+            );
         }
         catch (DiskException e)
         {
@@ -228,20 +285,25 @@ internal sealed class BrokerNode
     internal async Task DisconnectAsync()
     {
         await Recovery.DisposeAsync();
-        if (Interlocked.Exchange(ref _generationUpdater, null) is { } generationUpdater) await generationUpdater.DisposeAsync();
-        if (_network is not null) await _network.DisposeAsync();
+        if (Interlocked.Exchange(ref _generationUpdater, null) is { } generationUpdater)
+            await generationUpdater.DisposeAsync();
+        if (_network is not null)
+            await _network.DisposeAsync();
     }
 
     /// <summary>Flushes and closes every log, and writes the clean-shutdown marker.</summary>
-    internal Task CloseAsync(bool canMarkCleanStop = true) => Task.Run(() =>
-    {
-        var logs = Host.Stop();
-        Host.Dispose();
-        _storage.Close(logs, Host.IsStoppedDurably && canMarkCleanStop);
-        _storage.Dispose();
-    });
+    internal Task CloseAsync(bool canMarkCleanStop = true) =>
+        Task.Run(() =>
+        {
+            var logs = Host.Stop();
+            Host.Dispose();
+            _storage.Close(logs, Host.IsStoppedDurably && canMarkCleanStop);
+            _storage.Dispose();
+        });
 
-    /// <summary>Cleans up after a failed or cancelled start. If writing had begun, closes the logs as in a normal shutdown.</summary>
+    /// <summary>
+    /// Cleans up after a failed or cancelled start. If writing had begun, closes the logs as in a normal shutdown.
+    /// </summary>
     internal async Task AbortStartAsync()
     {
         if (!_isWriting)
@@ -255,7 +317,9 @@ internal sealed class BrokerNode
         await CloseAsync(canMarkCleanStop: _storage.Directory.WasStoppedCleanly);
     }
 
-    /// <summary>Releases all resources without a clean shutdown. Like a crash, except that the threads are stopped.</summary>
+    /// <summary>
+    /// Releases all resources without a clean shutdown. Like a crash, except that the threads are stopped.
+    /// </summary>
     internal async Task AbandonAsync()
     {
         await DisconnectAsync();

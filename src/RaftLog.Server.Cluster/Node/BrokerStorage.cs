@@ -16,7 +16,13 @@ internal sealed class BrokerStorage : IDisposable
     private readonly Flusher _flusher;
     private readonly IoWorkers _io;
 
-    private BrokerStorage(DataDirectory directory, StateJournal journal, RecoveryCheckpoint checkpoint, Flusher flusher, IoWorkers io)
+    private BrokerStorage(
+        DataDirectory directory,
+        StateJournal journal,
+        RecoveryCheckpoint checkpoint,
+        Flusher flusher,
+        IoWorkers io
+    )
     {
         Generation = DirectoryGeneration.Load(directory.Disk);
         (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
@@ -44,38 +50,60 @@ internal sealed class BrokerStorage : IDisposable
 
     internal static string PathOf(NodeOptions node) => node.IsInMemory ? node.DataDir : Path.GetFullPath(node.DataDir);
 
-    /// <exception cref="DataDirectoryException">The directory is unusable. The message gives the cause and the fix.</exception>
+    /// <exception cref="DataDirectoryException">
+    /// The directory is unusable. The message gives the cause and the fix.
+    /// </exception>
     /// <exception cref="StateJournalCorruptException">The journal is corrupt. The message gives the fix.</exception>
     internal static BrokerStorage Open(
-        BrokerOptions options, FileBudget files, string version, BrokerMetrics metrics, TimeProvider time, ILogger logger, NodeDependencies dependencies)
+        BrokerOptions options,
+        FileBudget files,
+        string version,
+        BrokerMetrics metrics,
+        TimeProvider time,
+        ILogger logger,
+        NodeDependencies dependencies
+    )
     {
         var location = PathOf(options.Node);
         IDisk disk = options.Node.IsInMemory
             ? new MemoryDisk()
-            : WithHandleCache(new MeasuredDisk(OpenDisk(location, dependencies.OpenDisk), new DiskObserver(metrics), time), files, metrics.Resources);
-        var directory = DataDirectory.Open(disk, new DataDirectoryOptions
-        {
-            Location = location,
-            NodeId = new NodeId(options.Node.Id),
-            ClusterId = options.Cluster.Id,
-            BootId = dependencies.BootId ?? MachineBoot.ReadId(time),
-            CreatedBy = $"RaftLog {version}",
-        });
+            : WithHandleCache(
+                new MeasuredDisk(OpenDisk(location, dependencies.OpenDisk), new DiskObserver(metrics), time),
+                files,
+                metrics.Resources
+            );
+        var directory = DataDirectory.Open(
+            disk,
+            new DataDirectoryOptions
+            {
+                Location = location,
+                NodeId = new NodeId(options.Node.Id),
+                ClusterId = options.Cluster.Id,
+                BootId = dependencies.BootId ?? MachineBoot.ReadId(time),
+                CreatedBy = $"RaftLog {version}",
+            }
+        );
         Flusher? flusher = null;
         try
         {
             flusher = new Flusher(dependencies.DiskThreads ?? 0, new FlushObserver(logger))
             {
-                FsyncScheduler = options.Storage.FairSyncs && !options.Node.IsInMemory ? new FsyncScheduler(time) : null,
+                FsyncScheduler =
+                    options.Storage.FairSyncs && !options.Node.IsInMemory ? new FsyncScheduler(time) : null,
             };
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);
-            var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) => BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e));
+            var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) =>
+                BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e)
+            );
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
 
             // A host-supplied disk may be in memory, where a reserve would only waste memory.
             var isOwnDisk = !options.Node.IsInMemory && dependencies.OpenDisk is null;
-            return new BrokerStorage(directory, journal, checkpoint, flusher, io) { Budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None };
+            return new BrokerStorage(directory, journal, checkpoint, flusher, io)
+            {
+                Budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None,
+            };
         }
         catch
         {
@@ -100,31 +128,36 @@ internal sealed class BrokerStorage : IDisposable
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Access)
         {
-            throw new BrokerStartException($"Data directory {location} cannot be created: {e.Message.TrimEnd('.')}. Set node.dataDir to a directory that the broker's user can write to.", e);
+            throw new BrokerStartException(
+                $"Data directory {location} cannot be created: {e.Message.TrimEnd('.')}. Set node.dataDir to a directory that the broker's user can write to.",
+                e
+            );
         }
     }
 
     /// <summary>
-    /// Starts the run and invalidates the previous clean-shutdown marker. Call after the metadata and directory checks have passed, and before any
-    /// partition is opened. Blocks.
+    /// Starts the run and invalidates the previous clean-shutdown marker. Call after the metadata and directory checks
+    /// have passed, and before any partition is opened. Blocks.
     /// </summary>
     internal void StartWriting()
     {
-        if (Directory.MayHaveLostUnsynced) MarkMemoryReplicasSuspect();
+        if (Directory.MayHaveLostUnsynced)
+            MarkMemoryReplicasSuspect();
         Directory.RecordBoot();
         _checkpoint.BeginRun();
         Directory.Reserve.TargetBytes = Budget.ReserveBytes;
     }
 
     /// <summary>
-    /// Marks memory-durability replicas as suspect after the machine went down uncleanly, because they may have lost acknowledged records. Must run
-    /// before the new boot is recorded.
+    /// Marks memory-durability replicas as suspect after the machine went down uncleanly, because they may have lost
+    /// acknowledged records. Must run before the new boot is recorded.
     /// </summary>
     private void MarkMemoryReplicasSuspect()
     {
         foreach (var (group, replica) in Journal.ListReplicas())
         {
-            if ((replica.Flags & ReplicaFlags.MemoryDurability) == 0) continue;
+            if ((replica.Flags & ReplicaFlags.MemoryDurability) == 0)
+                continue;
             var saved = new SaveWaiter();
             Journal.Save(group, replica with { Flags = replica.Flags | ReplicaFlags.Suspect }, saved);
             saved.Wait();
@@ -132,7 +165,8 @@ internal sealed class BrokerStorage : IDisposable
     }
 
     /// <summary>
-    /// Finishes pending flushes and stops the threads. Writes the clean-shutdown marker only if <paramref name="isDurable"/> is true.
+    /// Finishes pending flushes and stops the threads. Writes the clean-shutdown marker only if
+    /// <paramref name="isDurable"/> is true.
     /// </summary>
     internal void Close(IReadOnlyDictionary<RaftGroupId, LogCheckpoint> logs, bool isDurable)
     {
@@ -140,15 +174,20 @@ internal sealed class BrokerStorage : IDisposable
         _io.Dispose();
         _flusher.Dispose();
         _checkpoint.Write(logs.Select(l => (l.Key, l.Value)), clean: isDurable);
-        if (isDurable) Directory.MarkCleanStop();
+        if (isDurable)
+            Directory.MarkCleanStop();
     }
 
-    private static Dictionary<RaftGroupId, LogCheckpoint> ReadCheckpoints(StateJournal journal, RecoveryCheckpoint checkpoint)
+    private static Dictionary<RaftGroupId, LogCheckpoint> ReadCheckpoints(
+        StateJournal journal,
+        RecoveryCheckpoint checkpoint
+    )
     {
         var checkpoints = new Dictionary<RaftGroupId, LogCheckpoint>();
         foreach (var (group, _) in journal.ListReplicas())
         {
-            if (checkpoint.TryGet(group, out var entry)) checkpoints[group] = entry;
+            if (checkpoint.TryGet(group, out var entry))
+                checkpoints[group] = entry;
         }
 
         return checkpoints;
@@ -170,11 +209,15 @@ internal sealed class BrokerStorage : IDisposable
 
         public void OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure)
         {
-            if (failure is null) _saved.TrySetResult();
-            else _saved.TrySetException(failure);
+            if (failure is null)
+                _saved.TrySetResult();
+            else
+                _saved.TrySetException(failure);
         }
 
-        /// <exception cref="StateJournalFailedException">The write failed, and the journal's contents are unknown.</exception>
+        /// <exception cref="StateJournalFailedException">
+        /// The write failed, and the journal's contents are unknown.
+        /// </exception>
         internal void Wait() => _saved.Task.GetAwaiter().GetResult();
     }
 }

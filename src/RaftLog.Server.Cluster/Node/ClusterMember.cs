@@ -15,8 +15,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Cluster.Node;
 
 /// <summary>
-/// A broker's cluster membership: its metadata replica, its registration and its assigned partitions. Also hosts the controller logic, which is idle
-/// unless this broker is the controller.
+/// A broker's cluster membership: its metadata replica, its registration and its assigned partitions. Also hosts the
+/// controller logic, which is idle unless this broker is the controller.
 /// </summary>
 internal sealed class ClusterMember : IAsyncDisposable
 {
@@ -46,25 +46,77 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             BrokerDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
         };
-        _state = new MetadataState(new MetadataMachine(configs) { FormatLevelMax = node.FormatLevelMax, ReplicasPerBrokerMax = node.Limits.Memory.Replicas });
-        _applier = new PartitionApplier(node.Host, configs, new ReplicaIdentity(self.Node, self.NodeUuid), node.Time, _logger) { KeyMapBytesMax = node.Limits.Memory.KeyMapBytes };
+        _state = new MetadataState(
+            new MetadataMachine(configs)
+            {
+                FormatLevelMax = node.FormatLevelMax,
+                ReplicasPerBrokerMax = node.Limits.Memory.Replicas,
+            }
+        );
+        _applier = new PartitionApplier(
+            node.Host,
+            configs,
+            new ReplicaIdentity(self.Node, self.NodeUuid),
+            node.Time,
+            _logger
+        )
+        {
+            KeyMapBytesMax = node.Limits.Memory.KeyMapBytes,
+        };
         _state.Advanced += _applier.Post;
         Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
-        _group = node.Host.OpenStateMachine(RaftGroupId.ClusterMetadata, MetadataState.LogDirectory, voters, _state, new StateMachineReplicaSettings());
+        _group = node.Host.OpenStateMachine(
+            RaftGroupId.ClusterMetadata,
+            MetadataState.LogDirectory,
+            voters,
+            _state,
+            new StateMachineReplicaSettings()
+        );
         node.Recovery.Watch(_group, _state);
         var decider = new MetadataDecider(_state, _group, node.Payloads, _logger);
-        var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger) { BeforeRegistering = node.Recovery.CompareAsync };
+        var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger)
+        {
+            BeforeRegistering = node.Recovery.CompareAsync,
+        };
         calls.Register(_state);
         var brokerSessions = node.IsStandalone ? null : new BrokerSessions(node.Time, sessions.Timeout);
         _clocks = new BrokerClocks(node.Time, sessions.Timeout, _logger);
-        new ControllerRpcHandler(_state, _group, decider, brokerSessions, _clocks, [.. formation.Voters.Select(static v => v.Node.Value)], formation.ClusterId, _logger)
-            .Register(node.Calls);
-        _registration = new BrokerRegistration(self, calls, () => _applier.AppliedIndex, node.Peers, sessions, node.Time, _logger);
+        new ControllerRpcHandler(
+            _state,
+            _group,
+            decider,
+            brokerSessions,
+            _clocks,
+            [.. formation.Voters.Select(static v => v.Node.Value)],
+            formation.ClusterId,
+            _logger
+        ).Register(node.Calls);
+        _registration = new BrokerRegistration(
+            self,
+            calls,
+            () => _applier.AppliedIndex,
+            node.Peers,
+            sessions,
+            node.Time,
+            _logger
+        );
         ImmutableSortedSet<int> seeds = [.. node.Options.Cluster.Seeds.Select(static s => s.Id)];
-        _periodicTasks = brokerSessions is null ? null : new ControllerPeriodicTasks(self.Node, seeds, _state, _group, decider, brokerSessions, node.Time, _logger);
+        _periodicTasks = brokerSessions is null
+            ? null
+            : new ControllerPeriodicTasks(
+                self.Node,
+                seeds,
+                _state,
+                _group,
+                decider,
+                brokerSessions,
+                node.Time,
+                _logger
+            );
         _reports = new LeaderReports(node.IsStandalone ? null : node.Host, _state, calls, node.Time, _logger);
         _applier.Deleted += _reports.Deleted;
-        if (node.Peers is { } peers) _applier.Applying += peers.ApplyMetadata;
+        if (node.Peers is { } peers)
+            _applier.Applying += peers.ApplyMetadata;
         Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger);
     }
 
@@ -74,7 +126,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     internal MetadataState State => _state;
 
     /// <summary>
-    /// Raised before each image is applied, on one thread at a time. Subscribe before <see cref="JoinAsync"/> to receive the first image.
+    /// Raised before each image is applied, on one thread at a time. Subscribe before <see cref="JoinAsync"/> to
+    /// receive the first image.
     /// </summary>
     internal event Action<MetadataImage> Applying
     {
@@ -94,42 +147,64 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>The maximum clock skew between brokers; zero except on the controller.</summary>
     internal TimeSpan ClockSkew => _clocks.Skew;
 
-    /// <summary>Registers this broker and opens its partitions. Completes when the broker is caught up and unfenced.</summary>
-    /// <exception cref="BrokerStartException">The local metadata is unusable, or the cluster rejects this broker.</exception>
-    internal async Task JoinAsync(ImmutableArray<BrokerEndpoint> endpoints, PeerEndpoint? peer, CancellationToken cancellationToken)
+    /// <summary>
+    /// Registers this broker and opens its partitions. Completes when the broker is caught up and unfenced.
+    /// </summary>
+    /// <exception cref="BrokerStartException">
+    /// The local metadata is unusable, or the cluster rejects this broker.
+    /// </exception>
+    internal async Task JoinAsync(
+        ImmutableArray<BrokerEndpoint> endpoints,
+        PeerEndpoint? peer,
+        CancellationToken cancellationToken
+    )
     {
         var clock = Stopwatch.GetTimestamp();
         await CheckMetadataAsync(cancellationToken);
-        await Task.Run(() =>
-        {
-            _node.StartWriting();
-            _node.WriteMetaProperties(Metadata.ClusterId, endpoints[0]);
-        }, cancellationToken);
+        await Task.Run(
+            () =>
+            {
+                _node.StartWriting();
+                _node.WriteMetaProperties(Metadata.ClusterId, endpoints[0]);
+            },
+            cancellationToken
+        );
 
-        // A metadata log that is being refilled passes through old images, whose election floors would let a stale replica lead.
-        _applier.Start(awaitsController: !_node.IsStandalone && (_node.Host.Rollback.MayHaveLostReplicas || _group.Status.IsSuspect));
+        // A metadata log that is being refilled passes through old images, whose election floors would let a stale
+        // replica lead.
+        _applier.Start(
+            awaitsController: !_node.IsStandalone
+                && (_node.Host.Rollback.MayHaveLostReplicas || _group.Status.IsSuspect)
+        );
         _periodicTasks?.Start(_stopping.Token);
         await _registration.RegisterAsync(Self(endpoints, peer), cancellationToken);
         await CatchUpAsync(cancellationToken);
         await Task.Run(_node.OnPartitionsOpened, cancellationToken);
-        if (!_node.IsStandalone) _registration.StartHeartbeats(_stopping.Token);
+        if (!_node.IsStandalone)
+            _registration.StartHeartbeats(_stopping.Token);
         _reports.Start(_stopping.Token);
         await WaitUntilUnfencedAsync(cancellationToken);
-        NodeLog.Recovered(_logger, _node.Host.Partitions.Count(), (long)Stopwatch.GetElapsedTime(clock).TotalMilliseconds);
+        NodeLog.Recovered(
+            _logger,
+            _node.Host.Partitions.Count(),
+            (long)Stopwatch.GetElapsedTime(clock).TotalMilliseconds
+        );
     }
 
     /// <summary>
-    /// Performs a controlled shutdown: transfers all leadership to in-sync replicas and notifies the controller. Best effort, limited to
-    /// <paramref name="timeout"/>. Clients are still served meanwhile.
+    /// Performs a controlled shutdown: transfers all leadership to in-sync replicas and notifies the controller. Best
+    /// effort, limited to <paramref name="timeout"/>. Clients are still served meanwhile.
     /// </summary>
     internal async Task LeaveAsync(TimeSpan timeout)
     {
-        if (_node.IsStandalone) return;
+        if (_node.IsStandalone)
+            return;
         using var limit = new CancellationTokenSource(timeout, _node.Time);
         try
         {
             var left = await _node.Host.DrainAsync(timeout * 0.8);
-            if (left > 0) NodeLog.StillLed(_logger, left);
+            if (left > 0)
+                NodeLog.StillLed(_logger, left);
             await _registration.LeaveAsync(limit.Token);
         }
         catch (Exception e) when (e is OperationCanceledException or MetadataUnavailableException)
@@ -142,14 +217,19 @@ internal sealed class ClusterMember : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
-        await Task.WhenAll(_registration.StoppedAsync(), _periodicTasks?.StoppedAsync() ?? Task.CompletedTask, _reports.StoppedAsync(), _applier.StopAsync());
+        await Task.WhenAll(
+            _registration.StoppedAsync(),
+            _periodicTasks?.StoppedAsync() ?? Task.CompletedTask,
+            _reports.StoppedAsync(),
+            _applier.StopAsync()
+        );
         _reports.Dispose();
         _stopping.Dispose();
     }
 
     /// <summary>
-    /// A standalone broker waits until it leads the metadata group. A clustered broker needs only a healthy replica, because its peers may not be
-    /// running yet.
+    /// A standalone broker waits until it leads the metadata group. A clustered broker needs only a healthy replica,
+    /// because its peers may not be running yet.
     /// </summary>
     private async Task CheckMetadataAsync(CancellationToken cancellationToken)
     {
@@ -157,22 +237,31 @@ internal sealed class ClusterMember : IAsyncDisposable
         if (_node.IsStandalone && voters.Exists(id => id != _node.Identity.Node.Value))
         {
             throw new BrokerStartException(
-                $"{BrokerStorage.PathOf(_node.Options.Node)} belongs to a cluster whose metadata voters are brokers {string.Join(", ", voters)}, but cluster.seeds lists no other broker: start this broker with its cluster's configuration (--config FILE).");
+                $"{BrokerStorage.PathOf(_node.Options.Node)} belongs to a cluster whose metadata voters are brokers {string.Join(", ", voters)}, but cluster.seeds lists no other broker: start this broker with its cluster's configuration (--config FILE)."
+            );
         }
 
         try
         {
             // A corrupt metadata log is left untouched until a leader with a complete copy can refill it.
-            while (_group.Status.AwaitsLeader) await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
-            if (_node.IsStandalone) await _group.Serving.WaitAsync(ElectionTimeout, _node.Time, cancellationToken);
-            else if (_group.Status.Health >= ReplicaHealth.Failed) throw new InvalidOperationException($"the replica is {_group.Status.Health}.");
+            while (_group.Status.AwaitsLeader)
+                await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
+            if (_node.IsStandalone)
+                await _group.Serving.WaitAsync(ElectionTimeout, _node.Time, cancellationToken);
+            else if (_group.Status.Health >= ReplicaHealth.Failed)
+                throw new InvalidOperationException($"the replica is {_group.Status.Health}.");
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
             var isNewer = _group.Corruption is { Kind: CorruptionKind.UnsupportedFormat };
-            var remedy = isNewer ? " A newer RaftLog release wrote the metadata: start that release." : _node.IsStandalone ? "" : " The other brokers still have the metadata: move the data directory away, and this broker rejoins empty and replicates from them.";
+            var remedy =
+                isNewer ? " A newer RaftLog release wrote the metadata: start that release."
+                : _node.IsStandalone ? ""
+                : " The other brokers still have the metadata: move the data directory away, and this broker rejoins empty and replicates from them.";
             throw new BrokerStartException(
-                $"The cluster's metadata in {BrokerStorage.PathOf(_node.Options.Node)}/{MetadataState.LogDirectory} cannot be used: {e.Message} See the log above.{remedy}", e);
+                $"The cluster's metadata in {BrokerStorage.PathOf(_node.Options.Node)}/{MetadataState.LogDirectory} cannot be used: {e.Message} See the log above.{remedy}",
+                e
+            );
         }
     }
 
@@ -191,17 +280,19 @@ internal sealed class ClusterMember : IAsyncDisposable
 
     private async Task WaitUntilUnfencedAsync(CancellationToken cancellationToken)
     {
-        while (!IsUnfenced) await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
+        while (!IsUnfenced)
+            await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
     }
 
-    private BrokerImage Self(ImmutableArray<BrokerEndpoint> endpoints, PeerEndpoint? peer) => new()
-    {
-        Id = _node.Identity.Node,
-        NodeUuid = _node.Identity.NodeUuid,
-        Endpoints = endpoints,
-        Peer = peer,
-        Rack = _node.Options.Node.Rack,
-        FormatLevelMin = ClusterFeatures.FormatLevelMin,
-        FormatLevelMax = _node.FormatLevelMax,
-    };
+    private BrokerImage Self(ImmutableArray<BrokerEndpoint> endpoints, PeerEndpoint? peer) =>
+        new()
+        {
+            Id = _node.Identity.Node,
+            NodeUuid = _node.Identity.NodeUuid,
+            Endpoints = endpoints,
+            Peer = peer,
+            Rack = _node.Options.Node.Rack,
+            FormatLevelMin = ClusterFeatures.FormatLevelMin,
+            FormatLevelMax = _node.FormatLevelMax,
+        };
 }

@@ -11,10 +11,14 @@ using RaftLog.Server.Cluster.Partitions;
 
 namespace RaftLog.Server.Cluster.Node;
 
-/// <summary>Gives handlers the committed metadata image and controller decisions, and waits for the resulting partition changes.</summary>
+/// <summary>
+/// Gives handlers the committed metadata image and controller decisions, and waits for the resulting partition changes.
+/// </summary>
 internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 {
-    /// <summary>The timeout for finding the controller and getting its response. Client timeouts are usually 30 s or more.</summary>
+    /// <summary>
+    /// The timeout for finding the controller and getting its response. Client timeouts are usually 30 s or more.
+    /// </summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
     private readonly MetadataState _state;
@@ -37,11 +41,20 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         BrokerRegistration registration,
         ConfigLookup configs,
         PeerIdentity self,
-        ILogger logger)
+        ILogger logger
+    )
     {
         _topicChanges = new TopicChangeLogger(logger, configs);
-        (_state, _group, _applier, _decider, _calls, _registration) = (state, group, applier, decider, calls, registration);
-        (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!); // the cluster id is known before metadata is opened
+        (_state, _group, _applier, _decider, _calls, _registration) = (
+            state,
+            group,
+            applier,
+            decider,
+            calls,
+            registration
+        );
+        // the cluster id is known before metadata is opened
+        (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!);
         _producerIds = new ProducerIds(AllocateProducerIdsAsync);
     }
 
@@ -76,7 +89,9 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 
     /// <inheritdoc/>
     public async Task<TResult> DecideAsync<TResult>(
-        Func<MetadataMachine, Decision<TResult>> decide, CancellationToken cancellationToken)
+        Func<MetadataMachine, Decision<TResult>> decide,
+        CancellationToken cancellationToken
+    )
     {
         var result = await _decider.DecideAsync(decide, cancellationToken);
         await _applier.AppliedAsync().WaitAsync(cancellationToken);
@@ -85,7 +100,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 
     /// <inheritdoc/>
     public async Task<ControllerResponse> CallControllerAsync(
-        PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+        PeerCallKind kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         var response = await _calls.CallAsync(kind, request, RequestTimeout, cancellationToken);
         try
@@ -105,18 +123,29 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     public Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout)
     {
         var image = Image;
-        return _applier.SettledAsync(topics.Distinct(StringComparer.Ordinal).SelectMany(name => AddedPartitions(name, before, image)), timeout);
+        return _applier.SettledAsync(
+            topics.Distinct(StringComparer.Ordinal).SelectMany(name => AddedPartitions(name, before, image)),
+            timeout
+        );
     }
 
     /// <inheritdoc/>
     public Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken) =>
-        CreateOnce(name, PeerCallKind.CreateInternalTopic, TopicChangeLogger.InternalRequester, created: null).WaitAsync(cancellationToken);
+        CreateOnce(name, PeerCallKind.CreateInternalTopic, TopicChangeLogger.InternalRequester, created: null)
+            .WaitAsync(cancellationToken);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
-        IReadOnlyCollection<string> names, string requestedBy, Action<string>? created, CancellationToken cancellationToken)
+        IReadOnlyCollection<string> names,
+        string requestedBy,
+        Action<string>? created,
+        CancellationToken cancellationToken
+    )
     {
-        var pending = names.Distinct(StringComparer.Ordinal).Select(name => CreateOnce(name, PeerCallKind.AutoCreateTopics, requestedBy, created)).ToList();
+        var pending = names
+            .Distinct(StringComparer.Ordinal)
+            .Select(name => CreateOnce(name, PeerCallKind.AutoCreateTopics, requestedBy, created))
+            .ToList();
         var results = await Task.WhenAll(pending).WaitAsync(cancellationToken);
         return results.ToDictionary(r => r.Name, StringComparer.Ordinal);
     }
@@ -130,7 +159,8 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 
     private static IEnumerable<RaftGroupId> AddedPartitions(string name, MetadataImage before, MetadataImage after)
     {
-        if (!after.TryGetTopic(name, out var topic)) return [];
+        if (!after.TryGetTopic(name, out var topic))
+            return [];
         var known = before.TryGetTopic(topic.Id, out var earlier) ? earlier.Partitions.Length : 0;
         return topic.Partitions.Skip(known).Select(partition => topic.GroupOf(partition.Index));
     }
@@ -138,22 +168,39 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     private async Task<ProducerIdBlock> AllocateProducerIdsAsync()
     {
         // No need to wait for the local metadata to catch up: the block belongs exclusively to this broker.
-        var response = await _calls.CallAsync(PeerCallKind.AllocateProducerIds, default, RequestTimeout, CancellationToken.None);
+        var response = await _calls.CallAsync(
+            PeerCallKind.AllocateProducerIds,
+            default,
+            RequestTimeout,
+            CancellationToken.None
+        );
         return ProducerIdBlockCodec.Decode(response.Response);
     }
 
-    private Task<CreateTopicResult> CreateOnce(string name, PeerCallKind kind, string requestedBy, Action<string>? created)
+    private Task<CreateTopicResult> CreateOnce(
+        string name,
+        PeerCallKind kind,
+        string requestedBy,
+        Action<string>? created
+    )
     {
         lock (_creatingLock)
         {
-            if (_creating.TryGetValue(name, out var running)) return running;
+            if (_creating.TryGetValue(name, out var running))
+                return running;
             var creation = CreateAsync(name, kind, requestedBy, created);
-            if (!creation.IsCompleted) _creating.Add(name, creation);
+            if (!creation.IsCompleted)
+                _creating.Add(name, creation);
             return creation;
         }
     }
 
-    private async Task<CreateTopicResult> CreateAsync(string name, PeerCallKind kind, string requestedBy, Action<string>? created)
+    private async Task<CreateTopicResult> CreateAsync(
+        string name,
+        PeerCallKind kind,
+        string requestedBy,
+        Action<string>? created
+    )
     {
         // Yield so that the rest runs outside the caller's lock.
         await Task.Yield();
@@ -161,7 +208,8 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         {
             var before = Image;
             var response = await CallControllerAsync(kind, TopicNamesCodec.Encode([name]), CancellationToken.None);
-            if (CreatedTopicsCodec.Decode(response.Bytes) is not [var result]) throw new MalformedMessageException("Expected exactly one topic in the response.");
+            if (CreatedTopicsCodec.Decode(response.Bytes) is not [var result])
+                throw new MalformedMessageException("Expected exactly one topic in the response.");
             if (result.Error == ErrorCode.None && !before.TryGetTopic(result.TopicId, out _))
             {
                 _topicChanges.Created(Image, name, requestedBy);
@@ -173,7 +221,8 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         }
         finally
         {
-            lock (_creatingLock) _creating.Remove(name);
+            lock (_creatingLock)
+                _creating.Remove(name);
         }
     }
 }

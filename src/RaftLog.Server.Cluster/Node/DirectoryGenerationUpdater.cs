@@ -7,12 +7,15 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Cluster.Node;
 
 /// <summary>
-/// Periodically advances the data directory's generation while the broker writes, and sends it to the peers. They can then detect a restored disk
-/// snapshot even if it was taken after the last start.
+/// Periodically advances the data directory's generation while the broker writes, and sends it to the peers. They can
+/// then detect a restored disk snapshot even if it was taken after the last start.
 /// </summary>
 internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
 {
-    /// <summary>A rollback that loses only this much recent data may go undetected. Each advance costs every broker a small write.</summary>
+    /// <summary>
+    /// A rollback that loses only this much recent data may go undetected. Each advance costs every broker a small
+    /// write.
+    /// </summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly BrokerStorage _storage;
@@ -21,7 +24,12 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
 
-    private DirectoryGenerationUpdater(BrokerStorage storage, IPeerCalls calls, Func<IEnumerable<NodeId>> others, TimeProvider time)
+    private DirectoryGenerationUpdater(
+        BrokerStorage storage,
+        IPeerCalls calls,
+        Func<IEnumerable<NodeId>> others,
+        TimeProvider time
+    )
     {
         (_storage, _calls, _others) = (storage, calls, others);
         _running = RunAsync(time, _stopping.Token);
@@ -34,7 +42,12 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
     /// <param name="dispatcher">The dispatcher for incoming RPCs.</param>
     /// <param name="time">The clock.</param>
     internal static DirectoryGenerationUpdater Start(
-        BrokerStorage storage, IPeerCalls calls, Func<IEnumerable<NodeId>> others, PeerCallDispatcher dispatcher, TimeProvider time)
+        BrokerStorage storage,
+        IPeerCalls calls,
+        Func<IEnumerable<NodeId>> others,
+        PeerCallDispatcher dispatcher,
+        TimeProvider time
+    )
     {
         var generationUpdater = new DirectoryGenerationUpdater(storage, calls, others, time);
         dispatcher.Register(PeerCallKind.RememberAge, generationUpdater.HandleGenerationAsync);
@@ -47,7 +60,8 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
     /// <returns>The value to pass to the next call.</returns>
     internal async Task<long> AdvanceAsync(long written, CancellationToken cancellationToken)
     {
-        if (Written == written) return written;
+        if (Written == written)
+            return written;
         written = Written;
         var generation = Encode(await Task.Run(() => _storage.Generation.Increment(mayWait: true), cancellationToken));
         await Task.WhenAll(_others().Select(other => SendGenerationAsync(other, generation, cancellationToken)));
@@ -108,14 +122,23 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
         }
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> HandleGenerationAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    private async ValueTask<ReadOnlyMemory<byte>> HandleGenerationAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
-        if (request.Length < sizeof(long)) throw new PeerCallException("A directory generation must have 8 bytes.");
+        if (request.Length < sizeof(long))
+            throw new PeerCallException("A directory generation must have 8 bytes.");
         var generation = BinaryPrimitives.ReadInt64LittleEndian(request.Span);
 
-        // The handshake detects rollbacks. Ignore a rolled-back directory's generation until it exceeds the remembered value.
+        // The handshake detects rollbacks. Ignore a rolled-back directory's generation until it exceeds the remembered
+        // value.
         if (generation > _storage.Generation.HighestBefore(from.NodeUuid, from.Incarnation))
-            await Task.Run(() => _storage.Generation.RecordPeer(from.NodeUuid, from.Incarnation, generation), cancellationToken);
+            await Task.Run(
+                () => _storage.Generation.RecordPeer(from.NodeUuid, from.Incarnation, generation),
+                cancellationToken
+            );
         return ReadOnlyMemory<byte>.Empty;
     }
 }

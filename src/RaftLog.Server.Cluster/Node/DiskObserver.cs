@@ -3,13 +3,17 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Cluster.Node;
 
-/// <summary>Records disk latencies as broker metrics. For small files only fsyncs are recorded, because they are never appended to.</summary>
+/// <summary>
+/// Records disk latencies as broker metrics. For small files only fsyncs are recorded, because they are never appended
+/// to.
+/// </summary>
 internal sealed class DiskObserver(BrokerMetrics metrics) : IDiskObserver
 {
     /// <inheritdoc/>
     public void OnWritten(string path, TimeSpan duration)
     {
-        if (path.EndsWith(".log", StringComparison.Ordinal)) metrics.Storage.Appended(duration.TotalSeconds);
+        if (path.EndsWith(".log", StringComparison.Ordinal))
+            metrics.Storage.Appended(duration.TotalSeconds);
     }
 
     /// <inheritdoc/>

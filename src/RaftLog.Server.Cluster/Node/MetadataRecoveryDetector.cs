@@ -11,8 +11,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Cluster.Node;
 
 /// <summary>
-/// Detects that the metadata was recovered from another broker, by comparing metadata terms with the peers (ADR 0030). A superseded replica is closed at once,
-/// and quarantined at the next start. Any thread.
+/// Detects that the metadata was recovered from another broker, by comparing metadata terms with the peers (ADR 0030).
+/// A superseded replica is closed at once, and quarantined at the next start. Any thread.
 /// </summary>
 internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 {
@@ -40,17 +40,26 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         node.Calls.Register(PeerCallKind.CompareMetadataHistory, RespondAsync);
     }
 
-    /// <summary>Completes when the open metadata replica was closed because a recovery superseded it. The broker has to start again.</summary>
+    /// <summary>
+    /// Completes when the open metadata replica was closed because a recovery superseded it. The broker has to start
+    /// again.
+    /// </summary>
     internal Task Superseded => _superseded.Task;
 
-    private Term OwnTerm => _storage.Journal.TryGet(RaftGroupId.ClusterMetadata, out var replica) ? replica.Term : Term.Zero;
+    private Term OwnTerm =>
+        _storage.Journal.TryGet(RaftGroupId.ClusterMetadata, out var replica) ? replica.Term : Term.Zero;
 
-    /// <summary>The term to report. The term of an interrupted recovery is not reported, since no controller will have it.</summary>
+    /// <summary>
+    /// The term to report. The term of an interrupted recovery is not reported, since no controller will have it.
+    /// </summary>
     private Term KnownTerm => !_marker.IsSurvivor && _marker.Term > OwnTerm ? _marker.Term : OwnTerm;
 
     private bool IsSuperseded => KnownTerm.IsInOtherHistoryThan(OwnTerm);
 
-    /// <summary>Runs before the metadata replica is opened. A superseded log stays in place until the recovered group has a controller, and is then quarantined.</summary>
+    /// <summary>
+    /// Runs before the metadata replica is opened. A superseded log stays in place until the recovered group has a
+    /// controller, and is then quarantined.
+    /// </summary>
     /// <exception cref="BrokerStartException">The recovery command was interrupted on this directory.</exception>
     internal async Task PrepareAsync(CancellationToken cancellationToken)
     {
@@ -61,7 +70,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             bool hasController;
             lock (_gate)
             {
-                if (!IsSuperseded) break;
+                if (!IsSuperseded)
+                    break;
                 (term, hasController) = (KnownTerm, _isRecoveredControllerUp);
             }
 
@@ -77,17 +87,20 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 
         lock (_gate)
         {
-            if (!_marker.IsInterrupted(OwnTerm)) return;
+            if (!_marker.IsInterrupted(OwnTerm))
+                return;
             var location = BrokerStorage.PathOf(_node.Options.Node);
             throw new BrokerStartException(
-                $"The metadata recovery in {location} was interrupted. Finish it: raftlog broker metadata recover {location}. If you have recovered another directory since, start that broker first.");
+                $"The metadata recovery in {location} was interrupted. Finish it: raftlog broker metadata recover {location}. If you have recovered another directory since, start that broker first."
+            );
         }
     }
 
     /// <summary>Watches the metadata replica, which was just opened, until this object is disposed. Blocks.</summary>
     internal void Watch(StateMachineReplica group, MetadataState state)
     {
-        if (_node.IsStandalone) return;
+        if (_node.IsStandalone)
+            return;
         lock (_gate)
         {
             _open = (group, state);
@@ -97,18 +110,32 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         _polling = Task.Run(() => PollAsync(_stopping.Token));
     }
 
-    /// <summary>Compares terms with one peer. When this completes, a superseded replica on either side is closed, unless the peer did not respond.</summary>
+    /// <summary>
+    /// Compares terms with one peer. When this completes, a superseded replica on either side is closed, unless the
+    /// peer did not respond.
+    /// </summary>
     internal async Task CompareAsync(NodeId peer, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(ResponseTimeout, _node.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            var response = await _node.PeerCalls.CallAsync(peer, (byte)PeerCallKind.CompareMetadataHistory, Describe().Encode(), either.Token);
+            var response = await _node.PeerCalls.CallAsync(
+                peer,
+                (byte)PeerCallKind.CompareMetadataHistory,
+                Describe().Encode(),
+                either.Token
+            );
             var peerHistory = MetadataHistory.Decode(response);
             await Task.Run(() => ApplyPeerHistory(peer, peerHistory), cancellationToken);
         }
-        catch (Exception e) when (e is PeerCallException or MalformedMessageException or MetadataFormatException or OperationCanceledException)
+        catch (Exception e)
+            when (e
+                    is PeerCallException
+                        or MalformedMessageException
+                        or MetadataFormatException
+                        or OperationCanceledException
+            )
         {
             // The peer is down, or runs a release without this call.
             cancellationToken.ThrowIfCancellationRequested();
@@ -118,12 +145,14 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (_stopping.IsCancellationRequested) return;
+        if (_stopping.IsCancellationRequested)
+            return;
         await _stopping.CancelAsync();
         await _polling;
 
         // Taking the lock waits for any marker write started by a peer's request.
-        lock (_gate) _open = null;
+        lock (_gate)
+            _open = null;
         _stopping.Dispose();
     }
 
@@ -146,27 +175,42 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         }
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> RespondAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    private async ValueTask<ReadOnlyMemory<byte>> RespondAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         var peerHistory = MetadataHistory.Decode(request);
         var isSameCluster = from.ClusterId is not null && from.ClusterId == _storage.Directory.ClusterId;
-        return await Task.Run(() =>
-        {
-            if (isSameCluster) ApplyPeerHistory(from.Node, peerHistory);
-            return Describe().Encode();
-        }, cancellationToken);
+        return await Task.Run(
+            () =>
+            {
+                if (isSameCluster)
+                    ApplyPeerHistory(from.Node, peerHistory);
+                return Describe().Encode();
+            },
+            cancellationToken
+        );
     }
 
     private MetadataHistory Describe()
     {
         lock (_gate)
         {
-            if (IsSuperseded || _open is not var (group, state)) return new MetadataHistory(KnownTerm, HasController: false, Sender: null);
+            if (IsSuperseded || _open is not var (group, state))
+                return new MetadataHistory(KnownTerm, HasController: false, Sender: null);
             var (term, status) = (KnownTerm, group.Status);
-            var self = term.IsInOtherHistoryThan(Term.Zero) ? state.Committed.Brokers.GetValueOrDefault(_node.Identity.Node.Value) : null;
+            var self = term.IsInOtherHistoryThan(Term.Zero)
+                ? state.Committed.Brokers.GetValueOrDefault(_node.Identity.Node.Value)
+                : null;
 
             // A learner keeps naming a controller that is gone.
-            return new MetadataHistory(term, status.CanServe || _node.Network?.Connected.Contains(status.Leader) == true, self);
+            return new MetadataHistory(
+                term,
+                status.CanServe || _node.Network?.Connected.Contains(status.Leader) == true,
+                self
+            );
         }
     }
 
@@ -175,8 +219,10 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_stopping.IsCancellationRequested || KnownTerm.IsInOtherHistoryThan(peerHistory.Term)) return;
-            if (peerHistory.Sender is { } sender) _node.Peers?.AddDiscovered([sender]);
+            if (_stopping.IsCancellationRequested || KnownTerm.IsInOtherHistoryThan(peerHistory.Term))
+                return;
+            if (peerHistory.Sender is { } sender)
+                _node.Peers?.AddDiscovered([sender]);
 
             // A replica in term 0 has no history to give up.
             if (OwnTerm > Term.Zero && peerHistory.Term.IsInOtherHistoryThan(KnownTerm))
@@ -205,7 +251,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 
     private void CloseIfSuperseded()
     {
-        if (!IsSuperseded || _open is not var (group, _) || Superseded.IsCompleted) return;
+        if (!IsSuperseded || _open is not var (group, _) || Superseded.IsCompleted)
+            return;
         group.Close();
         _superseded.TrySetResult();
     }
@@ -213,11 +260,15 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     /// <summary>Moves the superseded metadata log to quarantine. Blocks.</summary>
     private void Quarantine(Term term)
     {
-        // Treat this as a rollback of the directory: no partition opens before the broker has caught up, and a replica that the lost entries had
-        // deleted returns as a suspect replica.
+        // Treat this as a rollback of the directory: no partition opens before the broker has caught up, and a replica
+        // that the lost entries had deleted returns as a suspect replica.
         _storage.Generation.Increment(wasRolledBack: true);
         _node.Host.Rollback.MayHaveLostReplicas = true;
-        _node.Host.UncleanRecovery.QuarantineStateMachine(RaftGroupId.ClusterMetadata, MetadataState.LogDirectory, term);
+        _node.Host.UncleanRecovery.QuarantineStateMachine(
+            RaftGroupId.ClusterMetadata,
+            MetadataState.LogDirectory,
+            term
+        );
         RecoveryLog.Quarantined(_node.Logger);
     }
 }

@@ -14,4 +14,5 @@ internal sealed record NodeDependencies(
     string? BootId,
     bool OwnsProcess,
     int? DiskThreads,
-    Func<string, IDisk>? OpenDisk);
+    Func<string, IDisk>? OpenDisk
+);

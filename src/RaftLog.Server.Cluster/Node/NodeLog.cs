@@ -8,18 +8,38 @@ internal static partial class NodeLog
     [LoggerMessage(4002, LogLevel.Information, "Opened {Partitions} partitions in {Milliseconds} ms")]
     internal static partial void Recovered(ILogger logger, int partitions, long milliseconds);
 
-    [LoggerMessage(4020, LogLevel.Warning, "Controlled shutdown could not notify the controller, which fences this broker after the session timeout: {Reason}")]
+    [LoggerMessage(
+        4020,
+        LogLevel.Warning,
+        "Controlled shutdown could not notify the controller, which fences this broker after the session timeout: {Reason}"
+    )]
     internal static partial void LeftUnsaid(ILogger logger, string reason);
 
-    [LoggerMessage(4022, LogLevel.Warning, "Shutting down while still leading {Groups} partitions that have no caught-up follower. They are offline until the other replicas elect a leader")]
+    [LoggerMessage(
+        4022,
+        LogLevel.Warning,
+        "Shutting down while still leading {Groups} partitions that have no caught-up follower. They are offline until the other replicas elect a leader"
+    )]
     internal static partial void StillLed(ILogger logger, int groups);
 
-    [LoggerMessage(4040, LogLevel.Warning, "{Location} was copied, moved or rolled back: {Reason}. Acknowledged writes may be missing, so this broker's {Replicas} replicas are suspect: their votes do not count toward a majority until a leader has resynchronized them. That is automatic. A partition without a majority of other replicas has no leader until all its replicas are online")]
+    [LoggerMessage(
+        4040,
+        LogLevel.Warning,
+        "{Location} was copied, moved or rolled back: {Reason}. Acknowledged writes may be missing, so this broker's {Replicas} replicas are suspect: their votes do not count toward a majority until a leader has resynchronized them. That is automatic. A partition without a majority of other replicas has no leader until all its replicas are online"
+    )]
     internal static partial void DirectoryWentBack(ILogger logger, string location, string reason, int replicas);
 
-    [LoggerMessage(4041, LogLevel.Information, "The file system of {Location} does not report file creation times: if this directory is replaced by a copy, only other brokers can detect it")]
+    [LoggerMessage(
+        4041,
+        LogLevel.Information,
+        "The file system of {Location} does not report file creation times: if this directory is replaced by a copy, only other brokers can detect it"
+    )]
     internal static partial void CopiesLookAlike(ILogger logger, string location);
 
-    [LoggerMessage(4037, LogLevel.Warning, "meta.properties cannot be written to the data directory, so kafka-metadata-quorum add-controller does not work for this broker: {Reason}")]
+    [LoggerMessage(
+        4037,
+        LogLevel.Warning,
+        "meta.properties cannot be written to the data directory, so kafka-metadata-quorum add-controller does not work for this broker: {Reason}"
+    )]
     internal static partial void NoMetaProperties(ILogger logger, string reason);
 }

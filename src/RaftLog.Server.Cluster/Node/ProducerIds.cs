@@ -4,8 +4,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Cluster.Node;
 
 /// <summary>
-/// Hands out producer ids from blocks allocated by the controller. Ids are never reused in the cluster, because a restart discards the rest of the
-/// block.
+/// Hands out producer ids from blocks allocated by the controller. Ids are never reused in the cluster, because a
+/// restart discards the rest of the block.
 /// </summary>
 internal sealed class ProducerIds(Func<Task<ProducerIdBlock>> allocate)
 {
@@ -22,12 +22,14 @@ internal sealed class ProducerIds(Func<Task<ProducerIdBlock>> allocate)
             Task<ProducerIdBlock> refill;
             lock (_lock)
             {
-                if (_next < _end) return (_next++, ErrorCode.None);
+                if (_next < _end)
+                    return (_next++, ErrorCode.None);
                 refill = _refill ??= RefillAsync();
             }
 
             var block = await refill.WaitAsync(cancellationToken);
-            if (block.Error != ErrorCode.None) return (-1, block.Error);
+            if (block.Error != ErrorCode.None)
+                return (-1, block.Error);
         }
     }
 

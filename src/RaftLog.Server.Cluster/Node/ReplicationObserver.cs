@@ -5,14 +5,22 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Cluster.Node;
 
-/// <summary>Records election, commit and compaction metrics, and adds the elections that this broker wins to the event history.</summary>
-internal sealed class ReplicationObserver(RaftMetrics metrics, CompactionMetrics compaction, RecentHistory history, NodeId self) : IReplicationObserver
+/// <summary>
+/// Records election, commit and compaction metrics, and adds the elections that this broker wins to the event history.
+/// </summary>
+internal sealed class ReplicationObserver(
+    RaftMetrics metrics,
+    CompactionMetrics compaction,
+    RecentHistory history,
+    NodeId self
+) : IReplicationObserver
 {
     /// <inheritdoc/>
     public void LeaderChanged(RaftGroupId group, NodeId leader, Term term)
     {
         metrics.LeaderChanged();
-        if (leader == self) history.Elected(group, term);
+        if (leader == self)
+            history.Elected(group, term);
     }
 
     /// <inheritdoc/>

@@ -8,18 +8,24 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Cluster.Node;
 
 /// <summary>
-/// Detects a rollback of this broker's data directory. A file copy is detected locally; an older disk snapshot is detected from the generations that
-/// peers remember. All replicas then become suspect before any of their votes count (ADR 0006). Thread-safe.
+/// Detects a rollback of this broker's data directory. A file copy is detected locally; an older disk snapshot is
+/// detected from the generations that peers remember. All replicas then become suspect before any of their votes count
+/// (ADR 0006). Thread-safe.
 /// </summary>
 /// <param name="generation">This directory's generation and the remembered generations of peers.</param>
 /// <param name="location">The directory's path, for log messages.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
-internal sealed class RollbackDetector(DirectoryGeneration generation, string location, TimeProvider time, ILogger logger) : IDirectoryGenerations
+internal sealed class RollbackDetector(
+    DirectoryGeneration generation,
+    string location,
+    TimeProvider time,
+    ILogger logger
+) : IDirectoryGenerations
 {
     /// <summary>
-    /// The maximum startup wait for the generations that peers remember. A slower peer reports its value on connecting, and gets no vote from this
-    /// broker before that.
+    /// The maximum startup wait for the generations that peers remember. A slower peer reports its value on connecting,
+    /// and gets no vote from this broker before that.
     /// </summary>
     private static readonly TimeSpan PeerResponseTimeout = TimeSpan.FromSeconds(2);
 
@@ -32,14 +38,18 @@ internal sealed class RollbackDetector(DirectoryGeneration generation, string lo
     /// <inheritdoc/>
     public long LocalGeneration => generation.Current;
 
-    /// <summary>Advances the generation for this start. Call before connecting to peers or opening any replica.</summary>
+    /// <summary>
+    /// Advances the generation for this start. Call before connecting to peers or opening any replica.
+    /// </summary>
     internal async Task StartAsync(ReplicationHost host)
     {
         _host = host;
         host.Rollback.MayHaveLostReplicas = generation.MayHaveLostReplicas;
-        if (generation.RollbackEvidence is { } reason) await MarkReplicasSuspectAsync(reason);
+        if (generation.RollbackEvidence is { } reason)
+            await MarkReplicasSuspectAsync(reason);
         await Task.Run(() => generation.Increment());
-        if (!generation.CanDetectCopies) NodeLog.CopiesLookAlike(logger, location);
+        if (!generation.CanDetectCopies)
+            NodeLog.CopiesLookAlike(logger, location);
     }
 
     /// <summary>Ends rollback handling, once all partitions assigned to this broker are open.</summary>
@@ -79,21 +89,29 @@ internal sealed class RollbackDetector(DirectoryGeneration generation, string lo
     /// <inheritdoc/>
     public Task AdvancePastAsync(PeerIdentity peer, long remembered)
     {
-        lock (_gate) return _advancing = PassAsync(_advancing, peer, remembered);
+        lock (_gate)
+            return _advancing = PassAsync(_advancing, peer, remembered);
     }
 
-    private void Remember(PeerIdentity peer, long reported) => generation.RecordPeer(peer.NodeUuid, peer.Incarnation, reported);
+    private void Remember(PeerIdentity peer, long reported) =>
+        generation.RecordPeer(peer.NodeUuid, peer.Incarnation, reported);
 
-    /// <summary>Handles the generation that one peer remembers. Calls are serialized, because every connection reports one.</summary>
+    /// <summary>
+    /// Handles the generation that one peer remembers. Calls are serialized, because every connection reports one.
+    /// </summary>
     private async Task PassAsync(Task before, PeerIdentity peer, long remembered)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
-        if (remembered < generation.Current) return;
+        if (remembered < generation.Current)
+            return;
 
-        // Mark replicas suspect only once per run: a replica refilled since then is intact, whatever other peers remember.
-        if (!_isMarkedSuspect) await MarkReplicasSuspectAsync($"broker {peer.Node} has seen a later state of it");
+        // Mark replicas suspect only once per run: a replica refilled since then is intact, whatever other peers
+        // remember.
+        if (!_isMarkedSuspect)
+            await MarkReplicasSuspectAsync($"broker {peer.Node} has seen a later state of it");
         generation.Increment(above: remembered, wasRolledBack: true);
-        if (_isOpen) Complete();
+        if (_isOpen)
+            Complete();
     }
 
     private async Task MarkReplicasSuspectAsync(string reason)

@@ -21,7 +21,8 @@ internal sealed class BrokerPartitions(ReplicationHost host, string dataDirector
     IEnumerable<Partition> ILogDirectories.Partitions => host.Partitions;
 
     /// <inheritdoc/>
-    public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) => host.TryGet(name, out partition);
+    public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>
+        host.TryGet(name, out partition);
 
     /// <inheritdoc/>
     public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition) => host.TryGet(id, out partition);

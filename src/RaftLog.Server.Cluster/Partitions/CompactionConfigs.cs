@@ -15,14 +15,17 @@ internal static class CompactionConfigs
     private const long InternalDeleteRetentionMsMax = 5 * 60_000;
 
     /// <summary>
-    /// Caps the segment size and delete retention of internal topics. A new coordinator must read its whole partition, including the data that
-    /// compaction cannot remove: the active segment and one marker per recent transaction. With Kafka's defaults, which existing topics have stored,
-    /// that could be gigabytes.
+    /// Caps the segment size and delete retention of internal topics. A new coordinator must read its whole partition,
+    /// including the data that compaction cannot remove: the active segment and one marker per recent transaction. With
+    /// Kafka's defaults, which existing topics have stored, that could be gigabytes.
     /// </summary>
     internal static TopicSettings CapInternalTopicSettings(TopicImage topic, TopicSettings settings, int formatLevel)
     {
-        if (!topic.IsInternal || formatLevel < ClusterFeatures.CompactionLevel) return settings;
-        var retentionMsMax = topic.Configs.ContainsKey(TopicConfigs.DeleteRetentionMs) ? long.MaxValue : InternalDeleteRetentionMsMax;
+        if (!topic.IsInternal || formatLevel < ClusterFeatures.CompactionLevel)
+            return settings;
+        var retentionMsMax = topic.Configs.ContainsKey(TopicConfigs.DeleteRetentionMs)
+            ? long.MaxValue
+            : InternalDeleteRetentionMsMax;
         return settings with
         {
             SegmentBytes = Math.Min(settings.SegmentBytes, InternalSegmentBytesMax),
@@ -33,7 +36,8 @@ internal static class CompactionConfigs
     /// <summary>Returns null if the topic is not compacted, or the format level does not support compaction.</summary>
     internal static CompactionSettings? OfTopic(TopicSettings topic, int formatLevel)
     {
-        if (formatLevel < ClusterFeatures.CompactionLevel || !topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact)) return null;
+        if (formatLevel < ClusterFeatures.CompactionLevel || !topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
+            return null;
         return new CompactionSettings
         {
             DeleteRetentionMs = topic.DeleteRetentionMs,
@@ -43,12 +47,17 @@ internal static class CompactionConfigs
         };
     }
 
-    /// <summary>Clamps the values to usable ranges, because Kafka does not bound them and earlier releases stored any value.</summary>
-    internal static CleanerOptions OfBroker(BrokerSettings broker, int keyMapBytesMax) => new()
-    {
-        Interval = TimeSpan.FromMilliseconds(Math.Min(broker.LogCleanerBackoffMs, int.MaxValue)),
-        KeyMapBytes = (int)Math.Clamp(broker.LogCleanerDedupeBufferSize, KeyMapBytesMin, keyMapBytesMax),
-        BytesPerSecond = broker.LogCleanerIoMaxBytesPerSecond is > 0 and < double.MaxValue and var rate ? rate : double.MaxValue,
-        IsPaused = broker.LogCleanerThreads == 0,
-    };
+    /// <summary>
+    /// Clamps the values to usable ranges, because Kafka does not bound them and earlier releases stored any value.
+    /// </summary>
+    internal static CleanerOptions OfBroker(BrokerSettings broker, int keyMapBytesMax) =>
+        new()
+        {
+            Interval = TimeSpan.FromMilliseconds(Math.Min(broker.LogCleanerBackoffMs, int.MaxValue)),
+            KeyMapBytes = (int)Math.Clamp(broker.LogCleanerDedupeBufferSize, KeyMapBytesMin, keyMapBytesMax),
+            BytesPerSecond = broker.LogCleanerIoMaxBytesPerSecond is > 0 and < double.MaxValue and var rate
+                ? rate
+                : double.MaxValue,
+            IsPaused = broker.LogCleanerThreads == 0,
+        };
 }

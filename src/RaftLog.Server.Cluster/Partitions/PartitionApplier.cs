@@ -12,12 +12,13 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.Cluster.Partitions;
 
 /// <summary>
-/// Reconciles the local partitions with the committed metadata. Opens assigned replicas, applies config changes, and trashes replicas that a
-/// committed record deleted or reassigned. Never deletes a replica merely because the metadata lacks it.
+/// Reconciles the local partitions with the committed metadata. Opens assigned replicas, applies config changes, and
+/// trashes replicas that a committed record deleted or reassigned. Never deletes a replica merely because the metadata
+/// lacks it.
 /// </summary>
 /// <remarks>
-/// A single loop applies images in order, skipping superseded images. Opening and deleting block, so the loop runs on the thread pool, never on a
-/// pump. Posted images wait until <see cref="Start"/>.
+/// A single loop applies images in order, skipping superseded images. Opening and deleting block, so the loop runs on
+/// the thread pool, never on a pump. Posted images wait until <see cref="Start"/>.
 /// </remarks>
 internal sealed class PartitionApplier
 {
@@ -30,7 +31,9 @@ internal sealed class PartitionApplier
     private readonly Lock _lock = new();
 
     // One pending signal is enough: each iteration takes the newest image and all waiters.
-    private readonly Channel<bool> _signals = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> _signals = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
+    );
     private List<TaskCompletionSource> _waiting = [];
     private (MetadataImage Image, LogIndex Index)? _newest;
     private long _postedIndex;
@@ -45,13 +48,28 @@ internal sealed class PartitionApplier
     private bool _isSwept;
     private bool _awaitsController;
 
-    internal PartitionApplier(ReplicationHost host, ConfigLookup configs, ReplicaIdentity self, TimeProvider time, ILogger logger)
+    internal PartitionApplier(
+        ReplicationHost host,
+        ConfigLookup configs,
+        ReplicaIdentity self,
+        TimeProvider time,
+        ILogger logger
+    )
     {
-        (_host, _configs, _self, _time, _logger, Unopened) = (host, configs, self, time, logger, new UnopenedPartitions(time));
+        (_host, _configs, _self, _time, _logger, Unopened) = (
+            host,
+            configs,
+            self,
+            time,
+            logger,
+            new UnopenedPartitions(time)
+        );
         _witnesses = new WitnessApplier(host, self, TryOpen, Try);
     }
 
-    /// <summary>Raised on the loop before an image is applied, so that new brokers are known before their partitions open.</summary>
+    /// <summary>
+    /// Raised on the loop before an image is applied, so that new brokers are known before their partitions open.
+    /// </summary>
     internal event Action<MetadataImage>? Applying;
 
     /// <summary>Raised on the loop with the deleted topics that this broker has fully removed.</summary>
@@ -68,8 +86,8 @@ internal sealed class PartitionApplier
 
     /// <summary>Starts the loop.</summary>
     /// <param name="awaitsController">
-    /// True if the local metadata may be so old that its replica sets could elect rival leaders. No partition is then opened until the metadata
-    /// reaches the index given to <see cref="SetRegistrationIndex"/>.
+    /// True if the local metadata may be so old that its replica sets could elect rival leaders. No partition is then
+    /// opened until the metadata reaches the index given to <see cref="SetRegistrationIndex"/>.
     /// </param>
     internal void Start(bool awaitsController)
     {
@@ -84,14 +102,18 @@ internal sealed class PartitionApplier
     {
         lock (_lock)
         {
-            if (index.Value < _postedIndex) return;
+            if (index.Value < _postedIndex)
+                return;
             (_newest, _postedIndex) = ((image, index), index.Value);
         }
 
         _signals.Writer.TryWrite(true);
     }
 
-    /// <summary>Sets the controller's commit index at this broker's registration. Images at or after that index are no older than this run.</summary>
+    /// <summary>
+    /// Sets the controller's commit index at this broker's registration. Images at or after that index are no older
+    /// than this run.
+    /// </summary>
     internal void SetRegistrationIndex(LogIndex index)
     {
         Volatile.Write(ref _sweepFrom, index.Value);
@@ -104,7 +126,8 @@ internal sealed class PartitionApplier
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
-            if (_isStopped) return Task.CompletedTask;
+            if (_isStopped)
+                return Task.CompletedTask;
             _waiting.Add(done);
         }
 
@@ -112,18 +135,26 @@ internal sealed class PartitionApplier
         return done.Task;
     }
 
-    /// <summary>Like <see cref="AppliedAsync"/>, but also waits up to a few seconds for every open partition to know its leader.</summary>
+    /// <summary>
+    /// Like <see cref="AppliedAsync"/>, but also waits up to a few seconds for every open partition to know its leader.
+    /// </summary>
     internal async Task SettledAsync()
     {
         await AppliedAsync();
         await SettledAsync(_host.Partitions.Select(static partition => partition.Id), ControllerTimeouts.LeaderWaitMax);
     }
 
-    /// <summary>Completes when this broker's replicas among <paramref name="groups"/> know their leaders, or after <paramref name="timeout"/>.</summary>
+    /// <summary>
+    /// Completes when this broker's replicas among <paramref name="groups"/> know their leaders, or after
+    /// <paramref name="timeout"/>.
+    /// </summary>
     internal async Task SettledAsync(IEnumerable<RaftGroupId> groups, TimeSpan timeout)
     {
-        var settled = Task.WhenAll(groups.Select(group => _host.TryGet(group, out var partition) ? partition.Settled : Task.CompletedTask));
-        if (!settled.IsCompleted) await Task.WhenAny(settled, Task.Delay(timeout, _time));
+        var settled = Task.WhenAll(
+            groups.Select(group => _host.TryGet(group, out var partition) ? partition.Settled : Task.CompletedTask)
+        );
+        if (!settled.IsCompleted)
+            await Task.WhenAny(settled, Task.Delay(timeout, _time));
     }
 
     /// <summary>Applies the queued image and stops the loop.</summary>
@@ -153,11 +184,14 @@ internal sealed class PartitionApplier
                 _isStopped = !isMore;
             }
 
-            if (newest is { } next) ApplyOrHold(next.Image, next.Index);
-            if (isMore) RetryUnopened(_applied);
+            if (newest is { } next)
+                ApplyOrHold(next.Image, next.Index);
+            if (isMore)
+                RetryUnopened(_applied);
             SweepLeftovers(_applied, AppliedIndex);
             ConfirmDeletions(_applied);
-            foreach (var done in waiting) done.TrySetResult();
+            foreach (var done in waiting)
+                done.TrySetResult();
         }
     }
 
@@ -172,7 +206,8 @@ internal sealed class PartitionApplier
 
         // Still publish the held image: its broker addresses are needed to reach the controller.
         Applying?.Invoke(image);
-        lock (_lock) _newest ??= (image, index);
+        lock (_lock)
+            _newest ??= (image, index);
     }
 
     private void Apply(MetadataImage image, LogIndex index)
@@ -188,44 +223,57 @@ internal sealed class PartitionApplier
         _applied = image;
         Applying?.Invoke(image);
         var configsDiffer = ConfigsDiffer(before, image);
-        if (configsDiffer) ConfigureHost(image); // before opening partitions, whose producer state expiry depends on it
+        if (configsDiffer)
+            ConfigureHost(image); // before opening partitions, whose producer state expiry depends on it
         if (!ReferenceEquals(before.TopicsById, image.TopicsById))
         {
             DeleteRemovedTopics(before, image);
             ApplyUncleanElections(before, image);
             DeleteReassigned(before, image);
             OpenNew(before, image);
-            _witnesses.Apply(image.TopicsById.Values.Where(topic => !before.TopicsById.TryGetValue(topic.Id, out var old) || !ReferenceEquals(old, topic)));
+            _witnesses.Apply(
+                image.TopicsById.Values.Where(topic =>
+                    !before.TopicsById.TryGetValue(topic.Id, out var old) || !ReferenceEquals(old, topic)
+                )
+            );
             ApplyPlacements(before, image);
         }
 
         DeleteLeftovers(image);
-        if (configsDiffer) ConfigurePartitions(image);
+        if (configsDiffer)
+            ConfigurePartitions(image);
         Volatile.Write(ref _appliedIndex, index.Value);
     }
 
-    /// <summary>Removes the partitions of deleted topics from lookups immediately. Their files are deleted in the background.</summary>
+    /// <summary>
+    /// Removes the partitions of deleted topics from lookups immediately. Their files are deleted in the background.
+    /// </summary>
     private void DeleteRemovedTopics(MetadataImage before, MetadataImage image)
     {
         foreach (var topic in before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id)))
         {
-            var partitions = topic.Partitions.Select(partition => (topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index)));
+            var partitions = topic.Partitions.Select(partition =>
+                (topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index))
+            );
             Try(topic, partition: 0, () => _host.DeletePartitions(partitions));
             _witnesses.Deleted(topic);
         }
     }
 
     /// <summary>
-    /// Applies unclean elections before replicas are opened. The local replica either continues as the survivor or gives up its log (ADR 0013).
+    /// Applies unclean elections before replicas are opened. The local replica either continues as the survivor or
+    /// gives up its log (ADR 0013).
     /// </summary>
     private void ApplyUncleanElections(MetadataImage before, MetadataImage image)
     {
         foreach (var (id, topic) in image.TopicsById)
         {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
+                continue;
             foreach (var partition in topic.Partitions)
             {
-                if (partition.Survivor is { } survivor) Try(topic, partition.Index, () => ApplyUncleanElection(topic, partition, survivor));
+                if (partition.Survivor is { } survivor)
+                    Try(topic, partition.Index, () => ApplyUncleanElection(topic, partition, survivor));
             }
         }
     }
@@ -236,28 +284,39 @@ internal sealed class PartitionApplier
         var name = new TopicPartition(topic.Name, partition.Index);
 
         // The replacement replica needs its placement sent again.
-        if (_host.UncleanRecovery.IsOutdated(group, survivor.Epoch)) _appliedPlacements.Remove(group);
+        if (_host.UncleanRecovery.IsOutdated(group, survivor.Epoch))
+            _appliedPlacements.Remove(group);
         var hasLeader = partition.LeaderEpoch > survivor.Epoch;
 
-        // Once other replicas have the survivor's log, a survivor that has not taken over must be an old disk, such as a backup. Taking over now
-        // would fork the log.
+        // Once other replicas have the survivor's log, a survivor that has not taken over must be an old disk, such as
+        // a backup. Taking over now would fork the log.
         var isOver = hasLeader && partition.State.Voters.Copies().Any(copy => copy != _self);
-        if (survivor.Replica == _self && !isOver) _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch);
-        else _host.UncleanRecovery.Follow(group, name, survivor.Epoch, hasLeader, isAssigned: IsAssignedLocally(partition));
+        if (survivor.Replica == _self && !isOver)
+            _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch);
+        else
+            _host.UncleanRecovery.Follow(
+                group,
+                name,
+                survivor.Epoch,
+                hasLeader,
+                isAssigned: IsAssignedLocally(partition)
+            );
     }
 
     /// <summary>
-    /// Deletes replicas that are no longer placed on this broker, once a leader has reported a committed configuration without them. Until then the
-    /// replica is kept.
+    /// Deletes replicas that are no longer placed on this broker, once a leader has reported a committed configuration
+    /// without them. Until then the replica is kept.
     /// </summary>
     private void DeleteReassigned(MetadataImage before, MetadataImage image)
     {
         foreach (var (id, topic) in image.TopicsById)
         {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
+                continue;
             foreach (var partition in topic.Partitions)
             {
-                if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero) continue;
+                if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero)
+                    continue;
                 Try(topic, partition.Index, () => DeleteExcluded(topic, partition));
             }
         }
@@ -265,56 +324,77 @@ internal sealed class PartitionApplier
 
     private bool DeleteExcluded(TopicImage topic, PartitionImage partition)
     {
-        var isDeleted = _host.DeleteExcluded(topic.GroupOf(partition.Index), partition.State.LeaderEpoch, partition.State.ConfigurationIndex);
-        if (isDeleted) PartitionApplierLog.ReplicaMovedAway(_logger, topic.Name, partition.Index);
+        var isDeleted = _host.DeleteExcluded(
+            topic.GroupOf(partition.Index),
+            partition.State.LeaderEpoch,
+            partition.State.ConfigurationIndex
+        );
+        if (isDeleted)
+            PartitionApplierLog.ReplicaMovedAway(_logger, topic.Name, partition.Index);
         return isDeleted;
     }
 
     /// <summary>
-    /// Runs once after startup, and deletes replicas that were reassigned while the broker was down. Waits for the metadata to catch up with the
-    /// controller, because a later image may assign the replica here again. Each replica is opened first: its log may hold a newer, unreported
-    /// configuration that includes it. In that case it stays open, and the next leader reports the configuration.
+    /// Runs once after startup, and deletes replicas that were reassigned while the broker was down. Waits for the
+    /// metadata to catch up with the controller, because a later image may assign the replica here again. Each replica
+    /// is opened first: its log may hold a newer, unreported configuration that includes it. In that case it stays
+    /// open, and the next leader reports the configuration.
     /// </summary>
     private void SweepLeftovers(MetadataImage image, LogIndex index)
     {
-        if (_isSwept || index.Value < Volatile.Read(ref _sweepFrom)) return;
+        if (_isSwept || index.Value < Volatile.Read(ref _sweepFrom))
+            return;
         _isSwept = true;
         _witnesses.SweepLeftovers(image);
         Recovery.UnknownReplicas.Sweep(_host, image, Try, _logger);
         foreach (var group in _host.ListLeftovers())
         {
-            if (!image.TryGetTopic(group.TopicId, out var topic) || group.Partition >= topic.Partitions.Length) continue;
+            if (!image.TryGetTopic(group.TopicId, out var topic) || group.Partition >= topic.Partitions.Length)
+                continue;
             var partition = topic.Partitions[group.Partition];
-            if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero || IsOutdated(topic, partition)) continue;
+            if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero || IsOutdated(topic, partition))
+                continue;
             Try(topic, partition.Index, () =>
             {
                 Open(image, topic, partition);
-                if (!DeleteExcluded(topic, partition)) PartitionApplierLog.ReplicaKept(_logger, topic.Name, partition.Index);
+                if (!DeleteExcluded(topic, partition))
+                    PartitionApplierLog.ReplicaKept(_logger, topic.Name, partition.Index);
             });
         }
     }
 
     /// <summary>
-    /// Deletes the remaining replicas of deleted topics that await this broker's confirmation. Covers deletions that were missed while down, were
-    /// interrupted or failed.
+    /// Deletes the remaining replicas of deleted topics that await this broker's confirmation. Covers deletions that
+    /// were missed while down, were interrupted or failed.
     /// </summary>
     private void DeleteLeftovers(MetadataImage image)
     {
         if (PendingDeletions(image) is { Count: > 0 } awaited)
-            _host.DeletePartitions(ReplicasOf(awaited).Select(group => (group, new TopicPartition(awaited[group.TopicId].Name, group.Partition))).ToList());
+            _host.DeletePartitions(
+                ReplicasOf(awaited)
+                    .Select(group => (group, new TopicPartition(awaited[group.TopicId].Name, group.Partition)))
+                    .ToList()
+            );
     }
 
-    /// <summary>Raises <c>Deleted</c> for deleted topics that await this broker and have no replicas left here.</summary>
+    /// <summary>
+    /// Raises <c>Deleted</c> for deleted topics that await this broker and have no replicas left here.
+    /// </summary>
     private void ConfirmDeletions(MetadataImage image)
     {
-        if (PendingDeletions(image) is not { Count: > 0 } awaited) return;
+        if (PendingDeletions(image) is not { Count: > 0 } awaited)
+            return;
         var gone = awaited.Keys.Except(ReplicasOf(awaited).Select(static group => group.TopicId)).ToList();
-        if (gone.Count > 0) Deleted?.Invoke(gone);
+        if (gone.Count > 0)
+            Deleted?.Invoke(gone);
     }
 
-    private Dictionary<Guid, DeletedTopicImage>? PendingDeletions(MetadataImage image) => image.DeletedTopics.IsEmpty
-        ? null
-        : image.DeletedTopics.Values.Where(topic => topic.AwaitedBrokers.Contains(_self.Node.Value)).ToDictionary(static topic => topic.Id);
+    private Dictionary<Guid, DeletedTopicImage>? PendingDeletions(MetadataImage image) =>
+        image.DeletedTopics.IsEmpty
+            ? null
+            : image
+                .DeletedTopics.Values.Where(topic => topic.AwaitedBrokers.Contains(_self.Node.Value))
+                .ToDictionary(static topic => topic.Id);
 
     private IEnumerable<RaftGroupId> ReplicasOf(Dictionary<Guid, DeletedTopicImage> topics) =>
         _host.ListReplicas().Where(group => topics.ContainsKey(group.TopicId));
@@ -324,10 +404,16 @@ internal sealed class PartitionApplier
         var wanted = new List<(TopicImage Topic, PartitionImage Partition)>();
         foreach (var (id, topic) in image.TopicsById)
         {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
+                continue;
             foreach (var partition in topic.Partitions)
             {
-                if (IsAssignedLocally(partition) && !IsOutdated(topic, partition) && !_host.TryGet(topic.GroupOf(partition.Index), out _)) wanted.Add((topic, partition));
+                if (
+                    IsAssignedLocally(partition)
+                    && !IsOutdated(topic, partition)
+                    && !_host.TryGet(topic.GroupOf(partition.Index), out _)
+                )
+                    wanted.Add((topic, partition));
             }
         }
 
@@ -339,31 +425,50 @@ internal sealed class PartitionApplier
         try
         {
             open();
-            if (Unopened.Remove(topic.GroupOf(partition.Index))) PartitionApplierLog.PartitionOpenedAtLast(_logger, topic.Name, partition.Index);
+            if (Unopened.Remove(topic.GroupOf(partition.Index)))
+                PartitionApplierLog.PartitionOpenedAtLast(_logger, topic.Name, partition.Index);
         }
-#pragma warning disable CA1031 // One partition that cannot be opened must not keep the others, or later images, from being applied.
+        // One partition that cannot be opened must not keep the others, or later images, from being applied.
+#pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031
         {
             var reason = (e is StorageFailedException ? e.InnerException ?? e : e).Message;
-            var backoff = Unopened.Add(new UnopenedPartition(topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index), reason));
+            var backoff = Unopened.Add(
+                new UnopenedPartition(
+                    topic.GroupOf(partition.Index),
+                    new TopicPartition(topic.Name, partition.Index),
+                    reason
+                )
+            );
             PartitionApplierLog.PartitionNotOpened(_logger, topic.Name, partition.Index, backoff.TotalSeconds, e);
         }
     }
 
-    /// <summary>Retries unopened partitions that are due, and drops those that were reassigned or superseded by an unclean election.</summary>
+    /// <summary>
+    /// Retries unopened partitions that are due, and drops those that were reassigned or superseded by an unclean
+    /// election.
+    /// </summary>
     private void RetryUnopened(MetadataImage image)
     {
         foreach (var group in Unopened.All.Select(static each => each.Group).ToList())
         {
-            var isWanted = Find(image, group) is var (topic, partition) && (IsAssignedLocally(partition) ? !IsOutdated(topic, partition) : _witnesses.IsAssignedLocally(partition));
-            if (!isWanted) Unopened.Remove(group);
+            var isWanted =
+                Find(image, group) is var (topic, partition)
+                && (
+                    IsAssignedLocally(partition)
+                        ? !IsOutdated(topic, partition)
+                        : _witnesses.IsAssignedLocally(partition)
+                );
+            if (!isWanted)
+                Unopened.Remove(group);
         }
 
         var withWitnesses = new Dictionary<Guid, TopicImage>();
         foreach (var group in Unopened.DueNow.ToList())
         {
-            if (Find(image, group) is not { } found) continue;
+            if (Find(image, group) is not { } found)
+                continue;
             if (IsAssignedLocally(found.Partition))
             {
                 TryOpen(found.Topic, found.Partition, () => Open(image, found.Topic, found.Partition));
@@ -380,43 +485,67 @@ internal sealed class PartitionApplier
     }
 
     private static (TopicImage Topic, PartitionImage Partition)? Find(MetadataImage image, RaftGroupId group) =>
-        image.TryGetTopic(group.TopicId, out var topic) && group.Partition < topic.Partitions.Length ? (topic, topic.Partitions[group.Partition]) : null;
+        image.TryGetTopic(group.TopicId, out var topic) && group.Partition < topic.Partitions.Length
+            ? (topic, topic.Partitions[group.Partition])
+            : null;
 
-    /// <summary>True if an unclean election superseded the local replica's log. The replica stays closed until the survivor leads.</summary>
+    /// <summary>
+    /// True if an unclean election superseded the local replica's log. The replica stays closed until the survivor
+    /// leads.
+    /// </summary>
     private bool IsOutdated(TopicImage topic, PartitionImage partition) =>
-        partition.Survivor is { } survivor && survivor.Replica != _self && _host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index), survivor.Epoch);
+        partition.Survivor is { } survivor
+        && survivor.Replica != _self
+        && _host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index), survivor.Epoch);
 
-    /// <summary>True if this replica is a current or target member. A replica of this broker's previous data directory does not count.</summary>
+    /// <summary>
+    /// True if this replica is a current or target member. A replica of this broker's previous data directory does not
+    /// count.
+    /// </summary>
     private bool IsAssignedLocally(PartitionImage partition) => partition.IsPlacedOn(_self);
 
     private Partition Open(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         // Retry the takeover in case it failed earlier.
-        if (partition.Survivor is { } survivor && survivor.Replica == _self) ApplyUncleanElection(topic, partition, survivor);
+        if (partition.Survivor is { } survivor && survivor.Replica == _self)
+            ApplyUncleanElection(topic, partition, survivor);
         return _host.OpenPartition(
             topic.GroupOf(partition.Index),
             new TopicPartition(topic.Name, partition.Index),
             [.. partition.FirstVoters.Select(v => new Member(v.Node, v.NodeUuid))],
             PartitionSettingsOf(image, topic),
-            partition.State.IsReported ? new RaftConfiguration { Voters = MembersOf(partition.State.Voters), Learners = MembersOf(partition.State.Learners) } : null,
+            partition.State.IsReported
+                ? new RaftConfiguration
+                {
+                    Voters = MembersOf(partition.State.Voters),
+                    Learners = MembersOf(partition.State.Learners),
+                }
+                : null,
             partition.State.ConfigurationIndex,
-            ElectionForecast.FloorOf(partition.State));
+            ElectionForecast.FloorOf(partition.State)
+        );
     }
 
-    private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) => [.. replicas.Select(static replica => new Member(replica.Node, replica.NodeUuid))];
+    private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) =>
+        [.. replicas.Select(static replica => new Member(replica.Node, replica.NodeUuid))];
 
-    /// <summary>Sends the reassignment target and preferred leader to every local replica. Only a leader acts on them.</summary>
+    /// <summary>
+    /// Sends the reassignment target and preferred leader to every local replica. Only a leader acts on them.
+    /// </summary>
     private void ApplyPlacements(MetadataImage before, MetadataImage image)
     {
         foreach (var (id, topic) in image.TopicsById)
         {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
-            foreach (var partition in topic.Partitions) ApplyPlacement(topic, partition);
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
+                continue;
+            foreach (var partition in topic.Partitions)
+                ApplyPlacement(topic, partition);
         }
 
         foreach (var id in before.TopicsById.Keys.Where(id => !image.TopicsById.ContainsKey(id)))
         {
-            foreach (var partition in before.TopicsById[id].Partitions) _appliedPlacements.Remove(new RaftGroupId(id, partition.Index));
+            foreach (var partition in before.TopicsById[id].Partitions)
+                _appliedPlacements.Remove(new RaftGroupId(id, partition.Index));
         }
     }
 
@@ -429,10 +558,16 @@ internal sealed class PartitionApplier
             return;
         }
 
-        var wanted = new Placement(partition.Target, partition.HasTarget ? partition.Target[0].Node : partition.PreferredLeader);
-        if (_appliedPlacements.TryGetValue(group, out var applied) && applied.IsSameAs(wanted)) return;
+        var wanted = new Placement(
+            partition.Target,
+            partition.HasTarget ? partition.Target[0].Node : partition.PreferredLeader
+        );
+        if (_appliedPlacements.TryGetValue(group, out var applied) && applied.IsSameAs(wanted))
+            return;
         _appliedPlacements[group] = wanted;
-        open.SetTarget(partition.HasTarget ? [.. partition.Target.Select(static r => new Member(r.Node, r.NodeUuid))] : null);
+        open.SetTarget(
+            partition.HasTarget ? [.. partition.Target.Select(static r => new Member(r.Node, r.NodeUuid))] : null
+        );
         open.PreferLeader(wanted.Preferred);
     }
 
@@ -455,28 +590,37 @@ internal sealed class PartitionApplier
     {
         foreach (var partition in _host.Partitions)
         {
-            if (!image.TryGetTopic(partition.Id.TopicId, out var topic)) continue;
+            if (!image.TryGetTopic(partition.Id.TopicId, out var topic))
+                continue;
             var settings = PartitionSettingsOf(image, topic);
-            if (settings != partition.Settings) ReplicationHost.Configure(partition, settings);
+            if (settings != partition.Settings)
+                ReplicationHost.Configure(partition, settings);
         }
     }
 
     private PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
-        PartitionSettingsOf(CompactionConfigs.CapInternalTopicSettings(topic, _configs.TopicSettings(image, topic), image.FormatLevel), image.FormatLevel) with { IsInternal = topic.IsInternal };
+        PartitionSettingsOf(
+            CompactionConfigs.CapInternalTopicSettings(topic, _configs.TopicSettings(image, topic), image.FormatLevel),
+            image.FormatLevel
+        ) with
+        {
+            IsInternal = topic.IsInternal,
+        };
 
-    private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) => new()
-    {
-        MinInSyncReplicas = topic.MinInsyncReplicas,
-        RetentionMs = topic.RetentionMs,
-        RetentionBytes = topic.RetentionBytes,
-        DeletesOldSegments = topic.DropsSegmentsByRetention,
-        Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
-        SegmentBytes = topic.SegmentBytes,
-        SegmentMs = topic.SegmentMs,
-        SegmentJitterMs = topic.SegmentJitterMs,
-        IndexIntervalBytes = topic.IndexIntervalBytes,
-        SyncsBeforeAck = topic.Durability == TopicDurability.QuorumFsync,
-    };
+    private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) =>
+        new()
+        {
+            MinInSyncReplicas = topic.MinInsyncReplicas,
+            RetentionMs = topic.RetentionMs,
+            RetentionBytes = topic.RetentionBytes,
+            DeletesOldSegments = topic.DropsSegmentsByRetention,
+            Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
+            SegmentBytes = topic.SegmentBytes,
+            SegmentMs = topic.SegmentMs,
+            SegmentJitterMs = topic.SegmentJitterMs,
+            IndexIntervalBytes = topic.IndexIntervalBytes,
+            SyncsBeforeAck = topic.Durability == TopicDurability.QuorumFsync,
+        };
 
     private readonly record struct Placement(ImmutableArray<ReplicaIdentity> Target, NodeId Preferred)
     {
@@ -489,7 +633,8 @@ internal sealed class PartitionApplier
         {
             action();
         }
-#pragma warning disable CA1031 // One partition that cannot be opened must not keep the others, or later images, from being applied.
+        // One partition that cannot be opened must not keep the others, or later images, from being applied.
+#pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031
         {

@@ -7,17 +7,23 @@ using RaftLog.Replication;
 namespace RaftLog.Server.Cluster.Partitions;
 
 /// <summary>
-/// Opens and deletes this broker's witnesses (ADR 0012) according to the committed metadata. Runs on the <see cref="PartitionApplier"/> loop.
+/// Opens and deletes this broker's witnesses (ADR 0012) according to the committed metadata. Runs on the
+/// <see cref="PartitionApplier"/> loop.
 /// </summary>
 /// <remarks>
-/// A witness is stored separately from a full replica of the same partition, so a broker can switch between the two without waiting for a deletion.
+/// A witness is stored separately from a full replica of the same partition, so a broker can switch between the two
+/// without waiting for a deletion.
 /// </remarks>
 /// <param name="host">Hosts the witnesses.</param>
 /// <param name="self">This broker.</param>
 /// <param name="tryOpen">Opens a witness. After a failure, its topic is passed to <see cref="Apply"/> again.</param>
 /// <param name="tryApply">Runs any other step for one partition, logging a failure and continuing.</param>
 internal sealed class WitnessApplier(
-    ReplicationHost host, ReplicaIdentity self, Action<TopicImage, PartitionImage, Action> tryOpen, Action<TopicImage, int, Action> tryApply)
+    ReplicationHost host,
+    ReplicaIdentity self,
+    Action<TopicImage, PartitionImage, Action> tryOpen,
+    Action<TopicImage, int, Action> tryApply
+)
 {
     private readonly ReplicaIdentity _witness = self.AsWitness();
     private readonly ConcurrentDictionary<RaftGroupId, bool> _open = [];
@@ -33,13 +39,20 @@ internal sealed class WitnessApplier(
         {
             foreach (var partition in topic.Partitions)
             {
-                // Delete a witness superseded by an unclean election. It holds no records, and must not vote for the abandoned log (ADR 0013).
-                if (partition.Survivor is { } survivor && host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch))
+                // Delete a witness superseded by an unclean election. It holds no records, and must not vote for the
+                // abandoned log (ADR 0013).
+                if (
+                    partition.Survivor is { } survivor
+                    && host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch)
+                )
                     DeleteWitness(topic, partition, excludedAt: null);
                 var isOpen = _open.ContainsKey(topic.GroupOf(partition.Index));
-                if (IsAssignedLocally(partition) == isOpen) continue;
-                if (!isOpen) wanted.Add((topic, partition));
-                else if (partition.State.IsReported) DeleteWitness(topic, partition, partition.State.ConfigurationIndex);
+                if (IsAssignedLocally(partition) == isOpen)
+                    continue;
+                if (!isOpen)
+                    wanted.Add((topic, partition));
+                else if (partition.State.IsReported)
+                    DeleteWitness(topic, partition, partition.State.ConfigurationIndex);
             }
         }
 
@@ -49,18 +62,24 @@ internal sealed class WitnessApplier(
     /// <summary>Stops tracking a deleted topic's witnesses. The host deletes them with the topic's replicas.</summary>
     internal void Deleted(TopicImage topic)
     {
-        foreach (var partition in topic.Partitions) _open.TryRemove(topic.GroupOf(partition.Index), out _);
+        foreach (var partition in topic.Partitions)
+            _open.TryRemove(topic.GroupOf(partition.Index), out _);
     }
 
     /// <summary>
-    /// Runs once after startup, and deletes witnesses that were removed while the broker was down. Each is opened first, because its log may show
-    /// that it is a member again.
+    /// Runs once after startup, and deletes witnesses that were removed while the broker was down. Each is opened
+    /// first, because its log may show that it is a member again.
     /// </summary>
     internal void SweepLeftovers(MetadataImage image)
     {
         foreach (var group in host.ListWitnessLeftovers())
         {
-            if (!image.TryGetPartition(group, out var partition) || IsAssignedLocally(partition) || !partition.State.IsReported) continue;
+            if (
+                !image.TryGetPartition(group, out var partition)
+                || IsAssignedLocally(partition)
+                || !partition.State.IsReported
+            )
+                continue;
             var topic = image.TopicsById[group.TopicId];
             Open(topic, partition);
             DeleteWitness(topic, partition, partition.State.ConfigurationIndex);
@@ -68,18 +87,25 @@ internal sealed class WitnessApplier(
     }
 
     private void Open(TopicImage topic, PartitionImage partition) => tryOpen(topic, partition, () =>
-    {
-        var group = topic.GroupOf(partition.Index);
-        host.OpenWitness(group, NameOf(topic, partition), [.. partition.FirstVoters.Select(static v => new Member(v.Node, v.NodeUuid))]);
-        _open[group] = true;
-    });
+        {
+            var group = topic.GroupOf(partition.Index);
+            host.OpenWitness(
+                group,
+                NameOf(topic, partition),
+                [.. partition.FirstVoters.Select(static v => new Member(v.Node, v.NodeUuid))]
+            );
+            _open[group] = true;
+        });
 
-    private void DeleteWitness(TopicImage topic, PartitionImage partition, LogIndex? excludedAt) => tryApply(topic, partition.Index, () =>
-    {
-        var group = topic.GroupOf(partition.Index);
-        host.DeleteExcludedWitness(group, NameOf(topic, partition), partition.State.LeaderEpoch, excludedAt);
-        if (!host.HasWitness(group)) _open.TryRemove(group, out _);
-    });
+    private void DeleteWitness(TopicImage topic, PartitionImage partition, LogIndex? excludedAt) =>
+        tryApply(topic, partition.Index, () =>
+        {
+            var group = topic.GroupOf(partition.Index);
+            host.DeleteExcludedWitness(group, NameOf(topic, partition), partition.State.LeaderEpoch, excludedAt);
+            if (!host.HasWitness(group))
+                _open.TryRemove(group, out _);
+        });
 
-    private static TopicPartition NameOf(TopicImage topic, PartitionImage partition) => new(topic.Name, partition.Index);
+    private static TopicPartition NameOf(TopicImage topic, PartitionImage partition) =>
+        new(topic.Name, partition.Index);
 }

@@ -28,7 +28,9 @@ internal enum MetadataCopyState
     Corrupt,
 }
 
-/// <summary>A summary of the cluster metadata in one data directory. Operators compare these before a recovery.</summary>
+/// <summary>
+/// A summary of the cluster metadata in one data directory. Operators compare these before a recovery.
+/// </summary>
 internal sealed record MetadataCopy
 {
     internal required string Location { get; init; }
@@ -60,9 +62,13 @@ internal sealed record MetadataCopy
     internal bool IsUsable => State is not (MetadataCopyState.Empty or MetadataCopyState.Corrupt);
 
     /// <summary>
-    /// Orders copies best first. The copy with the highest last term, then index, contains every committed entry found in any copy (Raft §5.4.1).
+    /// Orders copies best first. The copy with the highest last term, then index, contains every committed entry found
+    /// in any copy (Raft §5.4.1).
     /// </summary>
-    internal static IEnumerable<MetadataCopy> BestFirst(IEnumerable<MetadataCopy> copies) => copies
-        .OrderByDescending(static copy => copy.IsUsable).ThenByDescending(static copy => copy.LastTerm.Value).ThenByDescending(static copy => copy.LastIndex.Value)
-        .ThenBy(static copy => copy.Node.Value);
+    internal static IEnumerable<MetadataCopy> BestFirst(IEnumerable<MetadataCopy> copies) =>
+        copies
+            .OrderByDescending(static copy => copy.IsUsable)
+            .ThenByDescending(static copy => copy.LastTerm.Value)
+            .ThenByDescending(static copy => copy.LastIndex.Value)
+            .ThenBy(static copy => copy.Node.Value);
 }

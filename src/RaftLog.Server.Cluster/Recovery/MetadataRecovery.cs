@@ -11,7 +11,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Cluster.Recovery;
 
-/// <summary>Makes a stopped broker the only voter of a metadata group that has lost its majority (ADR 0030). All methods block.</summary>
+/// <summary>
+/// Makes a stopped broker the only voter of a metadata group that has lost its majority (ADR 0030). All methods block.
+/// </summary>
 internal static class MetadataRecovery
 {
     /// <summary>The minimum number of producer ids to skip, in case the clock is wrong: a million blocks.</summary>
@@ -40,10 +42,17 @@ internal static class MetadataRecovery
         using var directory = DataDirectory.OpenExisting(disk, location);
         using var replica = Open(directory);
         var copy = Describe(directory, replica, location);
-        if (!copy.IsUsable) throw new InvalidDataException($"The metadata in {location} is unusable: {copy.Problem ?? "the log is empty"}.");
+        if (!copy.IsUsable)
+            throw new InvalidDataException(
+                $"The metadata in {location} is unusable: {copy.Problem ?? "the log is empty"}."
+            );
         var marker = RecoveryMarker.Read(disk);
-        if (copy.State == MetadataCopyState.Recovered) return marker.Term;
-        var term = copy.State == MetadataCopyState.Interrupted ? marker.Term : NextTerm(copy, replica.Journaled.Term, marker.Term);
+        if (copy.State == MetadataCopyState.Recovered)
+            return marker.Term;
+        var term =
+            copy.State == MetadataCopyState.Interrupted
+                ? marker.Term
+                : NextTerm(copy, replica.Journaled.Term, marker.Term);
 
         // The marker comes first: it keeps the broker from starting on a half-written recovery.
         new RecoveryMarker(term, IsSurvivor: true).Write(disk);
@@ -51,11 +60,18 @@ internal static class MetadataRecovery
         return term;
     }
 
-    private static OfflineReplica Open(DataDirectory directory) => new(directory, RaftGroupId.ClusterMetadata, MetadataState.LogDirectory);
+    private static OfflineReplica Open(DataDirectory directory) =>
+        new(directory, RaftGroupId.ClusterMetadata, MetadataState.LogDirectory);
 
     private static MetadataCopy Describe(DataDirectory directory, OfflineReplica replica, string location)
     {
-        var copy = new MetadataCopy { Location = location, Node = directory.NodeId, ClusterId = directory.ClusterId, State = MetadataCopyState.Empty };
+        var copy = new MetadataCopy
+        {
+            Location = location,
+            Node = directory.NodeId,
+            ClusterId = directory.ClusterId,
+            State = MetadataCopyState.Empty,
+        };
         var machine = new MetadataMachine(new ConfigLookup(directory.NodeId, StaticConfigs.Empty));
         DateTimeOffset? lastChange;
         try
@@ -67,8 +83,11 @@ internal static class MetadataRecovery
             return copy with { State = MetadataCopyState.Corrupt, Problem = e.Message.TrimEnd('.') };
         }
 
-        if (machine.Image.FormatLevel == 0 || replica.Journaled == default) return copy;
-        var voters = replica.Configuration?.Voters.Select(static voter => voter.Node) ?? directory.Formation?.Voters.Select(static voter => voter.Node) ?? [directory.NodeId];
+        if (machine.Image.FormatLevel == 0 || replica.Journaled == default)
+            return copy;
+        var voters = replica.Configuration?.Voters.Select(static voter => voter.Node)
+            ?? directory.Formation?.Voters.Select(static voter => voter.Node)
+            ?? [directory.NodeId];
         return copy with
         {
             State = StateOf(replica.Journaled, RecoveryMarker.Read(directory.Disk)),
@@ -82,38 +101,51 @@ internal static class MetadataRecovery
 
     private static MetadataCopyState StateOf(JournaledReplica replica, RecoveryMarker marker)
     {
-        if (marker.IsInterrupted(replica.Term)) return MetadataCopyState.Interrupted;
-        if (marker.IsSurvivor && marker.Term == replica.Term) return MetadataCopyState.Recovered;
-        if (marker.Term.IsInOtherHistoryThan(replica.Term)) return MetadataCopyState.Superseded;
+        if (marker.IsInterrupted(replica.Term))
+            return MetadataCopyState.Interrupted;
+        if (marker.IsSurvivor && marker.Term == replica.Term)
+            return MetadataCopyState.Recovered;
+        if (marker.Term.IsInOtherHistoryThan(replica.Term))
+            return MetadataCopyState.Superseded;
         return (replica.Flags & ReplicaFlags.Refilling) != 0 ? MetadataCopyState.Refilling : MetadataCopyState.Intact;
     }
 
     /// <summary>
-    /// Chooses the recovery term, with a different jump for each broker. If the operator recovers two directories by mistake, their terms are far
-    /// apart, so the logs never mix and the higher term wins.
+    /// Chooses the recovery term, with a different jump for each broker. If the operator recovers two directories by
+    /// mistake, their terms are far apart, so the logs never mix and the higher term wins.
     /// </summary>
     private static Term NextTerm(MetadataCopy copy, Term journaled, Term markerTerm)
     {
         var steps = 1L + copy.Image.Brokers.Keys.Union(copy.Voters).Count(id => id < copy.Node.Value);
-        var term = Math.Max(copy.LastTerm.Value, Math.Max(journaled.Value, markerTerm.Value)) + (steps * Term.UncleanElectionStep);
+        var term =
+            Math.Max(copy.LastTerm.Value, Math.Max(journaled.Value, markerTerm.Value))
+            + (steps * Term.UncleanElectionStep);
         return term <= int.MaxValue - Term.UncleanElectionStep
             ? new Term((int)term)
-            : throw new InvalidDataException($"The metadata in {copy.Location} has no terms left for a recovery: term {term} is above {int.MaxValue - Term.UncleanElectionStep}.");
+            : throw new InvalidDataException(
+                $"The metadata in {copy.Location} has no terms left for a recovery: term {term} is above {int.MaxValue - Term.UncleanElectionStep}."
+            );
     }
 
     /// <summary>
-    /// Advances counters past any value that the lost entries could have used. Producer ids restart at the current time in microseconds, so that two
-    /// recoveries from the same backup do not share ids either.
+    /// Advances counters past any value that the lost entries could have used. Producer ids restart at the current time
+    /// in microseconds, so that two recoveries from the same backup do not share ids either.
     /// </summary>
     private static ReadOnlySpan<byte> SkipCounters(MetadataImage image, DateTimeOffset now)
     {
         var nextProducerId = Math.Max(image.NextProducerId + ProducerIdStep, now.ToUnixTimeMilliseconds() * 1000);
         var output = new ArrayBufferWriter<byte>();
-        MetadataRecordCodec.Write(output,
-        [
-            new AllocateProducerIdsRecord(NodeId.None, nextProducerId),
-            .. image.Features.Select(feature => new FeatureLevelRecord(feature.Key, feature.Value, image.FeaturesEpoch + FeaturesEpochStep)),
-        ]);
+        MetadataRecordCodec.Write(
+            output,
+            [
+                new AllocateProducerIdsRecord(NodeId.None, nextProducerId),
+                .. image.Features.Select(feature => new FeatureLevelRecord(
+                    feature.Key,
+                    feature.Value,
+                    image.FeaturesEpoch + FeaturesEpochStep
+                )),
+            ]
+        );
         return output.WrittenSpan;
     }
 }

@@ -13,19 +13,25 @@ internal sealed class KafkaEnvironment
     private readonly SortedSet<string> _unused = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Ignores empty variables, because compose files expand an unset <c>${NAME}</c> to an empty string. If a config has both spellings, Bitnami's
-    /// wins.
+    /// Ignores empty variables, because compose files expand an unset <c>${NAME}</c> to an empty string. If a config
+    /// has both spellings, Bitnami's wins.
     /// </summary>
     internal KafkaEnvironment(IEnumerable<KeyValuePair<string, string>> variables)
     {
         var ours = variables
-            .Where(static v => (v.Key.StartsWith(Prefix, StringComparison.Ordinal) || v.Key == ClusterId) && !string.IsNullOrWhiteSpace(v.Value))
+            .Where(static v =>
+                (v.Key.StartsWith(Prefix, StringComparison.Ordinal) || v.Key == ClusterId)
+                && !string.IsNullOrWhiteSpace(v.Value)
+            )
             .OrderBy(static v => v.Key.StartsWith(BitnamiPrefix, StringComparison.Ordinal))
             .ThenBy(static v => v.Key, StringComparer.Ordinal);
         foreach (var (name, value) in ours)
         {
             _unused.Add(name);
-            _byConfig[ConfigOf(name)] = new KafkaVariable(new ConfigOrigin(ConfigSource.KafkaVariables, _unused.Count, 0, name), value.Trim());
+            _byConfig[ConfigOf(name)] = new KafkaVariable(
+                new ConfigOrigin(ConfigSource.KafkaVariables, _unused.Count, 0, name),
+                value.Trim()
+            );
         }
     }
 
@@ -33,22 +39,33 @@ internal sealed class KafkaEnvironment
     internal IReadOnlyCollection<string> Unused => _unused;
 
     /// <summary>The variables that have no effect, by the names of their configs.</summary>
-    internal IEnumerable<KeyValuePair<string, KafkaVariable>> UnusedByConfig => _byConfig.Where(pair => _unused.Contains(pair.Value.Origin.Text));
+    internal IEnumerable<KeyValuePair<string, KafkaVariable>> UnusedByConfig =>
+        _byConfig.Where(pair => _unused.Contains(pair.Value.Origin.Text));
 
     /// <summary>Returns the variable of the first of these configs that is set, without marking it as used.</summary>
-    internal KafkaVariable? Find(params string[] configs) => configs.Select(config => _byConfig.GetValueOrDefault(config)).FirstOrDefault(static v => v is not null);
+    internal KafkaVariable? Find(params string[] configs) =>
+        configs.Select(config => _byConfig.GetValueOrDefault(config)).FirstOrDefault(static v => v is not null);
 
     /// <summary>Like <see cref="Find"/>, but marks the variable as used.</summary>
     internal KafkaVariable? Take(params string[] configs)
     {
         var variable = Find(configs);
-        if (variable is not null) _unused.Remove(variable.Origin.Text);
+        if (variable is not null)
+            _unused.Remove(variable.Origin.Text);
         return variable;
     }
 
-    /// <summary>Normalizes a name to lowercase with dots, because variable names use underscores for dots, dashes and underscores alike.</summary>
-    internal static string Normalize(string name) => string.Join('.', name.ToLowerInvariant().Split(['_', '-'], StringSplitOptions.RemoveEmptyEntries));
+    /// <summary>
+    /// Normalizes a name to lowercase with dots, because variable names use underscores for dots, dashes and
+    /// underscores alike.
+    /// </summary>
+    internal static string Normalize(string name) =>
+        string.Join('.', name.ToLowerInvariant().Split(['_', '-'], StringSplitOptions.RemoveEmptyEntries));
 
     private static string ConfigOf(string name) =>
-        Normalize(name == ClusterId ? name : name[(name.StartsWith(BitnamiPrefix, StringComparison.Ordinal) ? BitnamiPrefix : Prefix).Length..]);
+        Normalize(
+            name == ClusterId
+                ? name
+                : name[(name.StartsWith(BitnamiPrefix, StringComparison.Ordinal) ? BitnamiPrefix : Prefix).Length..]
+        );
 }

@@ -21,14 +21,32 @@ internal sealed record KafkaListener(string Name, string Host, ushort Port, Conf
     internal static List<KafkaListener> ListOf(KafkaVariable? variable, ConfigErrors errors)
     {
         List<KafkaListener> listeners = [];
-        if (variable is null) return listeners;
+        if (variable is null)
+            return listeners;
         foreach (var item in variable.Items())
         {
             var nameEnd = item.IndexOf(Separator, StringComparison.Ordinal);
             var hostEnd = item.LastIndexOf(':');
-            if (nameEnd > 0 && hostEnd > nameEnd && ushort.TryParse(item.AsSpan(hostEnd + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port))
-                listeners.Add(new(item[..nameEnd].ToUpperInvariant(), item[(nameEnd + Separator.Length)..hostEnd], port, variable.Origin));
-            else errors.Add(variable.Origin, "", $"'{item}' is not NAME://host:port");
+            if (
+                nameEnd > 0
+                && hostEnd > nameEnd
+                && ushort.TryParse(
+                    item.AsSpan(hostEnd + 1),
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out var port
+                )
+            )
+                listeners.Add(
+                    new(
+                        item[..nameEnd].ToUpperInvariant(),
+                        item[(nameEnd + Separator.Length)..hostEnd],
+                        port,
+                        variable.Origin
+                    )
+                );
+            else
+                errors.Add(variable.Origin, "", $"'{item}' is not NAME://host:port");
         }
 
         return listeners;

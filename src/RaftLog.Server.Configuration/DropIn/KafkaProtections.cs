@@ -2,7 +2,9 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Configuration.DropIn;
 
-/// <summary>Fails startup if a variable would enforce a security setting or limit in Kafka but has no effect here.</summary>
+/// <summary>
+/// Fails startup if a variable would enforce a security setting or limit in Kafka but has no effect here.
+/// </summary>
 internal static class KafkaProtections
 {
     private const string ListenerPrefix = "listener.name.";
@@ -12,12 +14,21 @@ internal static class KafkaProtections
     private static readonly Protection[] All =
     [
         new("ssl.cipher.suites", "cipher suites come from the system's OpenSSL configuration", HasTls),
-        new("ssl.enabled.protocols", "set listeners.N.tls.minVersion", static (o, v) => HasTls(o, v) && !AllowsTls12(v) && !o.Listeners.TrueForAll(IsTls13)),
-        new("ssl.client.auth", "set listeners.N.tls.clientAuth", static (o, v) => Is(v, "required") && o.Listeners.Exists(AcceptsAnonymousTls)),
-        new("ssl.principal.mapping.rules", "set listeners.N.tls.principalRules", static (o, v) => !Is(v, "DEFAULT") && o.Listeners.Exists(MapsNoPrincipal)),
-        new("connections.max.reauth.ms", "set listeners.N.sasl.sessionLifetime", static (o, v) => !Is(v, "0") && o.Listeners.Exists(HasEndlessSessions)),
-        new("principal.builder.class", "set listeners.N.tls.principalRules and principalFrom",
-            static (_, v) => !v.Value.EndsWith(".DefaultKafkaPrincipalBuilder", StringComparison.Ordinal)),
+        new("ssl.enabled.protocols", "set listeners.N.tls.minVersion", static (o, v) =>
+            HasTls(o, v) && !AllowsTls12(v) && !o.Listeners.TrueForAll(IsTls13)
+        ),
+        new("ssl.client.auth", "set listeners.N.tls.clientAuth", static (o, v) =>
+            Is(v, "required") && o.Listeners.Exists(AcceptsAnonymousTls)
+        ),
+        new("ssl.principal.mapping.rules", "set listeners.N.tls.principalRules", static (o, v) =>
+            !Is(v, "DEFAULT") && o.Listeners.Exists(MapsNoPrincipal)
+        ),
+        new("connections.max.reauth.ms", "set listeners.N.sasl.sessionLifetime", static (o, v) =>
+            !Is(v, "0") && o.Listeners.Exists(HasEndlessSessions)
+        ),
+        new("principal.builder.class", "set listeners.N.tls.principalRules and principalFrom", static (_, v) =>
+            !v.Value.EndsWith(".DefaultKafkaPrincipalBuilder", StringComparison.Ordinal)
+        ),
         new("create.topic.policy.class.name", Acls),
         new("alter.config.policy.class.name", Acls),
         new("client.quota.callback.class", Quota),
@@ -33,39 +44,66 @@ internal static class KafkaProtections
         foreach (var (config, variable) in environment.UnusedByConfig)
         {
             // Configs for the controller listener are validated together with cluster.listener.
-            var own = options.Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Normalize(listener.Name)}.").Append("");
-            if (Array.Find(All, protection => own.Any(prefix => KafkaNameOf(config) == prefix + protection.Config)) is not { } found) continue;
+            var own = options
+                .Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Normalize(listener.Name)}.")
+                .Append("");
+            if (
+                Array.Find(All, protection => own.Any(prefix => KafkaNameOf(config) == prefix + protection.Config))
+                is not { } found
+            )
+                continue;
             if (found.Applies?.Invoke(options, variable) ?? true)
-                errors.Add(variable.Origin, "", $"is a security setting or limit that this broker cannot apply; remove it: {found.Advice}");
+                errors.Add(
+                    variable.Origin,
+                    "",
+                    $"is a security setting or limit that this broker cannot apply; remove it: {found.Advice}"
+                );
         }
     }
 
     /// <summary>True if a value of <c>ssl.enabled.protocols</c> includes TLS 1.2.</summary>
-    internal static bool AllowsTls12(KafkaVariable protocols) => protocols.Items().Contains("TLSv1.2", StringComparer.OrdinalIgnoreCase);
+    internal static bool AllowsTls12(KafkaVariable protocols) =>
+        protocols.Items().Contains("TLSv1.2", StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Maps Bitnami's <c>KAFKA_TLS_CLIENT_AUTH</c> and <c>KAFKA_TLS_[LISTENER]_CLIENT_AUTH</c> to Kafka config names.</summary>
-    private static string KafkaNameOf(string config) => config.Split('.') switch
-    {
-        ["tls", "client", "auth"] => "ssl.client.auth",
-        ["tls", .. var listener, "client", "auth"] => $"{ListenerPrefix}{string.Join('.', listener)}.ssl.client.auth",
-        _ => config,
-    };
+    /// <summary>
+    /// Maps Bitnami's <c>KAFKA_TLS_CLIENT_AUTH</c> and <c>KAFKA_TLS_[LISTENER]_CLIENT_AUTH</c> to Kafka config names.
+    /// </summary>
+    private static string KafkaNameOf(string config) =>
+        config.Split('.') switch
+        {
+            ["tls", "client", "auth"] => "ssl.client.auth",
+            ["tls", .. var listener, "client", "auth"] =>
+                $"{ListenerPrefix}{string.Join('.', listener)}.ssl.client.auth",
+            _ => config,
+        };
 
-    private static bool Is(KafkaVariable variable, string value) => variable.Value.Equals(value, StringComparison.OrdinalIgnoreCase);
+    private static bool Is(KafkaVariable variable, string value) =>
+        variable.Value.Equals(value, StringComparison.OrdinalIgnoreCase);
 
-    private static bool HasTls(BrokerOptions options, KafkaVariable _) => options.Listeners.Exists(static listener => listener.Security.IsEncrypted());
+    private static bool HasTls(BrokerOptions options, KafkaVariable _) =>
+        options.Listeners.Exists(static listener => listener.Security.IsEncrypted());
 
-    private static bool IsTls13(ListenerOptions listener) => !listener.Security.IsEncrypted() || listener.Tls.MinVersion == TlsVersion.Tls13;
+    private static bool IsTls13(ListenerOptions listener) =>
+        !listener.Security.IsEncrypted() || listener.Tls.MinVersion == TlsVersion.Tls13;
 
-    private static bool AcceptsAnonymousTls(ListenerOptions listener) => listener is { Security: ListenerSecurity.Tls, Tls.ClientAuth: not TlsClientAuth.Require };
+    private static bool AcceptsAnonymousTls(ListenerOptions listener) =>
+        listener is { Security: ListenerSecurity.Tls, Tls.ClientAuth: not TlsClientAuth.Require };
 
     private static bool MapsNoPrincipal(ListenerOptions listener) =>
-        listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None, PrincipalRules: null } };
+        listener
+            is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None, PrincipalRules: null } };
 
-    private static bool HasEndlessSessions(ListenerOptions listener) => listener.Security.UsesSasl() && listener.Sasl.SessionLifetime is null;
+    private static bool HasEndlessSessions(ListenerOptions listener) =>
+        listener.Security.UsesSasl() && listener.Sasl.SessionLifetime is null;
 
     /// <param name="Config">The Kafka config name.</param>
     /// <param name="Advice">The closest RaftLog equivalent.</param>
-    /// <param name="Applies">Returns false if the variable is irrelevant with these options. Null means that it always applies.</param>
-    private sealed record Protection(string Config, string Advice, Func<BrokerOptions, KafkaVariable, bool>? Applies = null);
+    /// <param name="Applies">
+    /// Returns false if the variable is irrelevant with these options. Null means that it always applies.
+    /// </param>
+    private sealed record Protection(
+        string Config,
+        string Advice,
+        Func<BrokerOptions, KafkaVariable, bool>? Applies = null
+    );
 }

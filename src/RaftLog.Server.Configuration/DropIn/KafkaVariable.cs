@@ -6,5 +6,6 @@ namespace RaftLog.Server.Configuration.DropIn;
 internal sealed record KafkaVariable(ConfigOrigin Origin, string Value)
 {
     /// <summary>Splits a comma-separated value.</summary>
-    internal string[] Items() => Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    internal string[] Items() =>
+        Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }

@@ -4,12 +4,12 @@ using RaftLog.Coordination.Configs;
 namespace RaftLog.Server.Configuration.DropIn;
 
 /// <summary>
-/// A configuration source for the environment variables of the Apache, Confluent and Bitnami Kafka images. It overrides the file, and is overridden
-/// by RaftLog's own variables.
+/// A configuration source for the environment variables of the Apache, Confluent and Bitnami Kafka images. It overrides
+/// the file, and is overridden by RaftLog's own variables.
 /// </summary>
 /// <remarks>
-/// Many machines have unrelated <c>KAFKA_</c> variables, so they are read only if <see cref="Switch"/> is true. Unused variables are reported by name
-/// only, because some hold passwords.
+/// Many machines have unrelated <c>KAFKA_</c> variables, so they are read only if <see cref="Switch"/> is true. Unused
+/// variables are reported by name only, because some hold passwords.
 /// </remarks>
 internal sealed class KafkaVariables
 {
@@ -18,7 +18,9 @@ internal sealed class KafkaVariables
 
     private const string Voters = "KAFKA_CONTROLLER_QUORUM_VOTERS";
 
-    /// <summary>Keys that take a Kafka config's value unchanged. If several of a key's configs are set, the first wins.</summary>
+    /// <summary>
+    /// Keys that take a Kafka config's value unchanged. If several of a key's configs are set, the first wins.
+    /// </summary>
     private static readonly (string Key, string[] Configs)[] DirectMappings =
     [
         ("node.id", [BrokerConfigs.NodeId, BrokerConfigs.BrokerId]),
@@ -38,7 +40,12 @@ internal sealed class KafkaVariables
     private readonly KafkaListeners _listeners;
     private readonly List<string> _warnings = [];
 
-    private KafkaVariables(KafkaEnvironment environment, IReadOnlyList<ConfigKey> keys, RawNode tree, ConfigErrors errors)
+    private KafkaVariables(
+        KafkaEnvironment environment,
+        IReadOnlyList<ConfigKey> keys,
+        RawNode tree,
+        ConfigErrors errors
+    )
     {
         _environment = environment;
         _overrides = new Overrides(keys, tree, errors);
@@ -48,13 +55,21 @@ internal sealed class KafkaVariables
 
     /// <summary>Applies the variables as overrides to <paramref name="tree"/>.</summary>
     /// <returns>Null if this source is disabled.</returns>
-    internal static KafkaVariables? Apply(IReadOnlyList<KeyValuePair<string, string>> variables, IReadOnlyList<ConfigKey> keys, RawNode tree, ConfigErrors errors)
+    internal static KafkaVariables? Apply(
+        IReadOnlyList<KeyValuePair<string, string>> variables,
+        IReadOnlyList<ConfigKey> keys,
+        RawNode tree,
+        ConfigErrors errors
+    )
     {
-        if (!IsSwitchedOn(variables, errors)) return null;
+        if (!IsSwitchedOn(variables, errors))
+            return null;
         var source = new KafkaVariables(new KafkaEnvironment(variables), keys, tree, errors);
         source._listeners.Apply();
-        foreach (var (key, configs) in DirectMappings) source.Set(key, configs);
-        foreach (var section in keys.OfType<KafkaConfigsKey>()) source.ApplyConfigs(section);
+        foreach (var (key, configs) in DirectMappings)
+            source.Set(key, configs);
+        foreach (var section in keys.OfType<KafkaConfigsKey>())
+            source.ApplyConfigs(section);
         source.ApplyDataDir();
         source.ApplyClusterId();
         source.ApplyRoles();
@@ -62,47 +77,79 @@ internal sealed class KafkaVariables
         return source;
     }
 
-    /// <summary>Reports requirements in the variables that the final options do not meet. Call this after all sources are read.</summary>
+    /// <summary>
+    /// Reports requirements in the variables that the final options do not meet. Call this after all sources are read.
+    /// </summary>
     /// <returns>The warnings.</returns>
     internal IReadOnlyList<string> Validate(BrokerOptions options)
     {
-        if (options.Cluster.Seeds.Count == 0 && _errors.IsValid("cluster.seeds")) ValidateStandalone(options);
-        if (_listeners.SecuredControllerOrigin is { } origin && !PeerListener.IsStandalone(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
-            _errors.Add(origin, "", "secures the controller listener; RaftLog needs cluster.listener.tls or cluster.secretFile for that: set one");
+        if (options.Cluster.Seeds.Count == 0 && _errors.IsValid("cluster.seeds"))
+            ValidateStandalone(options);
+        if (
+            _listeners.SecuredControllerOrigin is { } origin
+            && !PeerListener.IsStandalone(options)
+            && options.Cluster.SecretFile is null
+            && !options.Cluster.Listener.Tls.IsOn
+        )
+            _errors.Add(
+                origin,
+                "",
+                "secures the controller listener; RaftLog needs cluster.listener.tls or cluster.secretFile for that: set one"
+            );
         KafkaProtections.AddErrors(_environment, options, _errors);
-        if (_environment.Unused.Count > 0) _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Unused)}");
+        if (_environment.Unused.Count > 0)
+            _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Unused)}");
         return _warnings;
     }
 
     private static bool IsSwitchedOn(IReadOnlyList<KeyValuePair<string, string>> variables, ConfigErrors errors)
     {
-        if (variables.FirstOrDefault(static variable => variable.Key == Switch).Value is not { Length: > 0 } word) return false;
-        if (new TrueOrFalse().TryParse(word, out var isOn, out var problem)) return isOn;
+        if (variables.FirstOrDefault(static variable => variable.Key == Switch).Value is not { Length: > 0 } word)
+            return false;
+        if (new TrueOrFalse().TryParse(word, out var isOn, out var problem))
+            return isOn;
         errors.Add(new ConfigOrigin(ConfigSource.KafkaVariables, 0, 0, Switch), "", problem);
         return false;
     }
 
     private void Set(string key, params string[] configs)
     {
-        if (_environment.Take(configs) is { } variable) _overrides.Apply(key, variable.Value, variable.Origin);
+        if (_environment.Take(configs) is { } variable)
+            _overrides.Apply(key, variable.Value, variable.Origin);
     }
 
     /// <summary>
-    /// Applies a section's configs. A topic config's broker-level default has a different name and sometimes a different unit, such as
-    /// <c>log.retention.hours</c>.
+    /// Applies a section's configs. A topic config's broker-level default has a different name and sometimes a
+    /// different unit, such as <c>log.retention.hours</c>.
     /// </summary>
     private void ApplyConfigs(KafkaConfigsKey section)
     {
         foreach (var config in section.ConfigNames)
         {
             var key = $"{section.Name}.{config}";
-            foreach (var (name, multiplier) in TopicConfigs.Registry.Find(config)?.Synonyms ?? [new ConfigSynonym(config)])
+            foreach (
+                var (name, multiplier) in TopicConfigs.Registry.Find(config)?.Synonyms ?? [new ConfigSynonym(config)]
+            )
             {
-                if (_environment.Take(name) is not { } variable) continue;
-                if (multiplier == 1) _overrides.Apply(key, variable.Value, variable.Origin);
-                else if (int.TryParse(variable.Value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var count))
-                    _overrides.Apply(key, Math.Max(-1, count * multiplier).ToString(CultureInfo.InvariantCulture), variable.Origin);
-                else _errors.Add(variable.Origin, key, $"'{variable.Value}' is not a whole number");
+                if (_environment.Take(name) is not { } variable)
+                    continue;
+                if (multiplier == 1)
+                    _overrides.Apply(key, variable.Value, variable.Origin);
+                else if (
+                    int.TryParse(
+                        variable.Value,
+                        NumberStyles.AllowLeadingSign,
+                        CultureInfo.InvariantCulture,
+                        out var count
+                    )
+                )
+                    _overrides.Apply(
+                        key,
+                        Math.Max(-1, count * multiplier).ToString(CultureInfo.InvariantCulture),
+                        variable.Origin
+                    );
+                else
+                    _errors.Add(variable.Origin, key, $"'{variable.Value}' is not a whole number");
                 break;
             }
         }
@@ -110,52 +157,87 @@ internal sealed class KafkaVariables
 
     private void ApplyDataDir()
     {
-        if (_environment.Take(BrokerConfigs.LogDirs, BrokerConfigs.LogDir) is not { } variable) return;
-        if (variable.Items() is [var folder]) _overrides.Apply("node.dataDir", folder, variable.Origin);
-        else _errors.Add(variable.Origin, "node.dataDir", "multiple log directories are not supported; set exactly one");
+        if (_environment.Take(BrokerConfigs.LogDirs, BrokerConfigs.LogDir) is not { } variable)
+            return;
+        if (variable.Items() is [var folder])
+            _overrides.Apply("node.dataDir", folder, variable.Origin);
+        else
+            _errors.Add(variable.Origin, "node.dataDir", "multiple log directories are not supported; set exactly one");
     }
 
     /// <summary>
-    /// Clears the four unused bits in the last of the id's 22 characters. Java ignores them, and Confluent's and Bitnami's sample ids have some set.
-    /// Ids in other formats, which Kafka also accepts, are ignored: brokers need no id to find each other.
+    /// Clears the four unused bits in the last of the id's 22 characters. Java ignores them, and Confluent's and
+    /// Bitnami's sample ids have some set. Ids in other formats, which Kafka also accepts, are ignored: brokers need no
+    /// id to find each other.
     /// </summary>
     private void ApplyClusterId()
     {
         const string Digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
         const int SpareBits = 0b1111;
         string[] configs = ["kraft.cluster.id", "cluster.id"];
-        if (_environment.Find(configs) is not { Value: { Length: 22 } id } variable || !id.All(Digits.Contains)) return;
+        if (_environment.Find(configs) is not { Value: { Length: 22 } id } variable || !id.All(Digits.Contains))
+            return;
         _environment.Take(configs);
         _overrides.Apply("cluster.id", id[..^1] + Digits[Digits.IndexOf(id[^1]) & ~SpareBits], variable.Origin);
     }
 
     private void ApplyRoles()
     {
-        if (_environment.Take("process.roles") is not { } roles) return;
-        if (roles.Items().Order(StringComparer.OrdinalIgnoreCase).SequenceEqual(["broker", "controller"], StringComparer.OrdinalIgnoreCase)) return;
-        _errors.Add(roles.Origin, "", $"is '{roles.Value}', but every RaftLog node has both roles; set broker,controller, remove controller-only nodes, and list brokers in {Voters}");
+        if (_environment.Take("process.roles") is not { } roles)
+            return;
+        if (
+            roles
+                .Items()
+                .Order(StringComparer.OrdinalIgnoreCase)
+                .SequenceEqual(["broker", "controller"], StringComparer.OrdinalIgnoreCase)
+        )
+            return;
+        _errors.Add(
+            roles.Origin,
+            "",
+            $"is '{roles.Value}', but every RaftLog node has both roles; set broker,controller, remove controller-only nodes, and list brokers in {Voters}"
+        );
     }
 
-    /// <summary>Enables ACLs for any authorizer class, so that a broker meant to enforce authorization never allows all clients.</summary>
+    /// <summary>
+    /// Enables ACLs for any authorizer class, so that a broker meant to enforce authorization never allows all clients.
+    /// </summary>
     private void ApplyAuthorization()
     {
-        if (_environment.Take(BrokerConfigs.AuthorizerClassName) is not { } authorizer) return;
+        if (_environment.Take(BrokerConfigs.AuthorizerClassName) is not { } authorizer)
+            return;
         _overrides.Apply("security.authorizer", "acl", authorizer.Origin);
         Set("security.superUsers", "super.users");
         Set("security.allowEveryoneIfNoAcl", "allow.everyone.if.no.acl.found");
     }
 
-    /// <summary>Detects unsupported discovery settings. Each broker would otherwise form a separate cluster, and clients would not notice.</summary>
+    /// <summary>
+    /// Detects unsupported discovery settings. Each broker would otherwise form a separate cluster, and clients would
+    /// not notice.
+    /// </summary>
     private void ValidateStandalone(BrokerOptions options)
     {
-        if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } discovery) return;
-        var problem = $"brokers discover each other only through {Voters}, such as 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
-        var factors = options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions)
-            .Where(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal)).ToList();
+        if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } discovery)
+            return;
+        var problem =
+            $"brokers discover each other only through {Voters}, such as 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
+        var factors = options
+            .TopicDefaults.Concat(options.Groups)
+            .Concat(options.Transactions)
+            .Where(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal))
+            .ToList();
 
-        // A three-broker setup may omit the replication factor, since Kafka defaults to 3. A broker id above 1 reveals such a setup.
-        if (factors.Exists(static factor => factor.Value != "1")) _errors.Add(discovery.Origin, "", problem);
-        else if (factors.Count == 0 && options.Node.Id > 1) _errors.Add(discovery.Origin, "", $"{problem}; if broker {options.Node.Id} is the only one, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1");
-        else _warnings.Add($"{discovery.Origin.Text}: this broker is standalone; {problem}");
+        // A three-broker setup may omit the replication factor, since Kafka defaults to 3. A broker id above 1 reveals
+        // such a setup.
+        if (factors.Exists(static factor => factor.Value != "1"))
+            _errors.Add(discovery.Origin, "", problem);
+        else if (factors.Count == 0 && options.Node.Id > 1)
+            _errors.Add(
+                discovery.Origin,
+                "",
+                $"{problem}; if broker {options.Node.Id} is the only one, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1"
+            );
+        else
+            _warnings.Add($"{discovery.Origin.Text}: this broker is standalone; {problem}");
     }
 }

@@ -3,8 +3,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Configuration.DropIn;
 
 /// <summary>
-/// Checks the volumes that compose files mount for Kafka images, which store their data there by default. The RaftLog image would use an anonymous
-/// volume instead, which <c>compose up</c> does not reattach after <c>down</c>.
+/// Checks the volumes that compose files mount for Kafka images, which store their data there by default. The RaftLog
+/// image would use an anonymous volume instead, which <c>compose up</c> does not reattach after <c>down</c>.
 /// </summary>
 /// <param name="root">A prefix for absolute paths; empty except in tests.</param>
 internal sealed class KafkaVolumes(string root = "")
@@ -12,7 +12,9 @@ internal sealed class KafkaVolumes(string root = "")
     private const string Key = "node.dataDir";
     private const string ImageVolume = "/var/lib/raftlog";
 
-    /// <summary>The default in <c>clients/packing/image/broker.yaml</c>. Any other folder was chosen by the operator.</summary>
+    /// <summary>
+    /// The default in <c>clients/packing/image/broker.yaml</c>. Any other folder was chosen by the operator.
+    /// </summary>
     private const string ImageDataDir = $"{ImageVolume}/data";
 
     /// <summary>The usual mount points, each with the folder in it that the RaftLog image's user owns.</summary>
@@ -31,29 +33,47 @@ internal sealed class KafkaVolumes(string root = "")
         var dataDir = configuration.Options.Node.DataDir;
         var (isNew, isChosen) = (!Has(dataDir, DataDirectory.MetaPath), dataDir != ImageDataDir);
         var own = isChosen ? dataDir : ImageVolume;
-        if (isNew && HasKafkaData(own)) return WithError(KafkaDataError(own));
+        if (isNew && HasKafkaData(own))
+            return WithError(KafkaDataError(own));
         var mounts = ReadMounts();
         if (isChosen)
         {
-            var isInVolume = mounts.Any(each => $"{Path.GetFullPath(dataDir)}/".StartsWith($"{each}/", StringComparison.Ordinal));
+            var isInVolume = mounts.Any(each =>
+                $"{Path.GetFullPath(dataDir)}/".StartsWith($"{each}/", StringComparison.Ordinal)
+            );
             return mounts.Contains(ImageVolume) && !isInVolume && !configuration.Options.Node.IsInMemory
-                ? WithWarning($"the data in {dataDir} is not on a volume, and is deleted with the container; unset KAFKA_LOG_DIRS or {Key} to store it in the volume at {ImageVolume}")
+                ? WithWarning(
+                    $"the data in {dataDir} is not on a volume, and is deleted with the container; unset KAFKA_LOG_DIRS or {Key} to store it in the volume at {ImageVolume}"
+                )
                 : configuration;
         }
 
-        if (Array.Find(KnownMounts, usual => mounts.Contains(usual.Mount)) is not ({ } mount, var folder)) return configuration;
+        if (Array.Find(KnownMounts, usual => mounts.Contains(usual.Mount)) is not ({ } mount, var folder))
+            return configuration;
         if (isNew)
         {
-            return WithError(HasKafkaData(folder)
-                ? KafkaDataError(folder)
-                : $"a volume is mounted at {mount}, but the data would go to {dataDir} instead; set KAFKA_LOG_DIRS={folder} to use that volume, or remove the mount");
+            return WithError(
+                HasKafkaData(folder)
+                    ? KafkaDataError(folder)
+                    : $"a volume is mounted at {mount}, but the data would go to {dataDir} instead; set KAFKA_LOG_DIRS={folder} to use that volume, or remove the mount"
+            );
         }
 
-        return WithWarning($"the volume at {mount} is not used: the data is in {dataDir}, and outlives the container only if a named volume is mounted at {ImageVolume}");
+        return WithWarning(
+            $"the volume at {mount} is not used: the data is in {dataDir}, and outlives the container only if a named volume is mounted at {ImageVolume}"
+        );
 
-        BrokerConfiguration WithWarning(string warning) => configuration with { Warnings = [.. configuration.Warnings, warning] };
+        BrokerConfiguration WithWarning(string warning) =>
+            configuration with
+            {
+                Warnings = [.. configuration.Warnings, warning],
+            };
 
-        BrokerConfiguration WithError(string problem) => configuration with { Errors = [.. configuration.Errors, new ConfigError(null, Key, problem)] };
+        BrokerConfiguration WithError(string problem) =>
+            configuration with
+            {
+                Errors = [.. configuration.Errors, new ConfigError(null, Key, problem)],
+            };
     }
 
     private static string KafkaDataError(string folder) =>
@@ -61,10 +81,13 @@ internal sealed class KafkaVolumes(string root = "")
         + "without KAFKA_LOG_DIRS, and copy the records from a running Kafka with 'raftlog topic copy'";
 
     /// <summary>
-    /// Detects Kafka data, which Bitnami keeps one folder deeper. RaftLog also has meta.properties, so its other files must be absent.
+    /// Detects Kafka data, which Bitnami keeps one folder deeper. RaftLog also has meta.properties, so its other files
+    /// must be absent.
     /// </summary>
-    private bool HasKafkaData(string folder) => Array.Exists(
-        [folder, $"{folder}/data"], each => Has(each, MetaProperties.FileName) && !Has(each, DataDirectory.MetaPath) && !Has(each, StateJournal.Path));
+    private bool HasKafkaData(string folder) =>
+        Array.Exists([folder, $"{folder}/data"], each =>
+            Has(each, MetaProperties.FileName) && !Has(each, DataDirectory.MetaPath) && !Has(each, StateJournal.Path)
+        );
 
     private bool Has(string folder, string file) => File.Exists($"{root}{folder}/{file}");
 
@@ -74,7 +97,12 @@ internal sealed class KafkaVolumes(string root = "")
         try
         {
             // The fifth field of a line is the mount point: proc_pid_mountinfo(5).
-            return [.. File.ReadLines($"{root}/proc/self/mountinfo").Select(static line => line.Split(' ').ElementAtOrDefault(4)).OfType<string>()];
+            return
+            [
+                .. File.ReadLines($"{root}/proc/self/mountinfo")
+                    .Select(static line => line.Split(' ').ElementAtOrDefault(4))
+                    .OfType<string>(),
+            ];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -6,8 +6,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Configuration.DropIn;
 
 /// <summary>
-/// Generates a Kafka-style <c>meta.properties</c> for the data directory. <c>kafka-metadata-quorum add-controller</c> reads the directory id from
-/// that file and everything else from the new voter's configuration file. This file serves as both.
+/// Generates a Kafka-style <c>meta.properties</c> for the data directory. <c>kafka-metadata-quorum add-controller</c>
+/// reads the directory id from that file and everything else from the new voter's configuration file. This file serves
+/// as both.
 /// </summary>
 internal static class MetaProperties
 {
@@ -20,7 +21,9 @@ internal static class MetaProperties
     /// <param name="endpoint">The broker's client endpoint. The tool requires an address, but it is never used.</param>
     internal static byte[] Write(NodeId node, Guid nodeUuid, string clusterId, string location, BrokerEndpoint endpoint)
     {
-        var text = string.Create(CultureInfo.InvariantCulture, $"""
+        var text = string.Create(
+            CultureInfo.InvariantCulture,
+            $"""
             # For Kafka's tools; RaftLog writes this file and never reads it.
             #   kafka-metadata-quorum --bootstrap-server HOST:PORT --command-config THIS_FILE add-controller
             version=1
@@ -32,7 +35,8 @@ internal static class MetaProperties
             controller.listener.names=CONTROLLER
             listeners=CONTROLLER://{endpoint.HostAndPort()}
 
-            """);
+            """
+        );
         return Encoding.ASCII.GetBytes(text.ReplaceLineEndings("\n"));
     }
 
@@ -42,9 +46,12 @@ internal static class MetaProperties
         var text = new StringBuilder();
         foreach (var c in value)
         {
-            if (c == '\\') text.Append(@"\\");
-            else if (c is < ' ' or > '~') text.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}");
-            else text.Append(c);
+            if (c == '\\')
+                text.Append(@"\\");
+            else if (c is < ' ' or > '~')
+                text.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}");
+            else
+                text.Append(c);
         }
 
         return text.ToString();

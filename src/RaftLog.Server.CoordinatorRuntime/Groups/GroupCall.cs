@@ -10,5 +10,6 @@ internal abstract class GroupCall : ShardCall
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 
     /// <inheritdoc/>
-    internal sealed override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Serve(this, now);
+    internal sealed override void Serve(HostedMachine machine, in DecisionTime now) =>
+        ((HostedGroups)machine).Serve(this, now);
 }

@@ -6,7 +6,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
 /// <summary>The group coordinators on this broker, one per <c>__consumer_offsets</c> partition that it leads.</summary>
-internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObserver observer) : Coordinator(services, KindOf(services, observer))
+internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObserver observer)
+    : Coordinator(services, KindOf(services, observer))
 {
     private MetadataImage _seen = services.Cluster.Image;
 
@@ -14,12 +15,18 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     internal static CoordinatorKind KindOf(CoordinatorServices services, IGroupObserver observer)
     {
         var topics = new SharedTopicView();
-        return new CoordinatorKind(TopicNames.ConsumerOffsets, "consumer groups", shard => new HostedGroups(shard, services, topics, observer));
+        return new CoordinatorKind(TopicNames.ConsumerOffsets, "consumer groups", shard => new HostedGroups(
+            shard,
+            services,
+            topics,
+            observer
+        ));
     }
 
     /// <summary>
-    /// Replaces <see cref="Partition.AppendMarkerAsync"/> for <c>__consumer_offsets</c>; all markers for that topic must use this method. When it
-    /// reports the marker as committed, the transaction's offsets have been applied or discarded.
+    /// Replaces <see cref="Partition.AppendMarkerAsync"/> for <c>__consumer_offsets</c>; all markers for that topic
+    /// must use this method. When it reports the marker as committed, the transaction's offsets have been applied or
+    /// discarded.
     /// </summary>
     internal Task<ProduceOutcome> WriteMarkerAsync(Partition partition, TransactionMarker marker, MarkerKind kind)
     {
@@ -29,26 +36,31 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     }
 
     /// <summary>
-    /// Deletes the offsets of deleted topics. A topic counts as deleted only if it was in the previous image and a committed record removed it.
+    /// Deletes the offsets of deleted topics. A topic counts as deleted only if it was in the previous image and a
+    /// committed record removed it.
     /// </summary>
     protected override void OnSweep(MetadataImage image)
     {
         var before = _seen;
         _seen = image;
-        if (ReferenceEquals(before.TopicsById, image.TopicsById)) return;
-        var deleted = before.TopicsById.Values
-            .Where(topic => !image.TopicsById.ContainsKey(topic.Id))
+        if (ReferenceEquals(before.TopicsById, image.TopicsById))
+            return;
+        var deleted = before
+            .TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id))
             .ToDictionary(static topic => topic.Id, static topic => topic.Name);
-        if (deleted.Count == 0) return;
-        foreach (var shard in LeaderShards) shard.Post(new TopicsDeleted(deleted));
+        if (deleted.Count == 0)
+            return;
+        foreach (var shard in LeaderShards)
+            shard.Post(new TopicsDeleted(deleted));
     }
 
     /// <summary>
-    /// An inactive shard misses this notification. Its stale offsets are ignored for a recreated topic with the same name, and the next offset expiry
-    /// check removes them.
+    /// An inactive shard misses this notification. Its stale offsets are ignored for a recreated topic with the same
+    /// name, and the next offset expiry check removes them.
     /// </summary>
     private sealed class TopicsDeleted(IReadOnlyDictionary<Guid, string> topics) : ShardOperation
     {
-        internal override void Execute(CoordinatorShard shard) => (shard.Machine as HostedGroups)?.OnTopicsDeleted(topics);
+        internal override void Execute(CoordinatorShard shard) =>
+            (shard.Machine as HostedGroups)?.OnTopicsDeleted(topics);
     }
 }

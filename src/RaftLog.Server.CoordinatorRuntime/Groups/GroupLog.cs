@@ -4,7 +4,8 @@ namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
 /// <summary>The group coordinator's log messages. Event ids 4206-4210 and 4230.</summary>
 /// <remarks>
-/// Generations are <c>long</c> because log rate limiting treats an <c>int</c> as an identifier, so each generation would count as a distinct message.
+/// Generations are <c>long</c> because log rate limiting treats an <c>int</c> as an identifier, so each generation
+/// would count as a distinct message.
 /// </remarks>
 internal static partial class GroupLog
 {
@@ -14,21 +15,54 @@ internal static partial class GroupLog
     /// <summary>The event id for a member leaving a group.</summary>
     internal const int MemberLeftId = 4207;
 
-    [LoggerMessage(MemberJoinedId, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} joined, members: {Members}")]
-    internal static partial void MemberJoined(ILogger logger, string group, string clientId, string address, int members);
+    [LoggerMessage(
+        MemberJoinedId,
+        LogLevel.Information,
+        "Group {Group}: client {ClientId} at {Address} joined, members: {Members}"
+    )]
+    internal static partial void MemberJoined(
+        ILogger logger,
+        string group,
+        string clientId,
+        string address,
+        int members
+    );
 
-    [LoggerMessage(MemberLeftId, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} left ({Reason}), members: {Members}")]
-    internal static partial void MemberLeft(ILogger logger, string group, string clientId, string address, string reason, int members);
+    [LoggerMessage(
+        MemberLeftId,
+        LogLevel.Information,
+        "Group {Group}: client {ClientId} at {Address} left ({Reason}), members: {Members}"
+    )]
+    internal static partial void MemberLeft(
+        ILogger logger,
+        string group,
+        string clientId,
+        string address,
+        string reason,
+        int members
+    );
 
     [LoggerMessage(4208, LogLevel.Information, "Group {Group}: rebalance started because {Reason}")]
     internal static partial void RebalanceStarted(ILogger logger, string group, string reason);
 
-    [LoggerMessage(4209, LogLevel.Information, "Group {Group}: rebalance complete, generation: {Generation}, members: {Members}")]
+    [LoggerMessage(
+        4209,
+        LogLevel.Information,
+        "Group {Group}: rebalance complete, generation: {Generation}, members: {Members}"
+    )]
     internal static partial void RebalanceCompleted(ILogger logger, string group, long generation, int members);
 
-    [LoggerMessage(4210, LogLevel.Information, "Group {Group}: empty in generation {Generation}; committed offsets are retained for offsets.retention.minutes")]
+    [LoggerMessage(
+        4210,
+        LogLevel.Information,
+        "Group {Group}: empty in generation {Generation}; committed offsets are retained for offsets.retention.minutes"
+    )]
     internal static partial void GroupEmptied(ILogger logger, string group, long generation);
 
-    [LoggerMessage(4230, LogLevel.Warning, "Group {Group}: stored regular expression rejected ({Problem}). Its members keep their topics and get no new ones")]
+    [LoggerMessage(
+        4230,
+        LogLevel.Warning,
+        "Group {Group}: stored regular expression rejected ({Problem}). Its members keep their topics and get no new ones"
+    )]
     internal static partial void StoredPatternRejected(ILogger logger, string group, string problem);
 }

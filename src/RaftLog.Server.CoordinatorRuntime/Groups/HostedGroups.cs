@@ -7,8 +7,16 @@ using RaftLog.Records;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
-/// <summary>Hosts the <see cref="GroupMachine"/> of one <c>__consumer_offsets</c> partition in its shard, and executes its decisions.</summary>
-internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices services, SharedTopicView topics, IGroupObserver observer) : HostedMachine
+/// <summary>
+/// Hosts the <see cref="GroupMachine"/> of one <c>__consumer_offsets</c> partition in its shard, and executes its
+/// decisions.
+/// </summary>
+internal sealed class HostedGroups(
+    CoordinatorShard shard,
+    CoordinatorServices services,
+    SharedTopicView topics,
+    IGroupObserver observer
+) : HostedMachine
 {
     private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
 
@@ -19,7 +27,8 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     internal override int Count => _machine.GroupsCount;
 
     /// <inheritdoc/>
-    internal override string Contents => $"{_machine.GroupsCount} groups with {_machine.OffsetsCount} committed offsets";
+    internal override string Contents =>
+        $"{_machine.GroupsCount} groups with {_machine.OffsetsCount} committed offsets";
 
     /// <inheritdoc/>
     internal override long? NextTimerMs => _machine.NextTimerMs;
@@ -30,9 +39,12 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     /// <inheritdoc/>
     internal override bool TryLoad(in LoadedRecord record)
     {
-        if (GroupRecordCodec.Read(record.Key, record.Value) is not { } read) return false;
-        if (record.TransactionOf is { } producerId) _machine.ReplayInTransaction(read, producerId);
-        else _machine.Replay(read);
+        if (GroupRecordCodec.Read(record.Key, record.Value) is not { } read)
+            return false;
+        if (record.TransactionOf is { } producerId)
+            _machine.ReplayInTransaction(read, producerId);
+        else
+            _machine.Replay(read);
         return true;
     }
 
@@ -46,7 +58,10 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
         var configs = services.Cluster.Configs;
         var settings = CoordinatorSettings.From(configs.BrokerSettings(image));
         _machine.Settings = image.TryGetTopic(shard.Partition.Id.TopicId, out var topic)
-            ? settings with { RecordBytesMax = configs.TopicSettings(image, topic).MaxMessageBytes }
+            ? settings with
+            {
+                RecordBytesMax = configs.TopicSettings(image, topic).MaxMessageBytes,
+            }
             : settings;
         _machine.Topics = topics.Of(image);
     }
@@ -60,7 +75,8 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     /// <inheritdoc/>
     internal override void Unload(ErrorCode error)
     {
-        foreach (var handle in _machine.DrainPendingRequests()) ((ShardCall)handle).Fail(error);
+        foreach (var handle in _machine.DrainPendingRequests())
+            ((ShardCall)handle).Fail(error);
         Transactions.End(error);
     }
 
@@ -75,7 +91,8 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     }
 
     /// <summary>Deletes the offsets of deleted topics.</summary>
-    internal void OnTopicsDeleted(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
+    internal void OnTopicsDeleted(IReadOnlyDictionary<Guid, string> deleted) =>
+        Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
 
     private void Apply(GroupDecision decision, in DecisionTime now, TransactionalCommit? writer = null)
     {
@@ -83,14 +100,18 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
         {
             var (key, value) = GroupRecordCodec.Write(record);
             shard.Append(key, value, now.UnixMs, writer);
-            if (writer is null) _machine.Replay(record);
-            else _machine.ReplayInTransaction(record, writer.ProducerId);
+            if (writer is null)
+                _machine.Replay(record);
+            else
+                _machine.ReplayInTransaction(record, writer.ProducerId);
         }
 
         foreach (var (handle, response) in decision.Responses)
         {
-            if (decision.RespondsImmediately) ((ShardCall)handle).Respond(response);
-            else shard.Respond((ShardCall)handle, response);
+            if (decision.RespondsImmediately)
+                ((ShardCall)handle).Respond(response);
+            else
+                shard.Respond((ShardCall)handle, response);
         }
     }
 }

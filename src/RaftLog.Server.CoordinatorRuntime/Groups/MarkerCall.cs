@@ -5,10 +5,14 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
-/// <summary>A request to append a marker to a <c>__consumer_offsets</c> partition. Returns the same outcome as a direct append.</summary>
+/// <summary>
+/// A request to append a marker to a <c>__consumer_offsets</c> partition. Returns the same outcome as a direct append.
+/// </summary>
 internal sealed class MarkerCall(Partition partition, TransactionMarker marker, MarkerKind kind) : ShardCall
 {
-    private readonly TaskCompletionSource<ProduceOutcome> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ProduceOutcome> _outcome = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     internal TransactionMarker Marker => marker;
 
@@ -20,7 +24,8 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
     internal bool MayEnd(short producerEpoch) => kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > producerEpoch;
 
     /// <inheritdoc/>
-    internal override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Transactions.AppendMarker(this);
+    internal override void Serve(HostedMachine machine, in DecisionTime now) =>
+        ((HostedGroups)machine).Transactions.AppendMarker(this);
 
     /// <inheritdoc/>
     internal override void Respond(object response) => _outcome.TrySetResult((ProduceOutcome)response);
@@ -29,6 +34,15 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
     internal override void Fail(ErrorCode error)
     {
         var status = partition.Status;
-        _outcome.TrySetResult(new ProduceOutcome(ProduceStatus.NotLeader, default, -1, status.LogStartOffset, status.Leader, status.LeaderEpoch));
+        _outcome.TrySetResult(
+            new ProduceOutcome(
+                ProduceStatus.NotLeader,
+                default,
+                -1,
+                status.LogStartOffset,
+                status.Leader,
+                status.LeaderEpoch
+            )
+        );
     }
 }

@@ -4,13 +4,13 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
 /// <summary>
-/// Ensures that a transaction's offsets are appended before its marker. Offsets appended after the marker would stay pending forever, or become part
-/// of the next transaction (KIP-890). So the first offsets wait until the transaction coordinator verifies that it will send a marker. The
-/// verification is valid only until a marker arrives.
+/// Ensures that a transaction's offsets are appended before its marker. Offsets appended after the marker would stay
+/// pending forever, or become part of the next transaction (KIP-890). So the first offsets wait until the transaction
+/// coordinator verifies that it will send a marker. The verification is valid only until a marker arrives.
 /// </summary>
 /// <remarks>
-/// Partitions verify produced batches in the same way. Here verification must precede the decision, because records are replayed as soon as they are
-/// generated. Not thread-safe; only the shard's drain loop calls it.
+/// Partitions verify produced batches in the same way. Here verification must precede the decision, because records are
+/// replayed as soon as they are generated. Not thread-safe; only the shard's drain loop calls it.
 /// </remarks>
 internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups groups)
 {
@@ -24,15 +24,19 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
         Advance(producer);
     }
 
-    /// <summary>Appends a marker. Only the partition can detect a duplicate, so the marker is replayed after it commits.</summary>
+    /// <summary>
+    /// Appends a marker. Only the partition can detect a duplicate, so the marker is replayed after it commits.
+    /// </summary>
     internal void AppendMarker(MarkerCall call)
     {
         var producer = ProducerOf(call.Marker.ProducerId);
         producer.Markers.Enqueue(call);
-        if (producer.Verification is { } verification && call.MayEnd(verification.ProducerEpoch)) producer.Verification = null;
+        if (producer.Verification is { } verification && call.MayEnd(verification.ProducerEpoch))
+            producer.Verification = null;
         shard.AppendMarker(call.Marker, call.Kind, outcome =>
         {
-            if (outcome is { Status: ProduceStatus.Ok, IsDuplicate: false }) groups.LoadMarker(call.Marker);
+            if (outcome is { Status: ProduceStatus.Ok, IsDuplicate: false })
+                groups.LoadMarker(call.Marker);
             producer.Markers.Dequeue().Respond(outcome);
             Advance(producer);
         });
@@ -41,12 +45,18 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
     /// <summary>Fails all queued commits and markers.</summary>
     internal void End(ErrorCode error)
     {
-        foreach (var call in _producers.Values.SelectMany(static producer => producer.Commits.Concat<ShardCall>(producer.Markers))) call.Fail(error);
+        foreach (
+            var call in _producers.Values.SelectMany(static producer =>
+                producer.Commits.Concat<ShardCall>(producer.Markers)
+            )
+        )
+            call.Fail(error);
     }
 
     private Producer ProducerOf(long id)
     {
-        if (!_producers.TryGetValue(id, out var producer)) _producers.Add(id, producer = new Producer(id));
+        if (!_producers.TryGetValue(id, out var producer))
+            _producers.Add(id, producer = new Producer(id));
         return producer;
     }
 
@@ -61,12 +71,14 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
             }
 
             // Offsets that follow a marker in the log must also be replayed after it.
-            if (!verification.IsGranted || producer.Markers.Count > 0) return;
+            if (!verification.IsGranted || producer.Markers.Count > 0)
+                return;
             groups.Serve(commit);
             producer.Commits.Dequeue();
         }
 
-        if (producer is { Verification: null, Markers.Count: 0 }) _producers.Remove(producer.Id);
+        if (producer is { Verification: null, Markers.Count: 0 })
+            _producers.Remove(producer.Id);
     }
 
     private async Task VerifyAsync(Producer producer, TransactionalCommit commit)
@@ -79,7 +91,8 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
     private void Verified(Producer producer, Verification verification, ErrorCode error)
     {
         // A marker arrived before this response and invalidated it. Verification is repeated after the marker.
-        if (producer.Verification != verification) return;
+        if (producer.Verification != verification)
+            return;
         if (error == ErrorCode.None)
         {
             verification.IsGranted = true;
@@ -114,6 +127,7 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
 
         internal bool IsGranted { get; set; }
 
-        internal bool Covers(TransactionalCommit commit) => commit.ProducerEpoch == producerEpoch && commit.TransactionalId == transactionalId;
+        internal bool Covers(TransactionalCommit commit) =>
+            commit.ProducerEpoch == producerEpoch && commit.TransactionalId == transactionalId;
     }
 }

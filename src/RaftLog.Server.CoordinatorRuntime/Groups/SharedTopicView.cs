@@ -4,8 +4,8 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
 /// <summary>
-/// Shares the latest <c>TopicView</c> among all shards, so that each image is scanned once. The view stays the same instance if no relevant metadata
-/// changed. Thread-safe.
+/// Shares the latest <c>TopicView</c> among all shards, so that each image is scanned once. The view stays the same
+/// instance if no relevant metadata changed. Thread-safe.
 /// </summary>
 internal sealed class SharedTopicView
 {
@@ -15,7 +15,10 @@ internal sealed class SharedTopicView
     internal TopicView Of(MetadataImage image)
     {
         var seen = _seen;
-        if (ReferenceEquals(seen.Image.TopicsByName, image.TopicsByName) && ReferenceEquals(seen.Image.Acls, image.Acls)) return seen.View;
+        if (
+            ReferenceEquals(seen.Image.TopicsByName, image.TopicsByName) && ReferenceEquals(seen.Image.Acls, image.Acls)
+        )
+            return seen.View;
 
         // A race is harmless: both threads build equal views, and a group that sees both only rechecks its topics.
         var view = seen.View.Next(image);

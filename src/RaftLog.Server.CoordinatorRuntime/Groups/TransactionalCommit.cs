@@ -7,7 +7,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
 /// <summary>A TxnOffsetCommit request, with its response callback.</summary>
-internal abstract class TransactionalCommit(string transactionalId, long producerId, short producerEpoch) : ShardCall, ITransactionWriter
+internal abstract class TransactionalCommit(string transactionalId, long producerId, short producerEpoch)
+    : ShardCall,
+        ITransactionWriter
 {
     public string TransactionalId => transactionalId;
 
@@ -18,16 +20,22 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
     /// <inheritdoc/>
     public void Rejected(ProduceStatus status)
     {
-        if (status == ProduceStatus.InvalidProducerEpoch) Fail(ErrorCode.InvalidProducerEpoch);
-        else if (status == ProduceStatus.InvalidTransactionState) Fail(ErrorCode.InvalidTxnState);
+        if (status == ProduceStatus.InvalidProducerEpoch)
+            Fail(ErrorCode.InvalidProducerEpoch);
+        else if (status == ProduceStatus.InvalidTransactionState)
+            Fail(ErrorCode.InvalidTxnState);
     }
 
-    /// <summary>Verifies with the transaction coordinator that it will send a marker to the group's partition. Neither blocks nor throws.</summary>
+    /// <summary>
+    /// Verifies with the transaction coordinator that it will send a marker to the group's partition. Neither blocks
+    /// nor throws.
+    /// </summary>
     internal abstract Task<ErrorCode> VerifyAsync(TopicPartition partition);
 
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 
     /// <inheritdoc/>
-    internal sealed override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Transactions.Commit(this);
+    internal sealed override void Serve(HostedMachine machine, in DecisionTime now) =>
+        ((HostedGroups)machine).Transactions.Commit(this);
 }

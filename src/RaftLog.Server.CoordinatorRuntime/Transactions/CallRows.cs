@@ -7,8 +7,11 @@ using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
-/// <summary>An inter-broker request about one transaction. Its encoding must never change (<see cref="PeerCallKind"/>).</summary>
-internal interface ICallRow<TSelf> where TSelf : ICallRow<TSelf>
+/// <summary>
+/// An inter-broker request about one transaction. Its encoding must never change (<see cref="PeerCallKind"/>).
+/// </summary>
+internal interface ICallRow<TSelf>
+    where TSelf : ICallRow<TSelf>
 {
     static abstract PeerCallKind CallKind { get; }
 
@@ -20,12 +23,22 @@ internal interface ICallRow<TSelf> where TSelf : ICallRow<TSelf>
 
 /// <summary>A partition leader's request to the coordinator to verify or add a transaction's partitions.</summary>
 /// <remarks><code>transactional id : string | producer id : int64 | epoch : int16 | adds : bool | partitions</code></remarks>
-internal sealed record JoinRow(string TransactionalId, ProducerIdentity Producer, bool Adds, IReadOnlyList<RaftGroupId> Partitions) : ICallRow<JoinRow>
+internal sealed record JoinRow(
+    string TransactionalId,
+    ProducerIdentity Producer,
+    bool Adds,
+    IReadOnlyList<RaftGroupId> Partitions
+) : ICallRow<JoinRow>
 {
     public static PeerCallKind CallKind => PeerCallKind.JoinTransactions;
 
     public static JoinRow Read(ref KafkaReader reader) =>
-        new(reader.ReadString(flexible: false), new ProducerIdentity(reader.ReadInt64(), reader.ReadInt16()), reader.ReadBoolean(), CallRows.ReadPartitions(ref reader));
+        new(
+            reader.ReadString(flexible: false),
+            new ProducerIdentity(reader.ReadInt64(), reader.ReadInt16()),
+            reader.ReadBoolean(),
+            CallRows.ReadPartitions(ref reader)
+        );
 
     public void Write(ref KafkaWriter writer)
     {
@@ -39,16 +52,28 @@ internal sealed record JoinRow(string TransactionalId, ProducerIdentity Producer
 
 /// <summary>A coordinator's request to a leader to append a transaction marker to its partitions.</summary>
 /// <remarks><code>commits : bool | producer id : int64 | epoch : int16 | coordinator epoch : int32 | time : int64 | raises the epoch : bool | partitions</code></remarks>
-internal sealed record MarkerRow(TransactionMarker Marker, MarkerKind Kind, IReadOnlyList<RaftGroupId> Partitions) : ICallRow<MarkerRow>
+internal sealed record MarkerRow(TransactionMarker Marker, MarkerKind Kind, IReadOnlyList<RaftGroupId> Partitions)
+    : ICallRow<MarkerRow>
 {
     public static PeerCallKind CallKind => PeerCallKind.AppendMarkers;
 
     public static MarkerRow Read(ref KafkaReader reader)
     {
         var type = reader.ReadBoolean() ? ControlRecordType.Commit : ControlRecordType.Abort;
-        var marker = new TransactionMarker(type, reader.ReadInt64(), reader.ReadInt16(), reader.ReadInt32(), reader.ReadInt64());
-        if (marker.ProducerId < 0 || marker.ProducerEpoch < 0) throw new MalformedMessageException("The transaction marker has a negative producer id or epoch.");
-        return new MarkerRow(marker, reader.ReadBoolean() ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch, CallRows.ReadPartitions(ref reader));
+        var marker = new TransactionMarker(
+            type,
+            reader.ReadInt64(),
+            reader.ReadInt16(),
+            reader.ReadInt32(),
+            reader.ReadInt64()
+        );
+        if (marker.ProducerId < 0 || marker.ProducerEpoch < 0)
+            throw new MalformedMessageException("The transaction marker has a negative producer id or epoch.");
+        return new MarkerRow(
+            marker,
+            reader.ReadBoolean() ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch,
+            CallRows.ReadPartitions(ref reader)
+        );
     }
 
     public void Write(ref KafkaWriter writer)
@@ -72,9 +97,11 @@ internal static class CallRows
     internal static RaftGroupId[] ReadPartitions(ref KafkaReader reader)
     {
         var count = reader.ReadInt32();
-        if (count < 1 || count > reader.Remaining / PartitionBytes) throw new MalformedMessageException($"Invalid partition count {count} in a transaction call.");
+        if (count < 1 || count > reader.Remaining / PartitionBytes)
+            throw new MalformedMessageException($"Invalid partition count {count} in a transaction call.");
         var partitions = new RaftGroupId[count];
-        for (var i = 0; i < count; i++) partitions[i] = new RaftGroupId(reader.ReadUuid(), reader.ReadInt32());
+        for (var i = 0; i < count; i++)
+            partitions[i] = new RaftGroupId(reader.ReadUuid(), reader.ReadInt32());
         return partitions;
     }
 

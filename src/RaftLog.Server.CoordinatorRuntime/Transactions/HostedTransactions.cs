@@ -6,8 +6,16 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
-/// <summary>Hosts a <see cref="TransactionMachine"/> in its shard: executes its decisions, and notifies it when markers are written.</summary>
-internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServices services, MarkerDelivery markers, TransactionMetrics metrics) : HostedMachine
+/// <summary>
+/// Hosts a <see cref="TransactionMachine"/> in its shard: executes its decisions, and notifies it when markers are
+/// written.
+/// </summary>
+internal sealed class HostedTransactions(
+    CoordinatorShard shard,
+    CoordinatorServices services,
+    MarkerDelivery markers,
+    TransactionMetrics metrics
+) : HostedMachine
 {
     private volatile bool _hasEnded;
 
@@ -18,7 +26,8 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
     internal override int Count => Machine.Count;
 
     /// <inheritdoc/>
-    internal override string Contents => $"{Machine.Count} transactional ids with {Machine.Open.Count} open transactions";
+    internal override string Contents =>
+        $"{Machine.Count} transactional ids with {Machine.Open.Count} open transactions";
 
     /// <inheritdoc/>
     internal override long? NextTimerMs => Machine.NextTimerMs;
@@ -26,13 +35,15 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
     /// <inheritdoc/>
     internal override bool TryLoad(in LoadedRecord record)
     {
-        if (TransactionRecordCodec.Read(record.Key, record.Value) is not { } read) return false;
+        if (TransactionRecordCodec.Read(record.Key, record.Value) is not { } read)
+            return false;
         Machine.Replay(read);
         return true;
     }
 
     /// <inheritdoc/>
-    internal override void ApplyMetadata(MetadataImage image) => Machine.Settings = services.Cluster.Configs.BrokerSettings(image).Transactions;
+    internal override void ApplyMetadata(MetadataImage image) =>
+        Machine.Settings = services.Cluster.Configs.BrokerSettings(image).Transactions;
 
     /// <inheritdoc/>
     internal override void BeginLeading(in DecisionTime now) => Apply(Machine.BeginLeading(shard.Term, now), now);
@@ -44,13 +55,17 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
     internal override void Unload(ErrorCode error)
     {
         _hasEnded = true;
-        foreach (var handle in Machine.DrainPendingRequests()) ((ShardCall)handle).Fail(error);
+        foreach (var handle in Machine.DrainPendingRequests())
+            ((ShardCall)handle).Fail(error);
     }
 
     /// <summary>Passes a producer's request to the state machine and executes the decision.</summary>
-    internal void Decide(ShardCall call, TransactionRequest request, in DecisionTime now) => Apply(Machine.Decide(call, request, now), now);
+    internal void Decide(ShardCall call, TransactionRequest request, in DecisionTime now) =>
+        Apply(Machine.Decide(call, request, now), now);
 
-    /// <summary>Sends a read-only response once the state it reflects is committed and a quorum has confirmed leadership.</summary>
+    /// <summary>
+    /// Sends a read-only response once the state it reflects is committed and a quorum has confirmed leadership.
+    /// </summary>
     internal void Respond(ShardCall call, object response) => shard.Respond(call, response);
 
     private void Apply(TransactionDecision decision, in DecisionTime now)
@@ -61,23 +76,29 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
             shard.Append(key, value, now.UnixMs);
         }
 
-        foreach (var (handle, response) in decision.Responses) shard.Respond((ShardCall)handle, response);
+        foreach (var (handle, response) in decision.Responses)
+            shard.Respond((ShardCall)handle, response);
 
-        // Send markers only after the decision is committed. Otherwise the next coordinator might not see it, and decide the opposite.
-        foreach (var write in decision.Markers) shard.WhenCommitted(() => _ = CompleteAsync(write));
+        // Send markers only after the decision is committed. Otherwise the next coordinator might not see it, and
+        // decide the opposite.
+        foreach (var write in decision.Markers)
+            shard.WhenCommitted(() => _ = CompleteAsync(write));
     }
 
     private async Task CompleteAsync(MarkerWriteRequest write)
     {
         metrics.Ended(write.Cause);
-        if (write.Cause == TransactionEndCause.TimedOut) Log.TimedOut(services.Logger, LoggedId.Of(write.TransactionalId), write.Transaction.TimeoutMs);
-        if (write.Cause == TransactionEndCause.Fenced) Log.Fenced(services.Logger, LoggedId.Of(write.TransactionalId));
+        if (write.Cause == TransactionEndCause.TimedOut)
+            Log.TimedOut(services.Logger, LoggedId.Of(write.TransactionalId), write.Transaction.TimeoutMs);
+        if (write.Cause == TransactionEndCause.Fenced)
+            Log.Fenced(services.Logger, LoggedId.Of(write.TransactionalId));
         var delivery = markers.DeliverAsync(write, isWanted: () => !_hasEnded);
         await ((Task)delivery).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         shard.Post(this, () =>
         {
             // If the delivery threw, this rethrows in the drain loop, which logs the exception and reloads the shard.
-            if (!delivery.GetAwaiter().GetResult()) return;
+            if (!delivery.GetAwaiter().GetResult())
+                return;
             var now = services.Now;
             Apply(Machine.DecideMarkersWritten(write, now), now);
         });

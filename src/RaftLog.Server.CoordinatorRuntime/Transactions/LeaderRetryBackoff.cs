@@ -2,7 +2,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
-/// <summary>Exponential backoff for reaching a leader. The first delays suit a leadership transfer, and the maximum suits an election.</summary>
+/// <summary>
+/// Exponential backoff for reaching a leader. The first delays suit a leadership transfer, and the maximum suits an
+/// election.
+/// </summary>
 internal sealed class LeaderRetryBackoff(TimeProvider time)
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(4);

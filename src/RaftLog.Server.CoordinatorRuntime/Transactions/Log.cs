@@ -5,12 +5,29 @@ namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 /// <summary>The transaction coordinator's log messages. Event ids 4250-4259.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(4250, LogLevel.Information, "Aborting the transaction of {TransactionalId}: it timed out after {TimeoutMs} ms (the producer's transaction.timeout.ms)")]
+    [LoggerMessage(
+        4250,
+        LogLevel.Information,
+        "Aborting the transaction of {TransactionalId}: it timed out after {TimeoutMs} ms (the producer's transaction.timeout.ms)"
+    )]
     internal static partial void TimedOut(ILogger logger, string transactionalId, int timeoutMs);
 
-    [LoggerMessage(4251, LogLevel.Information, "Aborting the transaction of {TransactionalId}: its producer was fenced by a new producer with the same transactional id")]
+    [LoggerMessage(
+        4251,
+        LogLevel.Information,
+        "Aborting the transaction of {TransactionalId}: its producer was fenced by a new producer with the same transactional id"
+    )]
     internal static partial void Fenced(ILogger logger, string transactionalId);
 
-    [LoggerMessage(4252, LogLevel.Warning, "Cannot write the transaction markers of {TransactionalId} to one or more of {Partitions}: {Error}. Retrying; the producer and read_committed consumers wait meanwhile. Check that these partitions have a leader")]
-    internal static partial void MarkersOverdue(ILogger logger, string transactionalId, string partitions, string error);
+    [LoggerMessage(
+        4252,
+        LogLevel.Warning,
+        "Cannot write the transaction markers of {TransactionalId} to one or more of {Partitions}: {Error}. Retrying; the producer and read_committed consumers wait meanwhile. Check that these partitions have a leader"
+    )]
+    internal static partial void MarkersOverdue(
+        ILogger logger,
+        string transactionalId,
+        string partitions,
+        string error
+    );
 }

@@ -14,8 +14,8 @@ namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
 /// <summary>Sends transaction markers to partition leaders, and appends incoming markers. Thread-safe.</summary>
 /// <remarks>
-/// Delivery progress is not persisted: a new coordinator restarts delivery from the transaction's record. Partitions detect duplicate markers, so a
-/// marker with an unknown outcome is resent.
+/// Delivery progress is not persisted: a new coordinator restarts delivery from the transaction's record. Partitions
+/// detect duplicate markers, so a marker with an unknown outcome is resent.
 /// </remarks>
 internal sealed class MarkerDelivery
 {
@@ -29,7 +29,13 @@ internal sealed class MarkerDelivery
     private readonly TransactionMetrics _metrics;
     private readonly BatchedCalls<MarkerRow> _calls;
 
-    internal MarkerDelivery(CoordinatorServices services, GroupCoordinator groups, IPeerCalls peers, TimeProvider time, TransactionMetrics metrics)
+    internal MarkerDelivery(
+        CoordinatorServices services,
+        GroupCoordinator groups,
+        IPeerCalls peers,
+        TimeProvider time,
+        TransactionMetrics metrics
+    )
     {
         (_services, _groups, _time, _metrics) = (services, groups, time, metrics);
         _leadership = new Leadership(services.Cluster, services.Partitions);
@@ -40,7 +46,8 @@ internal sealed class MarkerDelivery
     internal void Register(PeerCallDispatcher dispatcher) => _calls.Register(dispatcher);
 
     /// <summary>
-    /// Retries until every partition has committed the marker or been deleted. Returns false if <c>isWanted</c> cancels the delivery first.
+    /// Retries until every partition has committed the marker or been deleted. Returns false if <c>isWanted</c> cancels
+    /// the delivery first.
     /// </summary>
     internal async Task<bool> DeliverAsync(MarkerWriteRequest write, Func<bool> isWanted)
     {
@@ -57,27 +64,46 @@ internal sealed class MarkerDelivery
 
             _metrics.MarkersRetried();
             remaining = failures.SelectMany(static failure => failure.Partitions);
-            if (hasWarned || backoff.Elapsed < Overdue) continue;
+            if (hasWarned || backoff.Elapsed < Overdue)
+                continue;
             hasWarned = true;
-            Log.MarkersOverdue(_services.Logger, LoggedId.Of(write.TransactionalId), string.Join(", ", remaining.Take(10)), failures[0].Error.ProtocolName());
+            Log.MarkersOverdue(
+                _services.Logger,
+                LoggedId.Of(write.TransactionalId),
+                string.Join(", ", remaining.Take(10)),
+                failures[0].Error.ProtocolName()
+            );
         }
 
         return false;
     }
 
-    /// <summary>Appends a marker to a partition that this broker leads. Succeeds once the marker is committed, even if it is a duplicate.</summary>
+    /// <summary>
+    /// Appends a marker to a partition that this broker leads. Succeeds once the marker is committed, even if it is a
+    /// duplicate.
+    /// </summary>
     internal async Task<ErrorCode> AppendAsync(RaftGroupId id, TransactionMarker marker, MarkerKind kind)
     {
-        if (!_services.Partitions.TryGet(id, out var partition)) return ErrorCode.NotLeaderOrFollower;
-        var appended = partition.Name.Topic == TopicNames.ConsumerOffsets ? _groups.WriteMarkerAsync(partition, marker, kind) : partition.AppendMarkerAsync(marker, kind);
+        if (!_services.Partitions.TryGet(id, out var partition))
+            return ErrorCode.NotLeaderOrFollower;
+        var appended =
+            partition.Name.Topic == TopicNames.ConsumerOffsets
+                ? _groups.WriteMarkerAsync(partition, marker, kind)
+                : partition.AppendMarkerAsync(marker, kind);
         return ProduceErrors.Of((await appended).Status);
     }
 
     private async Task<ErrorCode> AppendAllAsync(MarkerRow row) =>
-        Array.Find(await Task.WhenAll(row.Partitions.Select(id => AppendAsync(id, row.Marker, row.Kind))), static error => error != ErrorCode.None);
+        Array.Find(
+            await Task.WhenAll(row.Partitions.Select(id => AppendAsync(id, row.Marker, row.Kind))),
+            static error => error != ErrorCode.None
+        );
 
     /// <summary>Sends one call to each leader, in parallel.</summary>
-    private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(MarkerWriteRequest write, IEnumerable<TopicPartition> partitions)
+    private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(
+        MarkerWriteRequest write,
+        IEnumerable<TopicPartition> partitions
+    )
     {
         var image = _services.Cluster.Image;
         var kind = write.Transaction.BumpedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
@@ -85,8 +111,10 @@ internal sealed class MarkerDelivery
         var unknown = new List<TopicPartition>();
         foreach (var name in partitions)
         {
-            if (image.TryGetGroup(name, out var id)) known.Add((name, id));
-            else unknown.Add(name);
+            if (image.TryGetGroup(name, out var id))
+                known.Add((name, id));
+            else
+                unknown.Add(name);
         }
 
         var calls = new List<(IEnumerable<TopicPartition> Partitions, Task<ErrorCode> Outcome)>();
@@ -96,19 +124,21 @@ internal sealed class MarkerDelivery
             calls.Add((led.Select(static partition => partition.Name), _calls.SubmitAsync(led.Key, row)));
         }
 
-        if (unknown.Count > 0) calls.Add((unknown, ConfirmDeletedAsync(unknown)));
+        if (unknown.Count > 0)
+            calls.Add((unknown, ConfirmDeletedAsync(unknown)));
         var failures = new List<(IEnumerable<TopicPartition>, ErrorCode)>();
         foreach (var (names, outcome) in calls)
         {
-            if (await outcome is var error and not ErrorCode.None) failures.Add((names, error));
+            if (await outcome is var error and not ErrorCode.None)
+                failures.Add((names, error));
         }
 
         return failures;
     }
 
     /// <summary>
-    /// Confirms with the controller that unknown partitions were deleted, because the local metadata may be stale. A partition that never gets its
-    /// marker would block <c>read_committed</c> consumers forever.
+    /// Confirms with the controller that unknown partitions were deleted, because the local metadata may be stale. A
+    /// partition that never gets its marker would block <c>read_committed</c> consumers forever.
     /// </summary>
     private async Task<ErrorCode> ConfirmDeletedAsync(List<TopicPartition> partitions)
     {
@@ -122,6 +152,8 @@ internal sealed class MarkerDelivery
         }
 
         var image = _services.Cluster.Image;
-        return partitions.Exists(partition => image.TryGetGroup(partition, out _)) ? ErrorCode.LeaderNotAvailable : ErrorCode.None;
+        return partitions.Exists(partition => image.TryGetGroup(partition, out _))
+            ? ErrorCode.LeaderNotAvailable
+            : ErrorCode.None;
     }
 }

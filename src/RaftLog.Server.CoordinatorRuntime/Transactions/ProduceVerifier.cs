@@ -4,13 +4,15 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
 /// <summary>
-/// Verifies with the coordinator the partitions that get a transaction's first batch in a Produce request. Verifications requested while the batches
-/// are still being posted share one call and one coordinator record. That covers every partition that is not busy.
+/// Verifies with the coordinator the partitions that get a transaction's first batch in a Produce request.
+/// Verifications requested while the batches are still being posted share one call and one coordinator record. That
+/// covers every partition that is not busy.
 /// </summary>
 /// <param name="transactions">The service that reaches the coordinator.</param>
 /// <param name="transactionalId">The request's transactional id.</param>
 /// <param name="adds">Whether producing adds partitions to the transaction implicitly (protocol v2).</param>
-internal sealed class ProduceVerifier(TransactionService transactions, string transactionalId, bool adds) : ITransactionVerifier
+internal sealed class ProduceVerifier(TransactionService transactions, string transactionalId, bool adds)
+    : ITransactionVerifier
 {
     private readonly Lock _lock = new();
     private List<TransactionVerification>? _pending;
@@ -34,17 +36,30 @@ internal sealed class ProduceVerifier(TransactionService transactions, string tr
         _ = VerifyAsync([verification]);
     }
 
-    /// <summary>Sends the collected verifications. Called once, after all of the request's batches have been posted.</summary>
+    /// <summary>
+    /// Sends the collected verifications. Called once, after all of the request's batches have been posted.
+    /// </summary>
     internal void Posted()
     {
-        lock (_lock) _isPosted = true;
-        if (_pending is null) return;
-        foreach (var ofProducer in _pending.GroupBy(static requested => (requested.ProducerId, requested.ProducerEpoch))) _ = VerifyAsync([.. ofProducer]);
+        lock (_lock)
+            _isPosted = true;
+        if (_pending is null)
+            return;
+        foreach (
+            var ofProducer in _pending.GroupBy(static requested => (requested.ProducerId, requested.ProducerEpoch))
+        )
+            _ = VerifyAsync([.. ofProducer]);
     }
 
     private async Task VerifyAsync(List<TransactionVerification> requested)
     {
-        var error = await transactions.JoinAsync(transactionalId, requested[0].ProducerId, requested[0].ProducerEpoch, requested.ConvertAll(static one => one.Partition), adds);
+        var error = await transactions.JoinAsync(
+            transactionalId,
+            requested[0].ProducerId,
+            requested[0].ProducerEpoch,
+            requested.ConvertAll(static one => one.Partition),
+            adds
+        );
         var status = error switch
         {
             ErrorCode.None => ProduceStatus.Ok,
@@ -53,6 +68,7 @@ internal sealed class ProduceVerifier(TransactionService transactions, string tr
             ErrorCode.InvalidProducerIdMapping => ProduceStatus.InvalidProducerIdMapping,
             _ => ProduceStatus.Unverified,
         };
-        foreach (var verification in requested) verification.Complete(status);
+        foreach (var verification in requested)
+            verification.Complete(status);
     }
 }

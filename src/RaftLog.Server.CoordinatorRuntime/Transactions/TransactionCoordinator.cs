@@ -6,17 +6,35 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
-/// <summary>The transaction coordinators on this broker, one per <c>__transaction_state</c> partition that it leads. Thread-safe.</summary>
-internal sealed class TransactionCoordinator(CoordinatorServices services, MarkerDelivery markers, TransactionMetrics metrics)
-    : Coordinator(services, new CoordinatorKind(TopicNames.TransactionState, "transactions", shard => new HostedTransactions(shard, services, markers, metrics)))
+/// <summary>
+/// The transaction coordinators on this broker, one per <c>__transaction_state</c> partition that it leads.
+/// Thread-safe.
+/// </summary>
+internal sealed class TransactionCoordinator(
+    CoordinatorServices services,
+    MarkerDelivery markers,
+    TransactionMetrics metrics
+)
+    : Coordinator(
+        services,
+        new CoordinatorKind(TopicNames.TransactionState, "transactions", shard => new HostedTransactions(
+            shard,
+            services,
+            markers,
+            metrics
+        ))
+    )
 {
     /// <summary>
-    /// Handles a request, and completes when the decision is committed. Returns NOT_COORDINATOR if this broker does not coordinate the transactional
-    /// id.
+    /// Handles a request, and completes when the decision is committed. Returns NOT_COORDINATOR if this broker does not
+    /// coordinate the transactional id.
     /// </summary>
     internal Task<TransactionResponse> DecideAsync(TransactionRequest request)
     {
-        var call = new Call<TransactionResponse>((hosted, self, now) => hosted.Decide(self, request, now), TransactionResponse.Rejected);
+        var call = new Call<TransactionResponse>(
+            (hosted, self, now) => hosted.Decide(self, request, now),
+            TransactionResponse.Rejected
+        );
         Post(request.TransactionalId, call);
         return call.Task;
     }
@@ -35,28 +53,42 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
 
     /// <summary>Samples the shards for metrics. Skips the quorum check, which would wake quiesced partitions.</summary>
     internal Task<TransactionSample[]> SampleAsync() =>
-        QueryAllShardsAsync(static () => new Call<TransactionSample>(static (hosted, self, now) => self.Respond(SampleOf(hosted.Machine, now.UnixMs)), static _ => default));
+        QueryAllShardsAsync(static () =>
+            new Call<TransactionSample>(
+                static (hosted, self, now) => self.Respond(SampleOf(hosted.Machine, now.UnixMs)),
+                static _ => default
+            )
+        );
 
     private static TransactionSample SampleOf(TransactionMachine machine, long nowMs) =>
         new(machine.Count, machine.Open.Count, machine.Open.Select(open => nowMs - open.StartedMs).Append(0).Max());
 
-    private static Call<(T? Value, ErrorCode Error)> Reading<T>(Func<TransactionMachine, T?> read) where T : class =>
-        new((hosted, self, _) => hosted.Respond(self, (read(hosted.Machine), ErrorCode.None)), static error => (null, error));
+    private static Call<(T? Value, ErrorCode Error)> Reading<T>(Func<TransactionMachine, T?> read)
+        where T : class =>
+        new(
+            (hosted, self, _) => hosted.Respond(self, (read(hosted.Machine), ErrorCode.None)),
+            static error => (null, error)
+        );
 
-    private Task<T[]> QueryAllShardsAsync<T>(Func<Call<T>> newCall) => Task.WhenAll(LeaderShards.Select(shard =>
-    {
-        var call = newCall();
-        shard.Post(call);
-        return call.Task;
-    }));
+    private Task<T[]> QueryAllShardsAsync<T>(Func<Call<T>> newCall) =>
+        Task.WhenAll(
+            LeaderShards.Select(shard =>
+            {
+                var call = newCall();
+                shard.Post(call);
+                return call.Task;
+            })
+        );
 
-    private sealed class Call<T>(Action<HostedTransactions, ShardCall, DecisionTime> serve, Func<ErrorCode, T> failed) : ShardCall
+    private sealed class Call<T>(Action<HostedTransactions, ShardCall, DecisionTime> serve, Func<ErrorCode, T> failed)
+        : ShardCall
     {
         private readonly TaskCompletionSource<T> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal Task<T> Task => _completion.Task;
 
-        internal override void Serve(HostedMachine machine, in DecisionTime now) => serve((HostedTransactions)machine, this, now);
+        internal override void Serve(HostedMachine machine, in DecisionTime now) =>
+            serve((HostedTransactions)machine, this, now);
 
         internal override void Respond(object response) => _completion.TrySetResult((T)response);
 

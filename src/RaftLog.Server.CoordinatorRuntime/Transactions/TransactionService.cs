@@ -10,10 +10,15 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
-/// <summary>The request handlers' entry point to local and remote transaction coordinators (ADR 0021). Thread-safe.</summary>
+/// <summary>
+/// The request handlers' entry point to local and remote transaction coordinators (ADR 0021). Thread-safe.
+/// </summary>
 internal sealed class TransactionService : IDisposable
 {
-    /// <summary>The retry timeout for reaching a coordinator: long enough for an election, and well below client request timeouts.</summary>
+    /// <summary>
+    /// The retry timeout for reaching a coordinator: long enough for an election, and well below client request
+    /// timeouts.
+    /// </summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(3);
 
     private readonly CoordinatorServices _services;
@@ -26,7 +31,13 @@ internal sealed class TransactionService : IDisposable
     /// <param name="peers">The RPC client for other brokers.</param>
     /// <param name="time">The clock for retries, which is separate from the clock for transaction timeouts.</param>
     /// <param name="metrics">The transaction metrics.</param>
-    internal TransactionService(CoordinatorServices services, GroupCoordinator groups, IPeerCalls peers, TimeProvider time, TransactionMetrics metrics)
+    internal TransactionService(
+        CoordinatorServices services,
+        GroupCoordinator groups,
+        IPeerCalls peers,
+        TimeProvider time,
+        TransactionMetrics metrics
+    )
     {
         (_services, _time) = (services, time);
         _leadership = new Leadership(services.Cluster, services.Partitions);
@@ -37,8 +48,8 @@ internal sealed class TransactionService : IDisposable
     }
 
     /// <summary>
-    /// False until the cluster's format level supports transactions. Until then requests get TRANSACTIONAL_ID_AUTHORIZATION_FAILED, the only error
-    /// that every client treats as fatal and displays.
+    /// False until the cluster's format level supports transactions. Until then requests get
+    /// TRANSACTIONAL_ID_AUTHORIZATION_FAILED, the only error that every client treats as fatal and displays.
     /// </summary>
     internal bool IsEnabled => _services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel;
 
@@ -54,33 +65,48 @@ internal sealed class TransactionService : IDisposable
     }
 
     /// <summary>
-    /// Verifies with the local or remote coordinator that partitions are in a producer's ongoing transaction, or adds them if <paramref name="adds"/>
-    /// is set (KIP-890). Completes within seconds.
+    /// Verifies with the local or remote coordinator that partitions are in a producer's ongoing transaction, or adds
+    /// them if <paramref name="adds"/> is set (KIP-890). Completes within seconds.
     /// </summary>
     /// <returns>
-    /// None if the partitions are durably part of the transaction; TRANSACTION_ABORTABLE if they are not; INVALID_PRODUCER_EPOCH or
-    /// INVALID_PRODUCER_ID_MAPPING if the producer does not own the transactional id; COORDINATOR_NOT_AVAILABLE for any transient failure. See also
-    /// <see cref="IsEnabled"/>.
+    /// None if the partitions are durably part of the transaction; TRANSACTION_ABORTABLE if they are not;
+    /// INVALID_PRODUCER_EPOCH or INVALID_PRODUCER_ID_MAPPING if the producer does not own the transactional id;
+    /// COORDINATOR_NOT_AVAILABLE for any transient failure. See also <see cref="IsEnabled"/>.
     /// </returns>
-    internal async Task<ErrorCode> JoinAsync(string transactionalId, long producerId, short producerEpoch, IReadOnlyList<TopicPartition> partitions, bool adds)
+    internal async Task<ErrorCode> JoinAsync(
+        string transactionalId,
+        long producerId,
+        short producerEpoch,
+        IReadOnlyList<TopicPartition> partitions,
+        bool adds
+    )
     {
-        if (!IsEnabled) return ErrorCode.TransactionalIdAuthorizationFailed;
-        if (!TransactionRecordCodec.IsUsableId(transactionalId)) return ErrorCode.InvalidProducerIdMapping;
+        if (!IsEnabled)
+            return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (!TransactionRecordCodec.IsUsableId(transactionalId))
+            return ErrorCode.InvalidProducerIdMapping;
         var image = _services.Cluster.Image;
         var groups = new List<RaftGroupId>(partitions.Count);
         foreach (var partition in partitions)
         {
-            if (!image.TryGetGroup(partition, out var group)) return ErrorCode.CoordinatorNotAvailable;
+            if (!image.TryGetGroup(partition, out var group))
+                return ErrorCode.CoordinatorNotAvailable;
             groups.Add(group);
         }
 
         var row = new JoinRow(transactionalId, new ProducerIdentity(producerId, producerEpoch), adds, groups);
         for (var backoff = new LeaderRetryBackoff(_time); backoff.Elapsed < JoinTimeout; await backoff.WaitAsync())
         {
-            if (!Coordinator.TryLocate(transactionalId, out var coordinatorPartition)) break;
-            var error = await _joins.SubmitAsync(_leadership.Of(_services.Cluster.Image, coordinatorPartition).Leader, row);
-            if (error == ErrorCode.ProducerFenced) return ErrorCode.InvalidProducerEpoch;
-            if (error is ErrorCode.None or ErrorCode.TransactionAbortable or ErrorCode.InvalidProducerIdMapping) return error;
+            if (!Coordinator.TryLocate(transactionalId, out var coordinatorPartition))
+                break;
+            var error = await _joins.SubmitAsync(
+                _leadership.Of(_services.Cluster.Image, coordinatorPartition).Leader,
+                row
+            );
+            if (error == ErrorCode.ProducerFenced)
+                return ErrorCode.InvalidProducerEpoch;
+            if (error is ErrorCode.None or ErrorCode.TransactionAbortable or ErrorCode.InvalidProducerIdMapping)
+                return error;
         }
 
         return ErrorCode.CoordinatorNotAvailable;
@@ -90,8 +116,8 @@ internal sealed class TransactionService : IDisposable
     public void Dispose() => Coordinator.Dispose();
 
     /// <summary>
-    /// Transactions store partitions by name. The coordinator must know the topic ids first, or it might send markers to deleted topics with the same
-    /// names.
+    /// Transactions store partitions by name. The coordinator must know the topic ids first, or it might send markers
+    /// to deleted topics with the same names.
     /// </summary>
     private async Task<ErrorCode> JoinLocallyAsync(JoinRow row)
     {
@@ -99,10 +125,13 @@ internal sealed class TransactionService : IDisposable
         var names = new List<TopicPartition>(row.Partitions.Count);
         foreach (var group in row.Partitions)
         {
-            if (!image.TryGetTopic(group.TopicId, out var topic)) return ErrorCode.UnknownTopicId;
+            if (!image.TryGetTopic(group.TopicId, out var topic))
+                return ErrorCode.UnknownTopicId;
             names.Add(new TopicPartition(topic.Name, group.Partition));
         }
 
-        return (await Coordinator.DecideAsync(new JoinTransaction(row.TransactionalId, row.Producer, names, row.Adds))).Error;
+        return (
+            await Coordinator.DecideAsync(new JoinTransaction(row.TransactionalId, row.Producer, names, row.Adds))
+        ).Error;
     }
 }

@@ -13,4 +13,12 @@ namespace RaftLog.Server.KafkaApi.Audit;
 /// <param name="Change">A short description of the change; empty if the action is self-explanatory.</param>
 /// <param name="Outcome">The error; none for a success.</param>
 internal sealed record AuditEvent(
-    string Principal, IPEndPoint Address, string Listener, string ClientId, string Action, string Resource, string Change, ErrorCode Outcome);
+    string Principal,
+    IPEndPoint Address,
+    string Listener,
+    string ClientId,
+    string Action,
+    string Resource,
+    string Change,
+    ErrorCode Outcome
+);

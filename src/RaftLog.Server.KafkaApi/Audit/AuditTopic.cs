@@ -9,8 +9,8 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.KafkaApi.Audit;
 
 /// <summary>
-/// Writes audit events to a topic as JSON, in the background. While the topic is unavailable, events wait in a bounded queue; overflow is counted and
-/// appears only in the log. Retries can duplicate an event.
+/// Writes audit events to a topic as JSON, in the background. While the topic is unavailable, events wait in a bounded
+/// queue; overflow is counted and appears only in the log. Retries can duplicate an event.
 /// </summary>
 internal sealed class AuditTopic : IAsyncDisposable
 {
@@ -27,7 +27,9 @@ internal sealed class AuditTopic : IAsyncDisposable
 
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly Channel<InternalRecord> _queue = Channel.CreateBounded<InternalRecord>(new BoundedChannelOptions(EventsMax) { SingleReader = true });
+    private readonly Channel<InternalRecord> _queue = Channel.CreateBounded<InternalRecord>(
+        new BoundedChannelOptions(EventsMax) { SingleReader = true }
+    );
     private readonly CancellationTokenSource _stopping = new();
     private readonly string _name;
     private readonly IClusterMetadata _cluster;
@@ -44,7 +46,14 @@ internal sealed class AuditTopic : IAsyncDisposable
     /// <param name="dropped">Called for each dropped event, for metrics.</param>
     /// <param name="time">The broker's clock.</param>
     /// <param name="logger">Logs write failures.</param>
-    internal AuditTopic(string name, IClusterMetadata cluster, InternalProducer records, Action dropped, TimeProvider time, ILogger logger)
+    internal AuditTopic(
+        string name,
+        IClusterMetadata cluster,
+        InternalProducer records,
+        Action dropped,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         (_name, _cluster, _records, _dropped, _time, _logger) = (name, cluster, records, dropped, time, logger);
         _writing = Task.Run(WriteAllAsync);
@@ -52,12 +61,17 @@ internal sealed class AuditTopic : IAsyncDisposable
 
     /// <summary>Queues an event. Never blocks.</summary>
     /// <param name="auditEvent">The event.</param>
-    /// <param name="isChange">False for events that any client can trigger at will. They may fill only half of the queue.</param>
+    /// <param name="isChange">
+    /// False for events that any client can trigger at will. They may fill only half of the queue.
+    /// </param>
     internal void Add(AuditEvent auditEvent, bool isChange = true)
     {
         var now = _time.GetUtcNow();
         var hasRoom = isChange || _queue.Reader.Count < EventsMax / 2;
-        if (hasRoom && _queue.Writer.TryWrite(new InternalRecord(now.ToUnixTimeMilliseconds(), Encode(auditEvent, now)))) return;
+        if (
+            hasRoom && _queue.Writer.TryWrite(new InternalRecord(now.ToUnixTimeMilliseconds(), Encode(auditEvent, now)))
+        )
+            return;
         _dropped();
         Log.AuditDropped(_logger, _name, EventsMax);
     }
@@ -99,15 +113,18 @@ internal sealed class AuditTopic : IAsyncDisposable
         {
             while (await _queue.Reader.WaitToReadAsync(_stopping.Token))
             {
-                while (batch.Count < BatchMax && _queue.Reader.TryRead(out var next)) batch.Add(next);
-                while (!await TryWriteAsync(batch)) await Task.Delay(RetryBackoff, _time, _stopping.Token);
+                while (batch.Count < BatchMax && _queue.Reader.TryRead(out var next))
+                    batch.Add(next);
+                while (!await TryWriteAsync(batch))
+                    await Task.Delay(RetryBackoff, _time, _stopping.Token);
                 batch.Clear();
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
             // The broker is stopping. The unwritten events are still in the log.
-            for (var left = batch.Count + _queue.Reader.Count; left > 0; left--) _dropped();
+            for (var left = batch.Count + _queue.Reader.Count; left > 0; left--)
+                _dropped();
         }
     }
 
@@ -127,7 +144,8 @@ internal sealed class AuditTopic : IAsyncDisposable
             problem = e.Message;
         }
 
-        if (problem is not null && problem != _problem) Log.AuditWaits(_logger, _name, problem);
+        if (problem is not null && problem != _problem)
+            Log.AuditWaits(_logger, _name, problem);
         _problem = problem;
         return problem is null;
     }
@@ -137,11 +155,20 @@ internal sealed class AuditTopic : IAsyncDisposable
     {
         if (!_cluster.Image.TryGetTopic(_name, out var topic))
         {
-            var results = await _cluster.AutoCreateAsync([_name], TopicChangeLogger.InternalRequester, created: null, cancellationToken);
-            return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None ? $"the topic does not exist and cannot be created: {result.Message ?? result.Error.ToString()}" : null;
+            var results = await _cluster.AutoCreateAsync(
+                [_name],
+                TopicChangeLogger.InternalRequester,
+                created: null,
+                cancellationToken
+            );
+            return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None
+                ? $"the topic does not exist and cannot be created: {result.Message ?? result.Error.ToString()}"
+                : null;
         }
 
         // A compacted topic does not accept records without keys.
-        return _cluster.Configs.TopicSettings(_cluster.Image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? "the topic is compacted, but audit events have no keys" : null;
+        return _cluster.Configs.TopicSettings(_cluster.Image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+            ? "the topic is compacted, but audit events have no keys"
+            : null;
     }
 }

@@ -10,8 +10,8 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Audit;
 
 /// <summary>
-/// The audit log: records authentications, denials and cluster changes in a dedicated log category. Each request is audited once, by the broker that
-/// the client is connected to, even if it is forwarded. Thread-safe; never blocks.
+/// The audit log: records authentications, denials and cluster changes in a dedicated log category. Each request is
+/// audited once, by the broker that the client is connected to, even if it is forwarded. Thread-safe; never blocks.
 /// </summary>
 /// <param name="loggers">Creates the audit logger.</param>
 /// <param name="time">The broker's clock.</param>
@@ -21,15 +21,16 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     internal const string Category = "RaftLog.Audit";
 
     /// <summary>
-    /// The maximum number of failed changes audited per request. Successful changes are always audited, so that a large request cannot hide one.
+    /// The maximum number of failed changes audited per request. Successful changes are always audited, so that a large
+    /// request cannot hide one.
     /// </summary>
     private const int ErrorsMax = 20;
 
     private const string LoginAction = "Login";
 
     /// <summary>
-    /// The deduplication interval for repeated authentications, such as by scrapers, and for offset commits by non-members, such as consumers with
-    /// manual assignment.
+    /// The deduplication interval for repeated authentications, such as by scrapers, and for offset commits by
+    /// non-members, such as consumers with manual assignment.
     /// </summary>
     private static readonly TimeSpan SuccessInterval = TimeSpan.FromHours(1);
 
@@ -43,8 +44,21 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     /// <summary>The topic that also receives the events; null if none is configured.</summary>
     internal AuditTopic? Topic { get; init; }
 
-    private OmittedDenials Omitted => LazyInitializer.EnsureInitialized(ref _omitted, () => new(time, (denial, count) =>
-        Write(denial.Client, denial.Client.Id, denial.Client.Principal, denial.Api.ToString(), $"{count} more", "", denial.Error, isChange: false)));
+    private OmittedDenials Omitted =>
+        LazyInitializer.EnsureInitialized(ref _omitted, () =>
+            new(time, (denial, count) =>
+                Write(
+                    denial.Client,
+                    denial.Client.Id,
+                    denial.Client.Principal,
+                    denial.Api.ToString(),
+                    $"{count} more",
+                    "",
+                    denial.Error,
+                    isChange: false
+                )
+            )
+        );
 
     /// <summary>Writes the pending counts, before the broker stops.</summary>
     internal void Flush() => _omitted?.Flush();
@@ -52,22 +66,37 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     /// <summary>Audits a successful authentication.</summary>
     public void Authenticated(ClientIdentity client, string mechanism)
     {
-        if (ShouldLog(client, client.Id, client.Principal, mechanism, "", SuccessInterval)) Write(client, client.Id, client.Principal, LoginAction, "", mechanism, ErrorCode.None, isChange: false);
+        if (ShouldLog(client, client.Id, client.Principal, mechanism, "", SuccessInterval))
+            Write(client, client.Id, client.Principal, LoginAction, "", mechanism, ErrorCode.None, isChange: false);
     }
 
     /// <summary>Audits a failed authentication.</summary>
     /// <param name="client">The client.</param>
-    /// <param name="user">The attempted user name. Null unless that user exists, because people sometimes enter a password as the user name.</param>
+    /// <param name="user">
+    /// The attempted user name. Null unless that user exists, because people sometimes enter a password as the user
+    /// name.
+    /// </param>
     /// <param name="reason">The reason, which must contain no client-supplied data.</param>
     public void AuthenticationFailed(ClientIdentity client, string? user, string reason)
     {
         // Deduplicate without the client id, which an unauthenticated client can vary freely.
         var principal = user is null ? ClientIdentity.Anonymous : ClientIdentity.UserPrefix + user;
-        if (ShouldLog(client, "", principal, reason, "", DenialInterval)) Write(client, client.Id, principal, LoginAction, "", reason, ErrorCode.SaslAuthenticationFailed, isChange: false);
+        if (ShouldLog(client, "", principal, reason, "", DenialInterval))
+            Write(
+                client,
+                client.Id,
+                principal,
+                LoginAction,
+                "",
+                reason,
+                ErrorCode.SaslAuthenticationFailed,
+                isChange: false
+            );
     }
 
     /// <summary>A TLS handshake failed because the client's certificate was missing or not accepted.</summary>
-    public void CertificateRejected(ClientIdentity client) => AuthenticationFailed(client, user: null, "its certificate is missing or not accepted");
+    public void CertificateRejected(ClientIdentity client) =>
+        AuthenticationFailed(client, user: null, "its certificate is missing or not accepted");
 
     /// <summary>Audits an authorization denial.</summary>
     internal void Denied(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name)
@@ -76,26 +105,40 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
         var told = client.DenialLog ??= new DenialLogLimiter(time);
         if (!told.ShouldLog(context.Api, operation, resource, name, out var isOverLimit))
         {
-            if (isOverLimit) Omitted.Add(new(client, context.Api, ErrorOf(resource)));
+            if (isOverLimit)
+                Omitted.Add(new(client, context.Api, ErrorOf(resource)));
             return;
         }
 
         var (lacking, what) = ($"lacks {operation}", $"{resource.ToString().ToLowerInvariant()} {name}".TrimEnd());
         if (ShouldLog(client, context.ClientId, client.Principal, lacking, what, DenialInterval))
-            Write(client, context.ClientId, client.Principal, context.Api.ToString(), what, lacking, ErrorOf(resource), isChange: false);
+            Write(
+                client,
+                context.ClientId,
+                client.Principal,
+                context.Api.ToString(),
+                what,
+                lacking,
+                ErrorOf(resource),
+                isChange: false
+            );
     }
 
     /// <summary>Audits the auto-creation of a topic.</summary>
     internal void Created(RequestContext context, string topic) =>
         Write(context, $"topic {topic}", "created", ErrorCode.None);
 
-    /// <summary>Audits an attempted change through the admin API. These are operator actions, so they are never deduplicated.</summary>
-    internal void Changed(RequestContext context, string resource, string change, ErrorCode outcome) => Write(context, resource, change, outcome);
+    /// <summary>
+    /// Audits an attempted change through the admin API. These are operator actions, so they are never deduplicated.
+    /// </summary>
+    internal void Changed(RequestContext context, string resource, string change, ErrorCode outcome) =>
+        Write(context, resource, change, outcome);
 
     /// <summary>If the request changes the cluster, audits it when it completes.</summary>
     internal void AuditOnResponse(RequestContext context, IWireMessage request)
     {
-        if (AuditedChanges.IsAudited(request)) context.Completed = response => OnResponse(context, request, response);
+        if (AuditedChanges.IsAudited(request))
+            context.Completed = response => OnResponse(context, request, response);
     }
 
     private void OnResponse(RequestContext context, IWireMessage request, IWireMessage? response)
@@ -118,46 +161,119 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
         foreach (var (resource, change, error) in response is null ? [] : AuditedChanges.Of(request, response))
         {
             rows++;
-            if (IsDenial(error) || (!MayHaveApplied(error) && ++errors > ErrorsMax)) continue;
-            if (request is OffsetCommitRequest && !ShouldLog(context.Client, context.ClientId, context.Client.Principal, $"{error} {change}", resource, SuccessInterval)) continue;
+            if (IsDenial(error) || (!MayHaveApplied(error) && ++errors > ErrorsMax))
+                continue;
+            if (
+                request is OffsetCommitRequest
+                && !ShouldLog(
+                    context.Client,
+                    context.ClientId,
+                    context.Client.Principal,
+                    $"{error} {change}",
+                    resource,
+                    SuccessInterval
+                )
+            )
+                continue;
             Write(context, resource, change, error);
         }
 
-        if (errors > ErrorsMax) Write(context, $"{errors - ErrorsMax} more", "", context.FirstError);
-        if (rows == 0 && context.FirstError != ErrorCode.None && !IsDenial(context.FirstError)) Write(context, "", "", context.FirstError);
+        if (errors > ErrorsMax)
+            Write(context, $"{errors - ErrorsMax} more", "", context.FirstError);
+        if (rows == 0 && context.FirstError != ErrorCode.None && !IsDenial(context.FirstError))
+            Write(context, "", "", context.FirstError);
     }
 
-    private bool ShouldLog(ClientIdentity client, string? clientId, string principal, string what, string resource, TimeSpan interval) =>
-        _recent.ShouldLog(new(principal, client.Address.Address, client.Listener, LoggedId.Of(clientId ?? ""), Truncate(what), Truncate(resource)), interval);
+    private bool ShouldLog(
+        ClientIdentity client,
+        string? clientId,
+        string principal,
+        string what,
+        string resource,
+        TimeSpan interval
+    ) =>
+        _recent.ShouldLog(
+            new(
+                principal,
+                client.Address.Address,
+                client.Listener,
+                LoggedId.Of(clientId ?? ""),
+                Truncate(what),
+                Truncate(resource)
+            ),
+            interval
+        );
 
     private void Write(RequestContext context, string resource, string change, ErrorCode outcome) =>
-        Write(context.Client, context.ClientId, context.Client.Principal, context.Api.ToString(), resource, change, outcome);
+        Write(
+            context.Client,
+            context.ClientId,
+            context.Client.Principal,
+            context.Api.ToString(),
+            resource,
+            change,
+            outcome
+        );
 
     private void Write(
-        ClientIdentity client, string? clientId, string principal, string action, string resource, string change, ErrorCode outcome, bool isChange = true)
+        ClientIdentity client,
+        string? clientId,
+        string principal,
+        string action,
+        string resource,
+        string change,
+        ErrorCode outcome,
+        bool isChange = true
+    )
     {
         var told = new AuditEvent(
-            principal, client.Address, client.Listener, LoggedId.Of(clientId ?? ""), action, Truncate(resource), Truncate(change), outcome);
+            principal,
+            client.Address,
+            client.Listener,
+            LoggedId.Of(clientId ?? ""),
+            action,
+            Truncate(resource),
+            Truncate(change),
+            outcome
+        );
         Log.Audited(
-            _logger, outcome == ErrorCode.None ? LogLevel.Information : LogLevel.Warning,
-            told.Principal, told.Address, told.Listener, told.ClientId, told.Action, told.Resource, told.Change, told.Outcome);
+            _logger,
+            outcome == ErrorCode.None ? LogLevel.Information : LogLevel.Warning,
+            told.Principal,
+            told.Address,
+            told.Listener,
+            told.ClientId,
+            told.Action,
+            told.Resource,
+            told.Change,
+            told.Outcome
+        );
         Topic?.Add(told, isChange);
     }
 
-    /// <summary>True if the change may have taken effect. A timed-out change can still complete, and the client controls the timeout.</summary>
+    /// <summary>
+    /// True if the change may have taken effect. A timed-out change can still complete, and the client controls the
+    /// timeout.
+    /// </summary>
     private static bool MayHaveApplied(ErrorCode error) => error is ErrorCode.None or ErrorCode.RequestTimedOut;
 
     /// <summary>True for authorization errors, which the authorizer has already audited.</summary>
-    private static bool IsDenial(ErrorCode error) => error is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
-        or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed;
+    private static bool IsDenial(ErrorCode error) =>
+        error
+            is ErrorCode.TopicAuthorizationFailed
+                or ErrorCode.GroupAuthorizationFailed
+                or ErrorCode.ClusterAuthorizationFailed
+                or ErrorCode.TransactionalIdAuthorizationFailed;
 
-    private static string Truncate(string text) => text.Length <= AuditedChanges.TextCharsMax ? text : text[..AuditedChanges.TextCharsMax] + "...";
+    private static string Truncate(string text) =>
+        text.Length <= AuditedChanges.TextCharsMax ? text : text[..AuditedChanges.TextCharsMax] + "...";
 
-    private static ErrorCode ErrorOf(AclResource resource) => resource switch
-    {
-        AclResource.Topic => ErrorCode.TopicAuthorizationFailed,
-        AclResource.Group => ErrorCode.GroupAuthorizationFailed,
-        AclResource.TransactionalId => ErrorCode.TransactionalIdAuthorizationFailed,
-        _ => ErrorCode.ClusterAuthorizationFailed,
-    };
+    private static ErrorCode ErrorOf(AclResource resource) =>
+        resource switch
+        {
+            AclResource.Topic => ErrorCode.TopicAuthorizationFailed,
+            AclResource.Group => ErrorCode.GroupAuthorizationFailed,
+            AclResource.TransactionalId => ErrorCode.TransactionalIdAuthorizationFailed,
+            _ => ErrorCode.ClusterAuthorizationFailed,
+        };
 }

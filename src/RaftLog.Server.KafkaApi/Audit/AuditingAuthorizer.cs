@@ -10,10 +10,17 @@ internal sealed class AuditingAuthorizer(IAuthorizer inner, AuditTrail audit) : 
     public bool HasAcls => inner.HasAcls;
 
     /// <inheritdoc/>
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail)
+    public bool Allows(
+        IAuthorizableRequest context,
+        AclOperation operation,
+        AclResource resource,
+        string name,
+        OnDenial onDenial = OnDenial.Fail
+    )
     {
         var isAllowed = inner.Allows(context, operation, resource, name, onDenial);
-        if (!isAllowed && onDenial == OnDenial.Fail) audit.Denied(context, operation, resource, name);
+        if (!isAllowed && onDenial == OnDenial.Fail)
+            audit.Denied(context, operation, resource, name);
         return isAllowed;
     }
 
@@ -21,7 +28,8 @@ internal sealed class AuditingAuthorizer(IAuthorizer inner, AuditTrail audit) : 
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource)
     {
         var isAllowed = inner.AllowsAny(context, operation, resource);
-        if (!isAllowed) audit.Denied(context, operation, resource, "");
+        if (!isAllowed)
+            audit.Denied(context, operation, resource, "");
         return isAllowed;
     }
 }

@@ -4,7 +4,10 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.KafkaApi.Audit;
 
-/// <summary>Counts denials that were not audited individually, and reports the counts one minute after the first denial. Thread-safe.</summary>
+/// <summary>
+/// Counts denials that were not audited individually, and reports the counts one minute after the first denial.
+/// Thread-safe.
+/// </summary>
 /// <param name="time">The broker's clock.</param>
 /// <param name="report">Receives the first denial of each principal, address and API, and their number.</param>
 internal sealed class OmittedDenials(TimeProvider time, Action<OmittedDenials.Denial, long> report)
@@ -13,7 +16,10 @@ internal sealed class OmittedDenials(TimeProvider time, Action<OmittedDenials.De
     private static readonly TimeSpan Delay = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Principal, IPAddress Address, ApiKey Api), (Denial First, long Count)> _counts = [];
+    private readonly Dictionary<
+        (string Principal, IPAddress Address, ApiKey Api),
+        (Denial First, long Count)
+    > _counts = [];
     private ITimer? _timer;
 
     internal void Add(Denial denial)
@@ -27,7 +33,8 @@ internal sealed class OmittedDenials(TimeProvider time, Action<OmittedDenials.De
             isFull = _counts.Count >= KeysMax;
         }
 
-        if (isFull) Flush();
+        if (isFull)
+            Flush();
     }
 
     /// <summary>Reports the counts now.</summary>
@@ -42,7 +49,8 @@ internal sealed class OmittedDenials(TimeProvider time, Action<OmittedDenials.De
             _timer = null;
         }
 
-        foreach (var (first, count) in counts) report(first, count);
+        foreach (var (first, count) in counts)
+            report(first, count);
     }
 
     internal readonly record struct Denial(ClientIdentity Client, ApiKey Api, ErrorCode Error);

@@ -15,13 +15,22 @@ internal sealed class RecentEvents(TimeProvider time)
     {
         lock (_lock)
         {
-            if (_logged.TryGetValue(key, out var last) && time.GetElapsedTime(last) < interval) return false;
-            if (_logged.Count >= KeysMax) _logged.Clear(); // at worst, events are logged again
+            if (_logged.TryGetValue(key, out var last) && time.GetElapsedTime(last) < interval)
+                return false;
+            if (_logged.Count >= KeysMax)
+                _logged.Clear(); // at worst, events are logged again
             _logged[key] = time.GetTimestamp();
             return true;
         }
     }
 
     /// <summary>The deduplication key. Excludes the client's port, which changes with each connection.</summary>
-    internal readonly record struct Key(string Principal, IPAddress Address, string Listener, string ClientId, string What, string Resource);
+    internal readonly record struct Key(
+        string Principal,
+        IPAddress Address,
+        string Listener,
+        string ClientId,
+        string What,
+        string Resource
+    );
 }

@@ -9,19 +9,21 @@ using RaftLog.Server.Security.Tls;
 namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>
-/// A client connection. Splits the byte stream into requests and dispatches them in order on the receiving thread. Responses go through the
-/// <see cref="ResponseQueue"/>.
+/// A client connection. Splits the byte stream into requests and dispatches them in order on the receiving thread.
+/// Responses go through the <see cref="ResponseQueue"/>.
 /// </summary>
 /// <remarks>
-/// A frame's length is checked before its body is awaited. Request bytes count against the broker's memory budget. Reading pauses while the response
-/// queue exceeds its limit on in-flight requests or unsent bytes. <see cref="CheckTimeouts"/> enforces the time limits.
+/// A frame's length is checked before its body is awaited. Request bytes count against the broker's memory budget.
+/// Reading pauses while the response queue exceeds its limit on in-flight requests or unsent bytes.
+/// <see cref="CheckTimeouts"/> enforces the time limits.
 /// </remarks>
 internal sealed class ClientConnection
 {
     private const long None = 0;
 
     /// <summary>
-    /// The request memory that a connection gets without waiting, so that other clients' slow, large requests do not delay its heartbeats.
+    /// The request memory that a connection gets without waiting, so that other clients' slow, large requests do not
+    /// delay its heartbeats.
     /// </summary>
     private const int GuaranteedBytes = 4 << 10;
 
@@ -67,7 +69,10 @@ internal sealed class ClientConnection
     internal async Task<ConnectionCloseReason> RunAsync()
     {
         // A disconnected client must not hold its connection slot until its throttle time expires.
-        using var closed = _transport.ConnectionClosed.UnsafeRegister(static state => ((ClientConnection)state!)._responses.DisableMuting(), this);
+        using var closed = _transport.ConnectionClosed.UnsafeRegister(
+            static state => ((ClientConnection)state!)._responses.DisableMuting(),
+            this
+        );
         try
         {
             await ReadAsync();
@@ -129,7 +134,8 @@ internal sealed class ClientConnection
     /// <summary>Aborts the connection if the client certificate has been revoked. Thread-safe.</summary>
     internal void CheckCertificate()
     {
-        if (_certificate?.Problem() is not { } problem) return;
+        if (_certificate?.Problem() is not { } problem)
+            return;
         ConnectionLog.CertificateWithdrawn(_services.Logger, Client, Client.Listener, problem);
         Abort(ConnectionCloseReason.LoginFailed);
     }
@@ -139,18 +145,30 @@ internal sealed class ClientConnection
     {
         var options = _services.Options;
         var frameStarted = Interlocked.Read(ref _frameStartedTimestamp);
-        if (Client.Sasl is { } authenticator && authenticator.UnauthenticatedTime > options.AuthenticationTimeout) TimeOut("authentication timeout");
+        if (Client.Sasl is { } authenticator && authenticator.UnauthenticatedTime > options.AuthenticationTimeout)
+            TimeOut("authentication timeout");
         else if (_responses.UnreadSince is { } since)
         {
-            if (HasPassed(since, options.UnreadResponseTimeout)) TimeOut("timeout waiting for the client to read a response");
+            if (HasPassed(since, options.UnreadResponseTimeout))
+                TimeOut("timeout waiting for the client to read a response");
         }
         else if (frameStarted != None)
         {
-            var allowed = options.FrameTimeout + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
-            if (!_responses.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("timeout waiting for the rest of a request");
-            else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait)) ConnectionLog.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
+            var allowed =
+                options.FrameTimeout
+                + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
+            if (!_responses.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed))
+                TimeOut("timeout waiting for the rest of a request");
+            else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait))
+                ConnectionLog.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
         }
-        else if (_responses.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _responses.LastBusyTimestamp), options.IdleTimeout))
+        else if (
+            _responses.InFlight == 0
+            && HasPassed(
+                Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _responses.LastBusyTimestamp),
+                options.IdleTimeout
+            )
+        )
         {
             // Nothing is in flight, so close gracefully. Clients report a TCP reset as an error (KP-6).
             ConnectionLog.ConnectionTimedOut(_services.Logger, Client, "idle timeout");
@@ -162,20 +180,27 @@ internal sealed class ClientConnection
     /// <param name="isMemoryNeeded">False to only track the client's progress.</param>
     internal void CloseIfStalled(bool isMemoryNeeded)
     {
-        if (_responses.UnreadSince is not { } since) return;
+        if (_responses.UnreadSince is not { } since)
+            return;
         var sent = (_output as GatheringWriter)?.SentBytes ?? 0;
-        if ((_sendProgress.FlushStarted, _sendProgress.SentBytes) != (since, sent)) _sendProgress = (since, sent, _services.Time.GetTimestamp());
-        var allowed = TimeSpan.FromSeconds((double)_services.Options.SendBytesMax / _services.Options.FrameBytesPerSecondMin);
-        if (!isMemoryNeeded || !HasPassed(_sendProgress.SeenAt, allowed)) return;
+        if ((_sendProgress.FlushStarted, _sendProgress.SentBytes) != (since, sent))
+            _sendProgress = (since, sent, _services.Time.GetTimestamp());
+        var allowed = TimeSpan.FromSeconds(
+            (double)_services.Options.SendBytesMax / _services.Options.FrameBytesPerSecondMin
+        );
+        if (!isMemoryNeeded || !HasPassed(_sendProgress.SeenAt, allowed))
+            return;
         ConnectionLog.StalledReaderClosed(_services.Logger, Client);
         Abort(ConnectionCloseReason.StalledReader);
     }
 
-    private ConnectionCloseReason? Reason => Volatile.Read(ref _closeReason) is var end and >= 0 ? (ConnectionCloseReason)end : null;
+    private ConnectionCloseReason? Reason =>
+        Volatile.Read(ref _closeReason) is var end and >= 0 ? (ConnectionCloseReason)end : null;
 
     private bool IsUnauthenticated => Client.Sasl is { IsAuthenticated: false };
 
-    private int RequestBytesMax => IsUnauthenticated ? _services.Options.UnauthenticatedRequestBytesMax : _services.Options.RequestBytesMax;
+    private int RequestBytesMax =>
+        IsUnauthenticated ? _services.Options.UnauthenticatedRequestBytesMax : _services.Options.RequestBytesMax;
 
     private async Task ReadAsync()
     {
@@ -187,11 +212,15 @@ internal sealed class ClientConnection
             var arrived = buffer.Length;
             var taken = Reason is null ? DispatchFrames(ref buffer) : FrameDispatchResult.Rejected;
 
-            // If the queue is full, leave the remaining bytes unexamined so that the next read returns them without waiting for more data.
+            // If the queue is full, leave the remaining bytes unexamined so that the next read returns them without
+            // waiting for more data.
             _input.AdvanceTo(buffer.Start, taken == FrameDispatchResult.UntilFull ? buffer.Start : buffer.End);
-            if (taken == FrameDispatchResult.Rejected || (taken == FrameDispatchResult.All && result.IsCompleted)) break;
-            if (taken == FrameDispatchResult.UntilFull) await WaitForCapacityAsync();
-            else await PrepareAsync();
+            if (taken == FrameDispatchResult.Rejected || (taken == FrameDispatchResult.All && result.IsCompleted))
+                break;
+            if (taken == FrameDispatchResult.UntilFull)
+                await WaitForCapacityAsync();
+            else
+                await PrepareAsync();
             await turn.YieldIfDueAsync(arrived - buffer.Length);
         }
     }
@@ -202,7 +231,8 @@ internal sealed class ClientConnection
         var isHeld = _responses.TryHold();
         try
         {
-            // With an empty buffer, wait on the socket even if the queue is full: it may have room by the time the next request arrives.
+            // With an empty buffer, wait on the socket even if the queue is full: it may have room by the time the next
+            // request arrives.
             while (buffer.IsEmpty || !_responses.IsFull)
             {
                 _frames.ContentBytesMax = RequestBytesMax;
@@ -221,18 +251,21 @@ internal sealed class ClientConnection
 
                 if (status == FrameStatus.NeedMoreData)
                 {
-                    if (contentBytes >= 0 || !buffer.IsEmpty) RecordPartialFrame(contentBytes);
+                    if (contentBytes >= 0 || !buffer.IsEmpty)
+                        RecordPartialFrame(contentBytes);
                     return FrameDispatchResult.All;
                 }
 
-                if (!DispatchFrame(frame)) return FrameDispatchResult.Rejected;
+                if (!DispatchFrame(frame))
+                    return FrameDispatchResult.Rejected;
             }
 
             return FrameDispatchResult.UntilFull;
         }
         finally
         {
-            if (isHeld) _responses.Release();
+            if (isHeld)
+                _responses.Release();
         }
     }
 
@@ -252,15 +285,18 @@ internal sealed class ClientConnection
         }
 
         var charged = IsUnauthenticated ? 0 : Math.Max(_frameChargedBytes, frame.Memory.Length);
-        // A complete frame is already in memory, so charge it even if that exceeds the budget. The next read then waits.
-        if (charged > _frameChargedBytes) _services.RequestMemory.Take(charged - _frameChargedBytes);
+        // A complete frame is already in memory, so charge it even if that exceeds the budget. The next read then
+        // waits.
+        if (charged > _frameChargedBytes)
+            _services.RequestMemory.Take(charged - _frameChargedBytes);
         _frameChargedBytes = 0;
         Interlocked.Add(ref _dispatchedBytes, charged);
         Interlocked.Exchange(ref _frameStartedTimestamp, None);
         Interlocked.Exchange(ref _lastActivityTimestamp, _services.Time.GetTimestamp());
         Interlocked.Increment(ref _requestsRead);
         var problem = RequestDispatcher.Dispatch(_services, this, _responses, frame, charged);
-        if (problem is null) return true;
+        if (problem is null)
+            return true;
         Reject(problem);
         return false;
     }
@@ -271,17 +307,22 @@ internal sealed class ClientConnection
         Interlocked.CompareExchange(ref _frameStartedTimestamp, _services.Time.GetTimestamp(), None);
     }
 
-    /// <summary>Reserves memory for a partial frame before reading more of it. No new frame starts while the budget is exceeded.</summary>
+    /// <summary>
+    /// Reserves memory for a partial frame before reading more of it. No new frame starts while the budget is exceeded.
+    /// </summary>
     private Task PrepareAsync()
     {
-        // Unauthenticated clients must not consume the shared budget. Their connections and requests have separate limits.
-        if (IsUnauthenticated) return Task.CompletedTask;
+        // Unauthenticated clients must not consume the shared budget. Their connections and requests have separate
+        // limits.
+        if (IsUnauthenticated)
+            return Task.CompletedTask;
         var wanted = _frames.WantedBytes;
         var more = Math.Max(wanted - _frameChargedBytes, 0);
         var mayContinue = _frameChargedBytes > 0 || !_services.RequestMemory.IsExceeded;
         if (Interlocked.Read(ref _dispatchedBytes) + wanted <= GuaranteedBytes)
         {
-            if (more > 0) _services.RequestMemory.Take(more);
+            if (more > 0)
+                _services.RequestMemory.Take(more);
         }
         else if (!mayContinue || (more > 0 && !_services.RequestMemory.TryTake(this, more)))
         {
@@ -296,9 +337,12 @@ internal sealed class ClientConnection
     {
         _awaitsMemory = true;
 
-        // New frames wait in one queue, so that clients with a backlog cannot keep the budget exceeded and starve the others.
-        if (_frameChargedBytes == 0) await _services.RequestMemory.TakeAsync(this, 0, _transport.ConnectionClosed);
-        if (more > 0) await _services.RequestMemory.TakeAsync(this, more, _transport.ConnectionClosed);
+        // New frames wait in one queue, so that clients with a backlog cannot keep the budget exceeded and starve the
+        // others.
+        if (_frameChargedBytes == 0)
+            await _services.RequestMemory.TakeAsync(this, 0, _transport.ConnectionClosed);
+        if (more > 0)
+            await _services.RequestMemory.TakeAsync(this, more, _transport.ConnectionClosed);
         Prepare(more);
         RestartFrameClock();
         _awaitsMemory = false;
@@ -317,10 +361,14 @@ internal sealed class ClientConnection
             Interlocked.Exchange(ref _frameStartedTimestamp, _services.Time.GetTimestamp());
     }
 
-    /// <summary>Identifies a non-Kafka protocol from the connection's first bytes, which would otherwise parse as an absurd frame length.</summary>
+    /// <summary>
+    /// Identifies a non-Kafka protocol from the connection's first bytes, which would otherwise parse as an absurd
+    /// frame length.
+    /// </summary>
     private string? DetectForeignProtocol(in ReadOnlySequence<byte> buffer)
     {
-        if (Interlocked.Read(ref _requestsRead) > 0 || buffer.Length < FrameReader.PrefixBytes) return null;
+        if (Interlocked.Read(ref _requestsRead) > 0 || buffer.Length < FrameReader.PrefixBytes)
+            return null;
         Span<byte> start = stackalloc byte[FrameReader.PrefixBytes];
         buffer.Slice(0, FrameReader.PrefixBytes).CopyTo(start);
         return ForeignProtocol.Recognise(start);
@@ -340,13 +388,15 @@ internal sealed class ClientConnection
 
     private bool HasPassed(long since, TimeSpan allowed) => _services.Time.GetElapsedTime(since) > allowed;
 
-    private void SetCloseReason(ConnectionCloseReason reason) => Interlocked.CompareExchange(ref _closeReason, (int)reason, -1);
+    private void SetCloseReason(ConnectionCloseReason reason) =>
+        Interlocked.CompareExchange(ref _closeReason, (int)reason, -1);
 
     private async Task CloseAsync()
     {
         _responses.Close();
         await _responses.WaitUntilIdleAsync();
-        if (_frameChargedBytes > 0) _services.RequestMemory.Return(this, _frameChargedBytes);
+        if (_frameChargedBytes > 0)
+            _services.RequestMemory.Return(this, _frameChargedBytes);
         _frames.Abandon();
         await _input.CompleteAsync();
         await _output.CompleteAsync();

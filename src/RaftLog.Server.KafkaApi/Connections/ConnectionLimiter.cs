@@ -22,14 +22,16 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
     {
         get
         {
-            lock (_lock) return _open;
+            lock (_lock)
+                return _open;
         }
     }
 
     /// <summary>Applies new limits. Existing connections stay open.</summary>
     internal void Change(int max, int? perIpMax)
     {
-        lock (_lock) (_connectionsMax, _connectionsPerIpMax) = (max, perIpMax);
+        lock (_lock)
+            (_connectionsMax, _connectionsPerIpMax) = (max, perIpMax);
     }
 
     /// <summary>Counts a new connection and returns null, or returns the limit that it would exceed.</summary>
@@ -38,9 +40,11 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
         var key = ClientIdentity.NormalizeAddress(address);
         lock (_lock)
         {
-            if (_open >= _connectionsMax) return (TotalLimit, _connectionsMax);
+            if (_open >= _connectionsMax)
+                return (TotalLimit, _connectionsMax);
             var here = _byAddress.GetValueOrDefault(key);
-            if (_connectionsPerIpMax is { } perIpMax && here >= perIpMax) return (PerIpLimit, perIpMax);
+            if (_connectionsPerIpMax is { } perIpMax && here >= perIpMax)
+                return (PerIpLimit, perIpMax);
             _byAddress[key] = here + 1;
             _open++;
             return null;
@@ -54,8 +58,10 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
         lock (_lock)
         {
             _open--;
-            if (_byAddress[key] == 1) _byAddress.Remove(key);
-            else _byAddress[key]--;
+            if (_byAddress[key] == 1)
+                _byAddress.Remove(key);
+            else
+                _byAddress[key]--;
         }
     }
 }

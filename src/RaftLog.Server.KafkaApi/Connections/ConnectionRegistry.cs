@@ -5,8 +5,8 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>
-/// Tracks open connections, checks their timeouts and certificates on one shared timer, and drains them at shutdown. The timer runs only while there
-/// are connections.
+/// Tracks open connections, checks their timeouts and certificates on one shared timer, and drains them at shutdown.
+/// The timer runs only while there are connections.
 /// </summary>
 internal sealed class ConnectionRegistry : IDisposable
 {
@@ -19,13 +19,22 @@ internal sealed class ConnectionRegistry : IDisposable
     private TaskCompletionSource? _empty;
     private bool _isDraining;
 
-    internal ConnectionRegistry(ConnectionOptions options, Func<bool> isMemoryExhausted, TimeProvider time, ILogger logger)
+    internal ConnectionRegistry(
+        ConnectionOptions options,
+        Func<bool> isMemoryExhausted,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         _options = options;
         _isMemoryExhausted = isMemoryExhausted;
         _logger = logger;
         _timer = time.CreateTimer(
-            static state => ((ConnectionRegistry)state!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static state => ((ConnectionRegistry)state!).Sweep(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     /// <summary>Open connections.</summary>
@@ -33,7 +42,8 @@ internal sealed class ConnectionRegistry : IDisposable
     {
         get
         {
-            lock (_lock) return _connections.Count;
+            lock (_lock)
+                return _connections.Count;
         }
     }
 
@@ -42,9 +52,11 @@ internal sealed class ConnectionRegistry : IDisposable
     {
         lock (_lock)
         {
-            if (_isDraining) return false;
+            if (_isDraining)
+                return false;
             _connections.Add(connection);
-            if (_connections.Count == 1) _timer.Change(_options.SweepInterval, _options.SweepInterval);
+            if (_connections.Count == 1)
+                _timer.Change(_options.SweepInterval, _options.SweepInterval);
             return true;
         }
     }
@@ -53,13 +65,17 @@ internal sealed class ConnectionRegistry : IDisposable
     {
         lock (_lock)
         {
-            if (!_connections.Remove(connection) || _connections.Count > 0) return;
+            if (!_connections.Remove(connection) || _connections.Count > 0)
+                return;
             _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _empty?.TrySetResult();
         }
     }
 
-    /// <summary>Stops reading from all connections and closes each when its in-flight requests finish. Long polls complete immediately.</summary>
+    /// <summary>
+    /// Stops reading from all connections and closes each when its in-flight requests finish. Long polls complete
+    /// immediately.
+    /// </summary>
     /// <param name="deadline">Aborts the remaining connections when cancelled.</param>
     internal async Task DrainAsync(CancellationToken deadline)
     {
@@ -68,11 +84,13 @@ internal sealed class ConnectionRegistry : IDisposable
         {
             _isDraining = true;
             _empty ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            if (_connections.Count == 0) _empty.TrySetResult();
+            if (_connections.Count == 0)
+                _empty.TrySetResult();
             empty = _empty.Task;
         }
 
-        foreach (var connection in Snapshot()) connection.Drain();
+        foreach (var connection in Snapshot())
+            connection.Drain();
         try
         {
             await empty.WaitAsync(deadline);
@@ -81,20 +99,23 @@ internal sealed class ConnectionRegistry : IDisposable
         {
             var rest = Snapshot();
             ConnectionLog.DrainCutOff(_logger, rest.Length);
-            foreach (var connection in rest) connection.Abort(ConnectionCloseReason.Drained);
+            foreach (var connection in rest)
+                connection.Abort(ConnectionCloseReason.Drained);
         }
     }
 
     /// <summary>Unmutes all throttled clients, because the quotas have changed.</summary>
     internal void UnmuteAll()
     {
-        foreach (var connection in Snapshot()) connection.Unmute();
+        foreach (var connection in Snapshot())
+            connection.Unmute();
     }
 
     /// <summary>Aborts all connections, simulating a network failure.</summary>
     internal void Abort()
     {
-        foreach (var connection in Snapshot()) connection.Abort(ConnectionCloseReason.ByClient);
+        foreach (var connection in Snapshot())
+            connection.Abort(ConnectionCloseReason.ByClient);
     }
 
     /// <inheritdoc/>
@@ -102,7 +123,8 @@ internal sealed class ConnectionRegistry : IDisposable
 
     private void Sweep()
     {
-        // Read once: closing only enough connections to get below the limit would leave no memory for the clients that do read.
+        // Read once: closing only enough connections to get below the limit would leave no memory for the clients that
+        // do read.
         var isMemoryNeeded = _isMemoryExhausted();
         foreach (var connection in Snapshot())
         {
@@ -114,6 +136,7 @@ internal sealed class ConnectionRegistry : IDisposable
 
     private ClientConnection[] Snapshot()
     {
-        lock (_lock) return [.. _connections];
+        lock (_lock)
+            return [.. _connections];
     }
 }

@@ -16,7 +16,14 @@ internal sealed class ConnectionServices
 
     /// <summary>Creates the shared state for connections served by <paramref name="apis"/>.</summary>
     internal ConnectionServices(
-        ConnectionOptions options, ApiTable apis, IRequestMetrics metrics, PayloadPool payloads, ClientQuotas quotas, TimeProvider time, ILogger logger)
+        ConnectionOptions options,
+        ApiTable apis,
+        IRequestMetrics metrics,
+        PayloadPool payloads,
+        ClientQuotas quotas,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         Options = options;
         Apis = apis;
@@ -50,12 +57,13 @@ internal sealed class ConnectionServices
     /// <summary>The memory of the unsent responses of all connections.</summary>
     internal long UnsentBytes => Interlocked.Read(ref _unsentBytes);
 
-    internal MemoryPressure MemoryPressure => UnsentBytes switch
-    {
-        var bytes when bytes > Options.UnsentBytesHardMax => MemoryPressure.Exhausted,
-        var bytes when bytes > Options.UnsentBytesTotalMax => MemoryPressure.High,
-        _ => MemoryPressure.None,
-    };
+    internal MemoryPressure MemoryPressure =>
+        UnsentBytes switch
+        {
+            var bytes when bytes > Options.UnsentBytesHardMax => MemoryPressure.Exhausted,
+            var bytes when bytes > Options.UnsentBytesTotalMax => MemoryPressure.High,
+            _ => MemoryPressure.None,
+        };
 
     internal ConnectionLimiter Limiter { get; }
 

@@ -3,8 +3,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>
-/// Pauses reading from a client that has exceeded a quota. Responses are still sent and carry the throttle time (KIP-219). Clients that support it
-/// stop sending; other clients' requests simply wait. Thread-safe.
+/// Pauses reading from a client that has exceeded a quota. Responses are still sent and carry the throttle time
+/// (KIP-219). Clients that support it stop sending; other clients' requests simply wait. Thread-safe.
 /// </summary>
 /// <param name="queue">The response queue of the connection to mute.</param>
 /// <param name="time">The broker's clock.</param>
@@ -25,14 +25,22 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     {
         lock (_lock)
         {
-            if (_isDisabled) return TimeSpan.Zero;
+            if (_isDisabled)
+                return TimeSpan.Zero;
             var now = time.GetTimestamp();
             var left = _isMuted ? time.GetElapsedTime(now, _endTimestamp) : TimeSpan.Zero;
-            if (duration <= left) return TimeSpan.Zero;
+            if (duration <= left)
+                return TimeSpan.Zero;
             Interlocked.Exchange(ref _endTimestamp, now + (long)(duration.TotalSeconds * time.TimestampFrequency));
-            _timer ??= time.CreateTimer(static state => ((Mute)state!).Expire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer ??= time.CreateTimer(
+                static state => ((Mute)state!).Expire(),
+                this,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan
+            );
             _timer.Change(duration, Timeout.InfiniteTimeSpan);
-            if (!_isMuted) queue.PauseReading(true);
+            if (!_isMuted)
+                queue.PauseReading(true);
             _isMuted = true;
             return duration - left;
         }
@@ -43,7 +51,8 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     {
         lock (_lock)
         {
-            if (!_isMuted) return;
+            if (!_isMuted)
+                return;
             _isMuted = false;
             _timer?.Dispose();
             _timer = null;
@@ -52,10 +61,14 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
         }
     }
 
-    /// <summary>Unmutes permanently. A pending timer would keep a closing connection in memory and leave its last requests unread.</summary>
+    /// <summary>
+    /// Unmutes permanently. A pending timer would keep a closing connection in memory and leave its last requests
+    /// unread.
+    /// </summary>
     internal void Disable()
     {
-        lock (_lock) _isDisabled = true;
+        lock (_lock)
+            _isDisabled = true;
         End();
     }
 
@@ -63,7 +76,8 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     internal void SetThrottleTime(IWireMessage response)
     {
         var left = time.GetElapsedTime(time.GetTimestamp(), EndTimestamp);
-        if (left <= TimeSpan.Zero || response is not IThrottledResponse throttled) return;
+        if (left <= TimeSpan.Zero || response is not IThrottledResponse throttled)
+            return;
         throttled.ThrottleTimeMs = Math.Max(throttled.ThrottleTimeMs, (int)Math.Ceiling(left.TotalMilliseconds));
     }
 
@@ -73,8 +87,13 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
         {
             // Recheck: timers and timestamps use different clocks, and the mute may have been extended.
             var left = time.GetElapsedTime(time.GetTimestamp(), _endTimestamp);
-            if (left > TimeSpan.Zero) _timer?.Change(TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
-            else End();
+            if (left > TimeSpan.Zero)
+                _timer?.Change(
+                    TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)),
+                    Timeout.InfiniteTimeSpan
+                );
+            else
+                End();
         }
     }
 }

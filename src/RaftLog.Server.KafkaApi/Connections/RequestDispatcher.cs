@@ -12,20 +12,36 @@ namespace RaftLog.Server.KafkaApi.Connections;
 internal static class RequestDispatcher
 {
     /// <summary>
-    /// Dispatches one frame on the calling thread. The request is queued in <paramref name="responses"/> before its handler runs. The frame's memory
-    /// may be reused after this returns.
+    /// Dispatches one frame on the calling thread. The request is queued in <paramref name="responses"/> before its
+    /// handler runs. The frame's memory may be reused after this returns.
     /// </summary>
     /// <returns>A protocol violation that requires closing the connection, or null.</returns>
     internal static ProtocolViolation? Dispatch(
-        ConnectionServices services, ClientConnection connection, ResponseQueue responses, in ContiguousFrame frame, int chargedBytes)
+        ConnectionServices services,
+        ClientConnection connection,
+        ResponseQueue responses,
+        in ContiguousFrame frame,
+        int chargedBytes
+    )
     {
-        if (connection.Client.Sasl is { ExpectsRawToken: true }) return DispatchToken(services, connection, responses, frame, chargedBytes);
+        if (connection.Client.Sasl is { ExpectsRawToken: true })
+            return DispatchToken(services, connection, responses, frame, chargedBytes);
         var status = RequestDecoder.TryReadHeader(frame.Memory, out var header, out var bodyOffset);
-        if (status is DecodeStatus.Done or DecodeStatus.UnsupportedVersion && services.Apis.TryGet(header.RequestApiKey, out var api))
+        if (
+            status is DecodeStatus.Done or DecodeStatus.UnsupportedVersion
+            && services.Apis.TryGet(header.RequestApiKey, out var api)
+        )
         {
-            if (status == DecodeStatus.Done) connection.Client.RecordClientId(header.ClientId);
-            var missedAuthenticationError = connection.Client.Sasl is { IsFailureUnacknowledged: true } && header.RequestApiKey == ApiKey.Metadata && status == DecodeStatus.Done;
-            if (!missedAuthenticationError && connection.Client.Sasl?.CheckRequest(header.RequestApiKey) is { } violation)
+            if (status == DecodeStatus.Done)
+                connection.Client.RecordClientId(header.ClientId);
+            var missedAuthenticationError =
+                connection.Client.Sasl is { IsFailureUnacknowledged: true }
+                && header.RequestApiKey == ApiKey.Metadata
+                && status == DecodeStatus.Done;
+            if (
+                !missedAuthenticationError
+                && connection.Client.Sasl?.CheckRequest(header.RequestApiKey) is { } violation
+            )
             {
                 connection.ReleaseRequestMemory(chargedBytes);
                 return violation;
@@ -37,10 +53,15 @@ internal static class RequestDispatcher
                 Frame = frame.Payload,
                 Version = status == DecodeStatus.Done ? header.RequestApiVersion : (short)0,
                 IsExclusive = api.Order == RequestOrder.Exclusive,
-                Fault = status == DecodeStatus.Done ? services.Faults?.Next(header.RequestApiKey, header.ClientId ?? "") : null,
+                Fault =
+                    status == DecodeStatus.Done
+                        ? services.Faults?.Next(header.RequestApiKey, header.ClientId ?? "")
+                        : null,
             };
-            if (missedAuthenticationError) return RepeatAuthenticationError(responses, context, frame.Memory, header, bodyOffset);
-            if (status == DecodeStatus.Done) return Dispatch(services, responses, api, context, frame.Memory, header, bodyOffset);
+            if (missedAuthenticationError)
+                return RepeatAuthenticationError(responses, context, frame.Memory, header, bodyOffset);
+            if (status == DecodeStatus.Done)
+                return Dispatch(services, responses, api, context, frame.Memory, header, bodyOffset);
             if (header.RequestApiKey == ApiKey.ApiVersions)
             {
                 // KIP-511: respond in v0 without parsing the request body.
@@ -57,49 +78,99 @@ internal static class RequestDispatcher
 
     /// <summary>Handles a raw SASL token as a SaslAuthenticate request.</summary>
     private static ProtocolViolation? DispatchToken(
-        ConnectionServices services, ClientConnection connection, ResponseQueue responses, in ContiguousFrame frame, int chargedBytes)
+        ConnectionServices services,
+        ClientConnection connection,
+        ResponseQueue responses,
+        in ContiguousFrame frame,
+        int chargedBytes
+    )
     {
         services.Apis.TryGet(ApiKey.SaslAuthenticate, out var api);
         Invariant.Check(api is not null);
-        var context = new RequestContext(responses, connection.Client, new RequestHeader { RequestApiKey = ApiKey.SaslAuthenticate }, services.Time)
+        var context = new RequestContext(
+            responses,
+            connection.Client,
+            new RequestHeader { RequestApiKey = ApiKey.SaslAuthenticate },
+            services.Time
+        )
         {
             ChargedBytes = chargedBytes,
             IsExclusive = true,
             IsRawToken = true,
         };
         responses.Enqueue(context);
-        Handle(services, responses, api, context, new SaslAuthenticateRequest { AuthBytes = frame.Memory }, frame.Memory.Length);
+        Handle(
+            services,
+            responses,
+            api,
+            context,
+            new SaslAuthenticateRequest { AuthBytes = frame.Memory },
+            frame.Memory.Length
+        );
         return null;
     }
 
     /// <summary>
-    /// Works around kafkajs, which ignores a rejected token and requests metadata. It would keep retrying a closed connection, so return the
-    /// authentication error for each topic. No handler runs, so the response reveals nothing about the cluster.
+    /// Works around kafkajs, which ignores a rejected token and requests metadata. It would keep retrying a closed
+    /// connection, so return the authentication error for each topic. No handler runs, so the response reveals nothing
+    /// about the cluster.
     /// </summary>
-    private static ProtocolViolation? RepeatAuthenticationError(ResponseQueue responses, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
+    private static ProtocolViolation? RepeatAuthenticationError(
+        ResponseQueue responses,
+        RequestContext context,
+        ReadOnlyMemory<byte> frame,
+        RequestHeader header,
+        int bodyOffset
+    )
     {
         const ErrorCode Error = ErrorCode.SaslAuthenticationFailed;
         const int TopicsMax = 1000; // the client is not authenticated
         responses.Enqueue(context);
-        var isRead = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _, TopicsMax) == DecodeStatus.Done;
+        var isRead =
+            RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _, TopicsMax)
+            == DecodeStatus.Done;
         var requested = isRead ? (request as MetadataRequest)?.Topics : null;
         context.CloseReason = ConnectionCloseReason.LoginFailed;
         context.RecordError(Error);
-        context.Respond(new MetadataResponse { Topics = requested?.ConvertAll(static topic => new MetadataResponse.Topic { Name = topic.Name ?? "", ErrorCode = Error }) ?? [] });
+        context.Respond(
+            new MetadataResponse
+            {
+                Topics = requested?.ConvertAll(static topic => new MetadataResponse.Topic
+                {
+                    Name = topic.Name ?? "",
+                    ErrorCode = Error,
+                }) ?? [],
+            }
+        );
         return null;
     }
 
-    private static ProtocolViolation ViolationOf(DecodeStatus status, RequestHeader header, ClientIdentity client, ReadOnlySpan<byte> frame)
+    private static ProtocolViolation ViolationOf(
+        DecodeStatus status,
+        RequestHeader header,
+        ClientIdentity client,
+        ReadOnlySpan<byte> frame
+    )
     {
         // Detect SASL tokens first: parsed as a header, their credentials would be logged.
-        if (ForeignProtocol.IsSaslToken(frame)) return ProtocolViolation.Sasl(client);
+        if (ForeignProtocol.IsSaslToken(frame))
+            return ProtocolViolation.Sasl(client);
         client.RecordClientId(header.ClientId);
         return status switch
         {
             DecodeStatus.Malformed => new ProtocolViolation("a malformed request header"),
-            DecodeStatus.UnsupportedVersion => ProtocolViolation.Version(header.RequestApiKey, header.RequestApiVersion),
-            DecodeStatus.UnknownApi => new ProtocolViolation("a request for an unknown API", $": API key {BinaryPrimitives.ReadInt16BigEndian(frame)}"),
-            _ => new ProtocolViolation($"a request for {header.RequestApiKey}", ", which is not supported; ApiVersions lists the supported APIs"),
+            DecodeStatus.UnsupportedVersion => ProtocolViolation.Version(
+                header.RequestApiKey,
+                header.RequestApiVersion
+            ),
+            DecodeStatus.UnknownApi => new ProtocolViolation(
+                "a request for an unknown API",
+                $": API key {BinaryPrimitives.ReadInt16BigEndian(frame)}"
+            ),
+            _ => new ProtocolViolation(
+                $"a request for {header.RequestApiKey}",
+                ", which is not supported; ApiVersions lists the supported APIs"
+            ),
         };
     }
 
@@ -110,16 +181,31 @@ internal static class RequestDispatcher
         RequestContext context,
         ReadOnlyMemory<byte> frame,
         RequestHeader header,
-        int bodyOffset)
+        int bodyOffset
+    )
     {
         responses.Enqueue(context);
-        var status = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out var problem, services.Options.RequestElementsMax);
+        var status = RequestDecoder.TryReadBody(
+            frame,
+            header,
+            bodyOffset,
+            out var request,
+            out var problem,
+            services.Options.RequestElementsMax
+        );
         if (status != DecodeStatus.Done)
         {
             // Earlier requests still get their responses; the connection closes when the queue reaches this request.
             context.CloseConnection();
-            if (status == DecodeStatus.TooManyElements) return new ProtocolViolation($"a {header.RequestApiKey} request that is too large", $": {problem?.TrimEnd('.')}");
-            return new ProtocolViolation($"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}", $": {problem}");
+            if (status == DecodeStatus.TooManyElements)
+                return new ProtocolViolation(
+                    $"a {header.RequestApiKey} request that is too large",
+                    $": {problem?.TrimEnd('.')}"
+                );
+            return new ProtocolViolation(
+                $"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}",
+                $": {problem}"
+            );
         }
 
         Handle(services, responses, api, context, request!, frame.Length); // decoded, so not null
@@ -127,21 +213,34 @@ internal static class RequestDispatcher
     }
 
     private static void Handle(
-        ConnectionServices services, ResponseQueue responses, ServedApi api, RequestContext context, IWireMessage request, int requestBytes)
+        ConnectionServices services,
+        ResponseQueue responses,
+        ServedApi api,
+        RequestContext context,
+        IWireMessage request,
+        int requestBytes
+    )
     {
         try
         {
-            if (context.IsExclusive) responses.BuildDeferredResponses();
+            if (context.IsExclusive)
+                responses.BuildDeferredResponses();
             DuplicateResources.RemoveFrom(request);
             services.Audit?.AuditOnResponse(context, request);
-            if (services.Quotas.AreSet) services.Quotas.RecordReceived(context, requestBytes);
-            if (services.Faults?.CutOff(context.Api, context.ClientId) is not null) context.CloseConnection();
-            else if (context.Fault is { Error: not ErrorCode.None and var error }) HandlerFailure.Respond(api.Handler, context, request, error);
-            else api.Handler.Handle(context, request);
+            if (services.Quotas.AreSet)
+                services.Quotas.RecordReceived(context, requestBytes);
+            if (services.Faults?.CutOff(context.Api, context.ClientId) is not null)
+                context.CloseConnection();
+            else if (context.Fault is { Error: not ErrorCode.None and var error })
+                HandlerFailure.Respond(api.Handler, context, request, error);
+            else
+                api.Handler.Handle(context, request);
             context.MarkHandled();
-            if (services.Quotas.AreSet) services.Quotas.RecordRequestTime(context, context.Age);
+            if (services.Quotas.AreSet)
+                services.Quotas.RecordRequestTime(context, context.Age);
         }
-#pragma warning disable CA1031 // Exception boundary: a handler failure becomes an error response, and the connection stays open.
+        // Exception boundary: a handler failure becomes an error response, and the connection stays open.
+#pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -151,7 +250,12 @@ internal static class RequestDispatcher
 
     /// <summary>Sends an error response when a handler throws, so that the client is not left waiting (KP-5).</summary>
     private static void Fail(
-        ConnectionServices services, IRequestHandler handler, RequestContext context, IWireMessage request, Exception exception)
+        ConnectionServices services,
+        IRequestHandler handler,
+        RequestContext context,
+        IWireMessage request,
+        Exception exception
+    )
     {
         RequestLog.RequestFailed(services.Logger, context.Api, context.Version, context.Client, exception);
         HandlerFailure.Respond(handler, context, request);

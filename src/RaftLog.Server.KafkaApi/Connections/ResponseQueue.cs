@@ -8,14 +8,15 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>
-/// Orders one connection's responses. Any thread may complete them in any order. One thread at a time writes them in request order (KP-1), with a
-/// single flush for all that are ready.
+/// Orders one connection's responses. Any thread may complete them in any order. One thread at a time writes them in
+/// request order (KP-1), with a single flush for all that are ready.
 /// </summary>
 /// <remarks>
-/// The thread that completes the head request takes the writer role, unless another thread holds it. The read loop holds the role while it dispatches
-/// the frames of one read, so a pipelined burst needs only one send. With a <see cref="GatheringWriter"/>, record batches are sent without copying,
-/// and their responses are released after the flush. Invariants: requests leave in arrival order. At most one thread or pending flush holds the
-/// writer role. Every request is released exactly once, and never while the output still references its buffers.
+/// The thread that completes the head request takes the writer role, unless another thread holds it. The read loop
+/// holds the role while it dispatches the frames of one read, so a pipelined burst needs only one send. With a
+/// <see cref="GatheringWriter"/>, record batches are sent without copying, and their responses are released after the
+/// flush. Invariants: requests leave in arrival order. At most one thread or pending flush holds the writer role. Every
+/// request is released exactly once, and never while the output still references its buffers.
 /// </remarks>
 internal sealed class ResponseQueue : IResponseQueue
 {
@@ -58,7 +59,8 @@ internal sealed class ResponseQueue : IResponseQueue
     {
         get
         {
-            lock (_lock) return _inFlight;
+            lock (_lock)
+                return _inFlight;
         }
     }
 
@@ -67,16 +69,20 @@ internal sealed class ResponseQueue : IResponseQueue
     {
         get
         {
-            lock (_lock) return IsFullLocked();
+            lock (_lock)
+                return IsFullLocked();
         }
     }
 
-    /// <summary>The monotonic timestamp since which the client has left a response unread; null if no flush is pending.</summary>
+    /// <summary>
+    /// The monotonic timestamp since which the client has left a response unread; null if no flush is pending.
+    /// </summary>
     internal long? UnreadSince
     {
         get
         {
-            lock (_lock) return _isFlushPending ? _flushStartedTimestamp : null;
+            lock (_lock)
+                return _isFlushPending ? _flushStartedTimestamp : null;
         }
     }
 
@@ -112,40 +118,50 @@ internal sealed class ResponseQueue : IResponseQueue
     public MemoryPressure MemoryPressure => _services.MemoryPressure;
 
     /// <summary>
-    /// The monotonic timestamp until which the client was waiting for the broker, and so not idle. It is the completion of the last written response
-    /// or the end of the mute, whichever is later. 0 before the first response.
+    /// The monotonic timestamp until which the client was waiting for the broker, and so not idle. It is the completion
+    /// of the last written response or the end of the mute, whichever is later. 0 before the first response.
     /// </summary>
-    internal long LastBusyTimestamp => Math.Max(Interlocked.Read(ref _lastCompletedTimestamp), _mute?.EndTimestamp ?? 0);
+    internal long LastBusyTimestamp =>
+        Math.Max(Interlocked.Read(ref _lastCompletedTimestamp), _mute?.EndTimestamp ?? 0);
 
     /// <summary>Appends a request to the queue.</summary>
     internal void Enqueue(RequestContext request)
     {
         lock (_lock)
         {
-            if (_tail is null) _head = request;
-            else _tail.Next = request;
+            if (_tail is null)
+                _head = request;
+            else
+                _tail.Next = request;
             _tail = request;
             _inFlight++;
-            if (request.IsExclusive) _exclusive++;
+            if (request.IsExclusive)
+                _exclusive++;
         }
     }
 
-    /// <summary>Builds all deferred responses before an exclusive request starts, so that they do not reflect its changes.</summary>
+    /// <summary>
+    /// Builds all deferred responses before an exclusive request starts, so that they do not reflect its changes.
+    /// </summary>
     internal void BuildDeferredResponses()
     {
         RequestContext? first;
-        lock (_lock) first = _head;
+        lock (_lock)
+            first = _head;
         for (var request = first; request is not null; request = request.Next)
         {
-            if (request.IsCompleted) _ = request.Response;
+            if (request.IsCompleted)
+                _ = request.Response;
         }
     }
 
     /// <inheritdoc/>
     public void Completed(RequestContext request)
     {
-        if (_services.Faults?.CutOff(request.Api, request.ClientId) is { } reset) _ = DropAsync(request, reset);
-        else MarkReady(request);
+        if (_services.Faults?.CutOff(request.Api, request.ClientId) is { } reset)
+            _ = DropAsync(request, reset);
+        else
+            MarkReady(request);
     }
 
     /// <summary>Withholds the response to a client that a test has cut off, and then resets the connection.</summary>
@@ -158,11 +174,13 @@ internal sealed class ResponseQueue : IResponseQueue
 
     private void MarkReady(RequestContext request)
     {
-        if (request.ChargedBytes > 0) _connection.ReleaseRequestMemory(request.ChargedBytes);
+        if (request.ChargedBytes > 0)
+            _connection.ReleaseRequestMemory(request.ChargedBytes);
         lock (_lock)
         {
             request.IsReady = true;
-            if (request.IsExclusive) _exclusive--;
+            if (request.IsExclusive)
+                _exclusive--;
             if (_isWriting || !ReferenceEquals(_head, request))
             {
                 WakeReaderLocked();
@@ -180,7 +198,8 @@ internal sealed class ResponseQueue : IResponseQueue
     {
         lock (_lock)
         {
-            if (_isWriting) return false;
+            if (_isWriting)
+                return false;
             _isWriting = true;
             return true;
         }
@@ -204,7 +223,8 @@ internal sealed class ResponseQueue : IResponseQueue
         RequestContext? first;
         lock (_lock)
         {
-            if (_isClosed) return;
+            if (_isClosed)
+                return;
             _isClosed = true;
             first = _head;
             WakeReaderLocked();
@@ -213,26 +233,31 @@ internal sealed class ResponseQueue : IResponseQueue
         DisableMuting();
         for (var request = first; request is not null; request = request.Next)
         {
-            if (!request.IsCompleted) request.Abandon();
+            if (!request.IsCompleted)
+                request.Abandon();
         }
 
-        if (TryHold()) Write();
+        if (TryHold())
+            Write();
     }
 
     /// <summary>Makes every waiting request respond now with the data it has.</summary>
     internal void CompleteEarly()
     {
         RequestContext? first;
-        lock (_lock) first = _head;
+        lock (_lock)
+            first = _head;
         for (var request = first; request is not null; request = request.Next)
         {
-            if (!request.IsCompleted) request.CompleteEarly();
+            if (!request.IsCompleted)
+                request.CompleteEarly();
         }
     }
 
     private Mute GetOrCreateMute()
     {
-        if (_mute is null) Interlocked.CompareExchange(ref _mute, new Mute(this, _services.Time), null);
+        if (_mute is null)
+            Interlocked.CompareExchange(ref _mute, new Mute(this, _services.Time), null);
         return _mute;
     }
 
@@ -255,14 +280,19 @@ internal sealed class ResponseQueue : IResponseQueue
                 if (request is not null)
                 {
                     isDirty |= WriteOne(request);
-                    if (!isDirty || (_output.CanGetUnflushedBytes && _output.UnflushedBytes < _services.Options.UnsentBytesMax)) continue;
+                    if (
+                        !isDirty
+                        || (_output.CanGetUnflushedBytes && _output.UnflushedBytes < _services.Options.UnsentBytesMax)
+                    )
+                        continue;
                 }
                 else if (!isDirty)
                 {
                     return;
                 }
 
-                if (!TryFlush()) return;
+                if (!TryFlush())
+                    return;
                 isDirty = false;
             }
         }
@@ -270,14 +300,16 @@ internal sealed class ResponseQueue : IResponseQueue
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            if (!_isClosed) ConnectionLog.AnswerFailed(_services.Logger, _connection.Client, e);
+            if (!_isClosed)
+                ConnectionLog.AnswerFailed(_services.Logger, _connection.Client, e);
             _connection.Abort(ConnectionCloseReason.OwnFault);
             Discard();
         }
     }
 
     /// <summary>
-    /// Dequeues the head request if its response is ready. Otherwise returns null, and releases the writer role if nothing needs flushing.
+    /// Dequeues the head request if its response is ready. Otherwise returns null, and releases the writer role if
+    /// nothing needs flushing.
     /// </summary>
     private RequestContext? TakeReady(bool isDirty)
     {
@@ -286,13 +318,15 @@ internal sealed class ResponseQueue : IResponseQueue
             if (_head is { IsReady: true } request)
             {
                 _head = request.Next;
-                if (_head is null) _tail = null;
+                if (_head is null)
+                    _tail = null;
                 _inFlight--;
                 Interlocked.Exchange(ref _lastCompletedTimestamp, request.CompletedTimestamp);
                 return request;
             }
 
-            if (isDirty) return null;
+            if (isDirty)
+                return null;
             _isWriting = false;
             WakeReaderLocked();
             return null;
@@ -300,7 +334,8 @@ internal sealed class ResponseQueue : IResponseQueue
     }
 
     /// <summary>
-    /// Encodes one response. Releases its borrowed buffers immediately, unless the output references them until the send completes.
+    /// Encodes one response. Releases its borrowed buffers immediately, unless the output references them until the
+    /// send completes.
     /// </summary>
     /// <returns>True when bytes were written.</returns>
     private bool WriteOne(RequestContext request)
@@ -308,23 +343,29 @@ internal sealed class ResponseQueue : IResponseQueue
         var hasWritten = false;
         try
         {
-            if (_isClosed || _endAfterFlush is not null) return false;
+            if (_isClosed || _endAfterFlush is not null)
+                return false;
             if (request.ClosesConnection)
             {
                 _endAfterFlush = request.CloseReason ?? ConnectionCloseReason.RequestFailed;
                 return true;
             }
 
-            // Responses that describe the cluster are built only now, which is most of their cost, so charge the time to the quota.
+            // Responses that describe the cluster are built only now, which is most of their cost, so charge the time
+            // to the quota.
             var started = _services.Quotas.AreSet ? _services.Time.GetTimestamp() : (long?)null;
             if (request.Response is { } response)
             {
-                if (started is { } since) _services.Quotas.RecordRequestTime(request, _services.Time.GetElapsedTime(since));
+                if (started is { } since)
+                    _services.Quotas.RecordRequestTime(request, _services.Time.GetElapsedTime(since));
                 _mute?.SetThrottleTime(response);
-                if (request.IsRawToken) FrameEncoder.WriteToken(_output, ((SaslAuthenticateResponse)response).AuthBytes.Span);
-                else FrameEncoder.WriteResponse(_output, request.Api, request.Version, request.CorrelationId, response);
+                if (request.IsRawToken)
+                    FrameEncoder.WriteToken(_output, ((SaslAuthenticateResponse)response).AuthBytes.Span);
+                else
+                    FrameEncoder.WriteResponse(_output, request.Api, request.Version, request.CorrelationId, response);
                 hasWritten = true;
-                if (_services.Quotas.AreSet) _written = request;
+                if (_services.Quotas.AreSet)
+                    _written = request;
             }
 
             _endAfterFlush = request.CloseReason;
@@ -346,7 +387,9 @@ internal sealed class ResponseQueue : IResponseQueue
         return hasWritten;
     }
 
-    /// <summary>Flushes the output. Returns false if the flush is pending; <see cref="Flushed"/> then continues.</summary>
+    /// <summary>
+    /// Flushes the output. Returns false if the flush is pending; <see cref="Flushed"/> then continues.
+    /// </summary>
     private bool TryFlush()
     {
         // A pipe's flush is pending only when the pipe is full.
@@ -358,7 +401,8 @@ internal sealed class ResponseQueue : IResponseQueue
 #pragma warning disable CA2012 // The result is read once: here if already complete, otherwise in the continuation.
         _flushAwaiter = _output.FlushAsync().GetAwaiter();
 #pragma warning restore CA2012
-        if (written is not null) _services.Quotas.RecordRequestTime(written, _services.Time.GetElapsedTime(started));
+        if (written is not null)
+            _services.Quotas.RecordRequestTime(written, _services.Time.GetElapsedTime(started));
         if (_flushAwaiter.IsCompleted)
         {
             ReleaseSent();
@@ -383,7 +427,8 @@ internal sealed class ResponseQueue : IResponseQueue
     {
         try
         {
-            lock (_lock) _isFlushPending = false;
+            lock (_lock)
+                _isFlushPending = false;
             Hold(-_flushBufferedBytes);
             ReleaseSent();
             AfterFlush(_flushAwaiter.GetResult());
@@ -400,12 +445,15 @@ internal sealed class ResponseQueue : IResponseQueue
 
     private void AfterFlush(in FlushResult result)
     {
-        if (result.IsCompleted || result.IsCanceled) _connection.Abort(ConnectionCloseReason.ByClient);
-        else if (_endAfterFlush is { } end) _connection.End(end);
+        if (result.IsCompleted || result.IsCanceled)
+            _connection.Abort(ConnectionCloseReason.ByClient);
+        else if (_endAfterFlush is { } end)
+            _connection.End(end);
     }
 
     /// <summary>
-    /// Releases the written responses. Call only after their flush has finished or been abandoned, when the output no longer reads their buffers.
+    /// Releases the written responses. Call only after their flush has finished or been abandoned, when the output no
+    /// longer reads their buffers.
     /// </summary>
     private void ReleaseSent()
     {
@@ -421,14 +469,16 @@ internal sealed class ResponseQueue : IResponseQueue
     private void Discard()
     {
         ReleaseSent();
-        while (TakeReady(isDirty: false) is { } request) request.Release();
+        while (TakeReady(isDirty: false) is { } request)
+            request.Release();
     }
 
     private Task WaitAsync(Func<bool> condition, bool evenIfClosed = false)
     {
         lock (_lock)
         {
-            if ((_isClosed && !evenIfClosed) || condition()) return Task.CompletedTask;
+            if ((_isClosed && !evenIfClosed) || condition())
+                return Task.CompletedTask;
             _waitingFor = evenIfClosed ? condition : () => _isClosed || condition();
             _waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return _waiting.Task;
@@ -437,7 +487,8 @@ internal sealed class ResponseQueue : IResponseQueue
 
     private void WakeReaderLocked()
     {
-        if (_waiting is null || !_waitingFor!()) return; // set together with _waiting
+        if (_waiting is null || !_waitingFor!())
+            return; // set together with _waiting
         _waiting.TrySetResult();
         _waiting = null;
         _waitingFor = null;

@@ -14,14 +14,25 @@ namespace RaftLog.Server.KafkaApi.Connections;
 /// <param name="services">The services shared by all connections.</param>
 internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
 {
-    /// <summary>Runs the handshake. A client certificate is stored as the connection's <see cref="IValidatedPeerCertificate"/> feature.</summary>
+    /// <summary>
+    /// Runs the handshake. A client certificate is stored as the connection's <see cref="IValidatedPeerCertificate"/>
+    /// feature.
+    /// </summary>
     /// <returns>The TLS transport, or null and the close reason.</returns>
-    internal async Task<(TlsTransport? Secured, ConnectionCloseReason End)> HandshakeAsync(ConnectionContext connection, ClientIdentity client)
+    internal async Task<(TlsTransport? Secured, ConnectionCloseReason End)> HandshakeAsync(
+        ConnectionContext connection,
+        ClientIdentity client
+    )
     {
-        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
+        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
+            ?? default;
         ProtocolViolation? rejected = null;
         using var deadline = new CancellationTokenSource(services.Options.HandshakeTimeout, services.Time);
-        using var any = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, connection.ConnectionClosed, stopping);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(
+            deadline.Token,
+            connection.ConnectionClosed,
+            stopping
+        );
         try
         {
             if (await DetectForeignProtocolAsync(connection.Transport.Input, client, any.Token) is { } rejection)
@@ -30,13 +41,22 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
                 return (null, ConnectionCloseReason.Protocol);
             }
 
-            var options = tls.CreateServerOptions(why => rejected = why, connection.Features.Set<IValidatedPeerCertificate>);
+            var options = tls.CreateServerOptions(
+                why => rejected = why,
+                connection.Features.Set<IValidatedPeerCertificate>
+            );
             return (await TlsTransport.AcceptAsync(connection, options, any.Token), ConnectionCloseReason.ByClient);
         }
         catch (AuthenticationException e)
         {
-            ConnectionLog.HandshakeFailed(services.Logger, client, client.Listener, rejected ?? new(e.GetBaseException().Message));
-            if (rejected is null) return (null, ConnectionCloseReason.Protocol);
+            ConnectionLog.HandshakeFailed(
+                services.Logger,
+                client,
+                client.Listener,
+                rejected ?? new(e.GetBaseException().Message)
+            );
+            if (rejected is null)
+                return (null, ConnectionCloseReason.Protocol);
             services.Audit?.CertificateRejected(client);
             return (null, ConnectionCloseReason.LoginFailed);
         }
@@ -47,12 +67,19 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)
         {
-            return (null, stopping.IsCancellationRequested ? ConnectionCloseReason.Drained : ConnectionCloseReason.ByClient);
+            return (
+                null,
+                stopping.IsCancellationRequested ? ConnectionCloseReason.Drained : ConnectionCloseReason.ByClient
+            );
         }
     }
 
     /// <summary>Returns null if the client's first bytes are TLS, otherwise the reason for rejecting them.</summary>
-    private static async Task<ProtocolViolation?> DetectForeignProtocolAsync(PipeReader input, ClientIdentity client, CancellationToken cancellationToken) =>
+    private static async Task<ProtocolViolation?> DetectForeignProtocolAsync(
+        PipeReader input,
+        ClientIdentity client,
+        CancellationToken cancellationToken
+    ) =>
         await ForeignProtocol.RecogniseAsync(input, cancellationToken) switch
         {
             ForeignProtocol.Tls => null,

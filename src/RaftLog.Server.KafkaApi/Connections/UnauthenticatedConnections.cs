@@ -3,12 +3,12 @@ using Microsoft.AspNetCore.Connections;
 namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>
-/// The connections in a TLS handshake or a SASL exchange. Beyond the limit the oldest is closed: rejecting the newest would let idle connections lock out
-/// every client. Any thread.
+/// The connections in a TLS handshake or a SASL exchange. Beyond the limit the oldest is closed: rejecting the newest
+/// would let idle connections lock out every client. Any thread.
 /// </summary>
 /// <remarks>
-/// When many clients reconnect at once, each would be evicted before it finished authenticating. So connections that arrive at the limit are exempt
-/// from eviction, up to half of the limit. Only their timeout closes them.
+/// When many clients reconnect at once, each would be evicted before it finished authenticating. So connections that
+/// arrive at the limit are exempt from eviction, up to half of the limit. Only their timeout closes them.
 /// </remarks>
 internal sealed class UnauthenticatedConnections(int countMax)
 {
@@ -27,7 +27,8 @@ internal sealed class UnauthenticatedConnections(int countMax)
         lock (_lock)
         {
             oldest = _connections.Count + _exempt.Count >= countMax ? _connections.First?.Value : null;
-            if (oldest is not null) _connections.RemoveFirst();
+            if (oldest is not null)
+                _connections.RemoveFirst();
             return (oldest is not null && _exempt.Count < countMax / 2 ? _exempt : _connections).AddLast(connection);
         }
     }
@@ -35,6 +36,7 @@ internal sealed class UnauthenticatedConnections(int countMax)
     /// <summary>Removes a connection that has authenticated or closed. Idempotent; accepts null.</summary>
     internal void Remove(LinkedListNode<ConnectionContext>? entry)
     {
-        lock (_lock) entry?.List?.Remove(entry);
+        lock (_lock)
+            entry?.List?.Remove(entry);
     }
 }

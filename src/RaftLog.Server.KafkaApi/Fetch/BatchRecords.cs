@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.KafkaApi.Fetch;
 
 /// <summary>
-/// Exposes log batches as a response's records, with no intermediate copy. If the output supports zero-copy sends, the batches must stay leased until
-/// they are sent.
+/// Exposes log batches as a response's records, with no intermediate copy. If the output supports zero-copy sends, the
+/// batches must stay leased until they are sent.
 /// </summary>
 internal sealed class BatchRecords(BatchLease batches) : IRecordsSource
 {
@@ -20,8 +20,10 @@ internal sealed class BatchRecords(BatchLease batches) : IRecordsSource
         var gathering = output as GatheringWriter;
         foreach (var batch in batches.Batches)
         {
-            if (gathering is not null) gathering.WriteReference(batch);
-            else output.Write(batch.Span);
+            if (gathering is not null)
+                gathering.WriteReference(batch);
+            else
+                output.Write(batch.Span);
         }
     }
 }

@@ -12,7 +12,8 @@ internal sealed class BorrowedBatches : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (var lease in _leases) lease.Dispose();
+        foreach (var lease in _leases)
+            lease.Dispose();
         _leases.Clear();
     }
 }

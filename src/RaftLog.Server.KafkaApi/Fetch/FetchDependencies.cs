@@ -9,7 +9,9 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Fetch;
 
-/// <summary>The dependencies of <see cref="FetchOperation"/>. Created once, so that each request holds only one reference.</summary>
+/// <summary>
+/// The dependencies of <see cref="FetchOperation"/>. Created once, so that each request holds only one reference.
+/// </summary>
 internal sealed record FetchDependencies(
     IAuthorizer Authorizer,
     IClusterMetadata Cluster,
@@ -21,4 +23,5 @@ internal sealed record FetchDependencies(
     TrafficTaps Taps,
     FetchOptions Options,
     TimeProvider Time,
-    ILogger Logger);
+    ILogger Logger
+);

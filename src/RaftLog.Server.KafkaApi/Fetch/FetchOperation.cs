@@ -9,13 +9,14 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Fetch;
 
 /// <summary>
-/// An in-flight Fetch request. Reads its partitions and responds if there is enough data. Otherwise waits, without polling, until a partition changes
-/// or the maximum wait expires (KP-27).
+/// An in-flight Fetch request. Reads its partitions and responds if there is enough data. Otherwise waits, without
+/// polling, until a partition changes or the maximum wait expires (KP-27).
 /// </summary>
 /// <remarks>
-/// Every event sets a signal bit, and a signal that finds the operation idle starts a worker, so only one thread runs it at a time. The socket thread
-/// runs the first pass. Later passes run on the changed partition's thread if there is little to send, on an I/O thread for disk reads, and otherwise
-/// on the thread pool. A signal that arrives during a pass causes another pass.
+/// Every event sets a signal bit, and a signal that finds the operation idle starts a worker, so only one thread runs
+/// it at a time. The socket thread runs the first pass. Later passes run on the changed partition's thread if there is
+/// little to send, on an I/O thread for disk reads, and otherwise on the thread pool. A signal that arrives during a
+/// pass causes another pass.
 /// </remarks>
 internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork, IThreadPoolWorkItem
 {
@@ -31,10 +32,15 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     /// <summary>The maximum record bytes per response under high memory pressure.</summary>
     private const int LowMemoryBytesMax = 64 << 10;
 
-    /// <summary>The maximum record bytes per response while memory is exhausted. Even the first batch must fit.</summary>
+    /// <summary>
+    /// The maximum record bytes per response while memory is exhausted. Even the first batch must fit.
+    /// </summary>
     private const int ExhaustedBytesMax = 8 << 10;
 
-    /// <summary>The longest wait of a fetch whose records do not fit in memory. It then gets an empty response, and the client fetches again.</summary>
+    /// <summary>
+    /// The longest wait of a fetch whose records do not fit in memory. It then gets an empty response, and the client
+    /// fetches again.
+    /// </summary>
     private static readonly TimeSpan MemoryWait = TimeSpan.FromMilliseconds(100);
 
     private readonly FetchDependencies _dependencies;
@@ -62,7 +68,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         RequestContext context,
         FetchRequest request,
         FetchPlan plan,
-        ImmutableSortedSet<StandardAcl> acls)
+        ImmutableSortedSet<StandardAcl> acls
+    )
     {
         _acls = acls;
         _dependencies = dependencies;
@@ -118,7 +125,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     private void Signal(int signal)
     {
-        if (Interlocked.Or(ref _signals, signal) == 0) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (Interlocked.Or(ref _signals, signal) == 0)
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     private void Work()
@@ -127,12 +135,13 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         {
             do
             {
-                // Clear Moved first, or a partition change during this pass would leave the bits unchanged and be missed.
+                // Clear Moved first, or a partition change during this pass would leave the bits unchanged and be
+                // missed.
                 Interlocked.Or(ref _signals, Working);
                 _seen = Interlocked.And(ref _signals, ~Changed) & ~Changed;
-                if (!_isFinished && !HandleSignals()) return;
-            }
-            while (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen);
+                if (!_isFinished && !HandleSignals())
+                    return;
+            } while (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen);
         }
 #pragma warning disable CA1031 // The request's exception boundary on continuation threads.
         catch (Exception e)
@@ -150,8 +159,10 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             _isThreadBorrowed = false;
             var started = _dependencies.Time.GetTimestamp();
             ReadPartitions(mayBlock: true);
-            if (_dependencies.Quotas.AreSet) _dependencies.Quotas.RecordRequestTime(_context, _dependencies.Time.GetElapsedTime(started));
-            if (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen) Work();
+            if (_dependencies.Quotas.AreSet)
+                _dependencies.Quotas.RecordRequestTime(_context, _dependencies.Time.GetElapsedTime(started));
+            if (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen)
+                Work();
         }
 #pragma warning disable CA1031 // As above.
         catch (Exception e)
@@ -180,19 +191,26 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     {
         // Under memory pressure, a small response still lets the consumer make progress.
         var pressure = _context.MemoryPressure;
-        if (pressure == MemoryPressure.Exhausted) return ReadWithExhaustedMemory();
+        if (pressure == MemoryPressure.Exhausted)
+            return ReadWithExhaustedMemory();
         var isMemoryShort = pressure == MemoryPressure.High;
-        var reader = new FetchReader(isMemoryShort ? Math.Min(_bytesMax, LowMemoryBytesMax) : _bytesMax, _onlyStable, mayBlock)
+        var reader = new FetchReader(
+            isMemoryShort ? Math.Min(_bytesMax, LowMemoryBytesMax) : _bytesMax,
+            _onlyStable,
+            mayBlock
+        )
         {
             HasHardByteLimit = _isThrottled,
             RetainedBytesMax = _dependencies.Options.RetainedBytesMax,
         };
-        foreach (var target in _plan.Targets) reader.Read(target);
+        foreach (var target in _plan.Targets)
+            reader.Read(target);
         if (reader.NeedsDisk && !mayBlock)
         {
             ReleaseAll();
             Reserve(_bytesMax);
-            if (_dependencies.Blocking.TryRun(new DiskWork(this))) return false;
+            if (_dependencies.Blocking.TryRun(new DiskWork(this)))
+                return false;
 
             // The disk read queue is full: return an empty response, and the client fetches again.
             _hasWaitEnded = true;
@@ -205,15 +223,25 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             return false;
         }
 
-        if (_hasWaitEnded || reader.HasErrorOrDivergence || reader.BytesReady >= (isMemoryShort ? Math.Min(_bytesMin, 1) : _bytesMin)) Respond();
-        else Park();
+        if (
+            _hasWaitEnded
+            || reader.HasErrorOrDivergence
+            || reader.BytesReady >= (isMemoryShort ? Math.Min(_bytesMin, 1) : _bytesMin)
+        )
+            Respond();
+        else
+            Park();
         return true;
     }
 
     private bool ReadWithExhaustedMemory()
     {
-        var reader = new FetchReader(Math.Min(_bytesMax, ExhaustedBytesMax), _onlyStable, mayBlock: false) { HasHardByteLimit = true };
-        foreach (var target in _plan.Targets) reader.Read(target);
+        var reader = new FetchReader(Math.Min(_bytesMax, ExhaustedBytesMax), _onlyStable, mayBlock: false)
+        {
+            HasHardByteLimit = true,
+        };
+        foreach (var target in _plan.Targets)
+            reader.Read(target);
         if (_hasWaitEnded || reader.HasErrorOrDivergence || reader.Bytes > 0)
         {
             Respond();
@@ -221,9 +249,11 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
 
         Park();
-        if (_awaitsMemory || _maxWait <= MemoryWait || (reader.BytesReady == 0 && !reader.NeedsDisk)) return true;
+        if (_awaitsMemory || _maxWait <= MemoryWait || (reader.BytesReady == 0 && !reader.NeedsDisk))
+            return true;
         _awaitsMemory = true;
-        if (_dependencies.Deadlines.Cancel(this)) _dependencies.Deadlines.Add(this, MemoryWait);
+        if (_dependencies.Deadlines.Cancel(this))
+            _dependencies.Deadlines.Add(this, MemoryWait);
         return true;
     }
 
@@ -231,16 +261,19 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     {
         ReleaseAll();
         Reserve(0);
-        if (_isParked) return;
+        if (_isParked)
+            return;
         _isParked = true;
-        foreach (var target in _plan.Targets) target.Partition?.Watch(this);
+        foreach (var target in _plan.Targets)
+            target.Partition?.Watch(this);
         _dependencies.Deadlines.Add(this, _maxWait);
         _context.SetPendingWork(this);
 
         // A partition may have changed between the read and the watch registration.
         foreach (var target in _plan.Targets)
         {
-            if (target.Partition is null || target.Partition.Status == target.Status) continue;
+            if (target.Partition is null || target.Partition.Status == target.Status)
+                continue;
             Interlocked.Or(ref _signals, Changed);
             return;
         }
@@ -248,23 +281,35 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     private void Respond()
     {
-        if (!ReferenceEquals(_acls, _dependencies.Cluster.Image.Acls)) Reauthorize();
-        var builder = new FetchResponseBuilder(_dependencies.Leadership, _dependencies.Metrics, _context.Client.Listener, _context.Version, _onlyStable);
-        long bytes = 0, retainedBytes = 0;
-        if (_dependencies.Taps.AreOpen) ReportToTaps();
+        if (!ReferenceEquals(_acls, _dependencies.Cluster.Image.Acls))
+            Reauthorize();
+        var builder = new FetchResponseBuilder(
+            _dependencies.Leadership,
+            _dependencies.Metrics,
+            _context.Client.Listener,
+            _context.Version,
+            _onlyStable
+        );
+        long bytes = 0,
+            retainedBytes = 0;
+        if (_dependencies.Taps.AreOpen)
+            ReportToTaps();
         foreach (var target in _plan.Targets)
         {
-            if (_plan.IsIncremental && !target.HasChanges) continue;
+            if (_plan.IsIncremental && !target.HasChanges)
+                continue;
             bytes += target.Bytes;
             retainedBytes += target.Batches?.RetainedBytes ?? 0;
-            if (_plan.Session is not null) target.MarkSent();
+            if (_plan.Session is not null)
+                target.MarkSent();
             builder.Add(target);
         }
 
         builder.Response.SessionId = _plan.Session?.Id ?? 0;
         Reserve(bytes);
         _context.Hold(retainedBytes);
-        if (_dependencies.Quotas.AreSet) _dependencies.Quotas.RecordFetched(_context, bytes);
+        if (_dependencies.Quotas.AreSet)
+            _dependencies.Quotas.RecordFetched(_context, bytes);
         Finish();
         builder.Respond(_context);
     }
@@ -274,16 +319,27 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         var client = ClientName.Of(_context);
         foreach (var target in _plan.Targets)
         {
-            if (target.Group is { } group) _dependencies.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0);
+            if (target.Group is { } group)
+                _dependencies.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0);
         }
     }
 
-    /// <summary>Rechecks the ACLs, so that a waiting fetch returns no records after the client's access is revoked.</summary>
+    /// <summary>
+    /// Rechecks the ACLs, so that a waiting fetch returns no records after the client's access is revoked.
+    /// </summary>
     private void Reauthorize()
     {
         foreach (var target in _plan.Targets)
         {
-            if (target.Partition is { } partition && !_dependencies.Authorizer.Allows(_context, AclOperation.Read, AclResource.Topic, partition.Name.Topic))
+            if (
+                target.Partition is { } partition
+                && !_dependencies.Authorizer.Allows(
+                    _context,
+                    AclOperation.Read,
+                    AclResource.Topic,
+                    partition.Name.Topic
+                )
+            )
                 target.MarkUnauthorized();
         }
     }
@@ -303,18 +359,23 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         if (_isParked)
         {
             _dependencies.Deadlines.Cancel(this);
-            foreach (var target in _plan.Targets) target.Partition?.Unwatch(this);
+            foreach (var target in _plan.Targets)
+                target.Partition?.Unwatch(this);
         }
 
-        if (_plan.Session is { } session) _sessions.Return(session);
+        if (_plan.Session is { } session)
+            _sessions.Return(session);
     }
 
     private void ReleaseAll()
     {
-        foreach (var target in _plan.Targets) target.Release();
+        foreach (var target in _plan.Targets)
+            target.Release();
     }
 
-    /// <summary>Charges the response's actual or expected bytes against the connection's limit on unsent bytes.</summary>
+    /// <summary>
+    /// Charges the response's actual or expected bytes against the connection's limit on unsent bytes.
+    /// </summary>
     private void Reserve(long bytes)
     {
         _context.Retain(bytes - _reservedBytes);

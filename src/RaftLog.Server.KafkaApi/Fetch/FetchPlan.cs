@@ -11,7 +11,8 @@ internal sealed record FetchPlan(ErrorCode Error, List<FetchTarget> Targets, Fet
 {
     internal static FetchPlan Failed(ErrorCode error) => new(error, [], null, false);
 
-    internal static FetchPlan Full(List<FetchTarget> targets, FetchSession? session) => new(ErrorCode.None, targets, session, false);
+    internal static FetchPlan Full(List<FetchTarget> targets, FetchSession? session) =>
+        new(ErrorCode.None, targets, session, false);
 
     internal static FetchPlan Incremental(List<FetchTarget> targets, FetchSession session) =>
         new(ErrorCode.None, targets, session, true);

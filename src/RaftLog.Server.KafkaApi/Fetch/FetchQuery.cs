@@ -3,10 +3,18 @@ using System.Runtime.InteropServices;
 namespace RaftLog.Server.KafkaApi.Fetch;
 
 /// <summary>
-/// The fetch parameters for one partition. Topics are identified by id starting at v13, and by name before; the unused field is empty.
+/// The fetch parameters for one partition. Topics are identified by id starting at v13, and by name before; the unused
+/// field is empty.
 /// </summary>
 internal readonly record struct FetchQuery(
-    string TopicName, Guid TopicId, int Partition, int CurrentLeaderEpoch, long FetchOffset, int LastFetchedEpoch, int BytesMax)
+    string TopicName,
+    Guid TopicId,
+    int Partition,
+    int CurrentLeaderEpoch,
+    long FetchOffset,
+    int LastFetchedEpoch,
+    int BytesMax
+)
 {
     /// <summary>The partition's key within a request or session.</summary>
     internal FetchKey Key => new(TopicName, TopicId, Partition);
@@ -15,7 +23,14 @@ internal readonly record struct FetchQuery(
 /// <summary>A partition as requests name it.</summary>
 internal readonly record struct FetchKey(string TopicName, Guid TopicId, int Partition)
 {
-    /// <summary>Hashes the id as a string, which has a random seed. A client can choose ids for which <see cref="Guid.GetHashCode"/> collides.</summary>
+    /// <summary>
+    /// Hashes the id as a string, which has a random seed. A client can choose ids for which
+    /// <see cref="Guid.GetHashCode"/> collides.
+    /// </summary>
     public override int GetHashCode() =>
-        HashCode.Combine(TopicName, string.GetHashCode(MemoryMarshal.Cast<Guid, char>((ReadOnlySpan<Guid>)[TopicId]), StringComparison.Ordinal), Partition);
+        HashCode.Combine(
+            TopicName,
+            string.GetHashCode(MemoryMarshal.Cast<Guid, char>((ReadOnlySpan<Guid>)[TopicId]), StringComparison.Ordinal),
+            Partition
+        );
 }

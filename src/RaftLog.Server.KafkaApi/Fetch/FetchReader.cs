@@ -12,7 +12,9 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// <param name="mayBlock">Whether batches may be read from disk on this thread.</param>
 internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
 {
-    /// <summary>Disk reads are skipped when fewer bytes than this remain, because the result would rarely fit.</summary>
+    /// <summary>
+    /// Disk reads are skipped when fewer bytes than this remain, because the result would rarely fit.
+    /// </summary>
     private readonly int _remainingMin = Math.Max(1, bytesMax / 16);
 
     private int _remaining = bytesMax;
@@ -27,7 +29,10 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     /// <summary>Record bytes found.</summary>
     internal long Bytes { get; private set; }
 
-    /// <summary>The bytes that count toward <c>min.bytes</c>. A partition with more data than fits counts as its full limit (KP-27).</summary>
+    /// <summary>
+    /// The bytes that count toward <c>min.bytes</c>. A partition with more data than fits counts as its full limit
+    /// (KP-27).
+    /// </summary>
     internal long BytesReady { get; private set; }
 
     /// <summary>True when a partition has an error or a diverging epoch.</summary>
@@ -54,8 +59,10 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
             return;
         }
 
-        if (FindDivergence(partition, target)) HasErrorOrDivergence = true;
-        else ReadBatches(partition, target);
+        if (FindDivergence(partition, target))
+            HasErrorOrDivergence = true;
+        else
+            ReadBatches(partition, target);
     }
 
     private static ErrorCode Check(in PartitionStatus status, in FetchQuery query)
@@ -68,9 +75,11 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     private static bool FindDivergence(Partition partition, FetchTarget target)
     {
         var lastFetchedEpoch = target.Query.LastFetchedEpoch;
-        if (lastFetchedEpoch < 0) return false;
+        if (lastFetchedEpoch < 0)
+            return false;
         var end = partition.EndOfEpoch(new Term(lastFetchedEpoch));
-        if (end.Term.Value == lastFetchedEpoch && end.EndOffset.Value >= target.Query.FetchOffset) return false;
+        if (end.Term.Value == lastFetchedEpoch && end.EndOffset.Value >= target.Query.FetchOffset)
+            return false;
         target.SetDivergingEpoch(end);
         return true;
     }
@@ -81,9 +90,10 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         var limit = Math.Clamp(target.Query.BytesMax, 0, Math.Max(_remaining, 0));
         var atLeastOne = Bytes == 0 && !HasHardByteLimit;
         var isAlmostFull = !atLeastOne && _remaining < _remainingMin;
-        var read = mayBlock && !isAlmostFull
-            ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
-            : partition.Read(from, limit, atLeastOne, onlyStable);
+        var read =
+            mayBlock && !isAlmostFull
+                ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
+                : partition.Read(from, limit, atLeastOne, onlyStable);
         switch (read.Status)
         {
             case ReadStatus.Ok:
@@ -116,16 +126,18 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         BytesReady += end < readable.Value ? Math.Max(bytes, limit) : bytes;
         _remaining = (int)Math.Max(_remaining - bytes, 0);
         _retainedBytes += read.Batches?.RetainedBytes ?? 0;
-        if (_retainedBytes > RetainedBytesMax) (BytesReady, _remaining) = (BytesReady + _remaining, 0);
+        if (_retainedBytes > RetainedBytesMax)
+            (BytesReady, _remaining) = (BytesReady + _remaining, 0);
     }
 
-    private static ErrorCode ErrorOf(ReadStatus status) => status switch
-    {
-        ReadStatus.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
-        ReadStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
-        ReadStatus.StorageError => ErrorCode.KafkaStorageError,
-        ReadStatus.Corrupt => ErrorCode.CorruptMessage,
-        ReadStatus.Closed => ErrorCode.UnknownTopicOrPartition,
-        _ => throw new InvariantBrokenException($"Read status {status} is not a failure."),
-    };
+    private static ErrorCode ErrorOf(ReadStatus status) =>
+        status switch
+        {
+            ReadStatus.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
+            ReadStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
+            ReadStatus.StorageError => ErrorCode.KafkaStorageError,
+            ReadStatus.Corrupt => ErrorCode.CorruptMessage,
+            ReadStatus.Closed => ErrorCode.UnknownTopicOrPartition,
+            _ => throw new InvariantBrokenException($"Read status {status} is not a failure."),
+        };
 }

@@ -13,7 +13,13 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// <param name="listener">The listener the request came in on.</param>
 /// <param name="version">The request version.</param>
 /// <param name="onlyStable">True for read_committed.</param>
-internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetrics metrics, string listener, short version, bool onlyStable)
+internal sealed class FetchResponseBuilder(
+    Leadership leadership,
+    IRequestMetrics metrics,
+    string listener,
+    short version,
+    bool onlyStable
+)
 {
     private const short LeaderHintsFromVersion = 16;
 
@@ -34,14 +40,20 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
         var response = new FetchResponse { ErrorCode = error };
         foreach (var target in plan.Targets)
         {
-            var topic = new FetchResponse.FetchableTopicResponse { Topic = target.Query.TopicName, TopicId = target.Query.TopicId };
-            topic.Partitions.Add(new FetchResponse.PartitionData
+            var topic = new FetchResponse.FetchableTopicResponse
             {
-                PartitionIndex = target.Query.Partition,
-                ErrorCode = error,
-                HighWatermark = -1,
-                Records = WireRecords.Empty,
-            });
+                Topic = target.Query.TopicName,
+                TopicId = target.Query.TopicId,
+            };
+            topic.Partitions.Add(
+                new FetchResponse.PartitionData
+                {
+                    PartitionIndex = target.Query.Partition,
+                    ErrorCode = error,
+                    HighWatermark = -1,
+                    Records = WireRecords.Empty,
+                }
+            );
             response.Responses.Add(topic);
         }
 
@@ -58,8 +70,10 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
             HighWatermark = -1,
             Records = WireRecords.Empty,
         };
-        if (target.Error == ErrorCode.None) Fill(row, target);
-        else Fail(row, target);
+        if (target.Error == ErrorCode.None)
+            Fill(row, target);
+        else
+            Fail(row, target);
         TopicOf(target.Query).Partitions.Add(row);
     }
 
@@ -67,15 +81,18 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
     internal void Respond(RequestContext context)
     {
         context.RecordError(FirstError);
-        if (_needLeaderHint is null) context.Respond(Response, Borrowed);
-        else context.RespondDeferred(ResponseWithHints, Borrowed);
+        if (_needLeaderHint is null)
+            context.Respond(Response, Borrowed);
+        else
+            context.RespondDeferred(ResponseWithHints, Borrowed);
     }
 
     private FetchResponse ResponseWithHints()
     {
         foreach (var (row, group) in _needLeaderHint!) // called only when the list exists
         {
-            if (leadership.FindHint(group, listener) is { } hint) AddLeaderHint(row, hint);
+            if (leadership.FindHint(group, listener) is { } hint)
+                AddLeaderHint(row, hint);
         }
 
         return Response;
@@ -99,28 +116,41 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
             row.DivergingEpoch.EndOffset = end.EndOffset.Value;
         }
 
-        if (target.TakeBatches() is not { } batches) return;
+        if (target.TakeBatches() is not { } batches)
+            return;
         Borrowed.Add(batches);
         row.Records = new WireRecords(new BatchRecords(batches));
-        if (target.KnownName is { } name) metrics.Sent(name, batches.TotalBytes);
+        if (target.KnownName is { } name)
+            metrics.Sent(name, batches.TotalBytes);
     }
 
-    /// <summary>Lists aborted transactions by first offset, because some clients scan the list once, in step with the batches.</summary>
+    /// <summary>
+    /// Lists aborted transactions by first offset, because some clients scan the list once, in step with the batches.
+    /// </summary>
     private static List<FetchResponse.AbortedTransaction> ListAborted(FetchTarget target)
     {
         var aborted = new PartitionRead(ReadStatus.Ok, target.Status, target.Batches).ListAborted();
         var rows = new List<FetchResponse.AbortedTransaction>(aborted.Count);
         for (var i = 0; i < aborted.Count; i++)
-            rows.Add(new FetchResponse.AbortedTransaction { ProducerId = aborted[i].ProducerId, FirstOffset = aborted[i].FirstOffset.Value });
+            rows.Add(
+                new FetchResponse.AbortedTransaction
+                {
+                    ProducerId = aborted[i].ProducerId,
+                    FirstOffset = aborted[i].FirstOffset.Value,
+                }
+            );
         rows.Sort(static (a, b) => a.FirstOffset.CompareTo(b.FirstOffset));
         return rows;
     }
 
     private void Fail(FetchResponse.PartitionData row, FetchTarget target)
     {
-        if (FirstError == ErrorCode.None) FirstError = target.Error;
-        if (version < LeaderHintsFromVersion || target.Group is not { } group) return;
-        if (target.Error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)) return;
+        if (FirstError == ErrorCode.None)
+            FirstError = target.Error;
+        if (version < LeaderHintsFromVersion || target.Group is not { } group)
+            return;
+        if (target.Error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch))
+            return;
         (_needLeaderHint ??= []).Add((row, group));
     }
 
@@ -129,19 +159,23 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
         var leader = hint.Known.Leader.Value;
         row.CurrentLeader.LeaderId = leader;
         row.CurrentLeader.LeaderEpoch = hint.Known.Epoch.Value;
-        if (Response.NodeEndpoints.Exists(known => known.NodeId == leader)) return;
-        Response.NodeEndpoints.Add(new FetchResponse.NodeEndpoint
-        {
-            NodeId = leader,
-            Host = hint.Endpoint.Host,
-            Port = hint.Endpoint.Port,
-            Rack = hint.Rack,
-        });
+        if (Response.NodeEndpoints.Exists(known => known.NodeId == leader))
+            return;
+        Response.NodeEndpoints.Add(
+            new FetchResponse.NodeEndpoint
+            {
+                NodeId = leader,
+                Host = hint.Endpoint.Host,
+                Port = hint.Endpoint.Port,
+                Rack = hint.Rack,
+            }
+        );
     }
 
     private FetchResponse.FetchableTopicResponse TopicOf(in FetchQuery query)
     {
-        if (_topic is not null && _topic.TopicId == query.TopicId && _topic.Topic == query.TopicName) return _topic;
+        if (_topic is not null && _topic.TopicId == query.TopicId && _topic.Topic == query.TopicName)
+            return _topic;
         _topic = new FetchResponse.FetchableTopicResponse { Topic = query.TopicName, TopicId = query.TopicId };
         Response.Responses.Add(_topic);
         return _topic;

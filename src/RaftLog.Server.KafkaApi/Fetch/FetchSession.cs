@@ -1,8 +1,8 @@
 namespace RaftLog.Server.KafkaApi.Fetch;
 
 /// <summary>
-/// A fetch session (KIP-227). Remembers a client's partitions, so that requests and responses carry only changes. Guarded by the cache's lock, except
-/// the targets, which are owned by the operation using the session.
+/// A fetch session (KIP-227). Remembers a client's partitions, so that requests and responses carry only changes.
+/// Guarded by the cache's lock, except the targets, which are owned by the operation using the session.
 /// </summary>
 /// <param name="id">Positive; unguessable, as nothing ties a session to a connection.</param>
 /// <param name="usesTopicIds">Whether its requests name topics by id.</param>
@@ -45,24 +45,27 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// <summary>Removes partitions.</summary>
     internal void Forget(HashSet<FetchKey> keys)
     {
-        foreach (var key in keys) _byKey.Remove(key);
+        foreach (var key in keys)
+            _byKey.Remove(key);
         _targets.RemoveAll(target => keys.Contains(target.Query.Key));
     }
 
     /// <summary>
-    /// Moves partitions that returned records in the last response to the end. Every partition eventually comes first, which is the only position
-    /// where an oversized batch is returned (KP-28).
+    /// Moves partitions that returned records in the last response to the end. Every partition eventually comes first,
+    /// which is the only position where an oversized batch is returned (KP-28).
     /// </summary>
     internal void Rotate()
     {
         foreach (var target in _targets)
         {
-            if (target.WasServed) _served.Add(target);
+            if (target.WasServed)
+                _served.Add(target);
         }
 
         _targets.RemoveAll(static target => target.WasServed);
         _targets.AddRange(_served);
-        foreach (var target in _served) target.WasServed = false;
+        foreach (var target in _served)
+            target.WasServed = false;
         _served.Clear();
     }
 

@@ -7,8 +7,9 @@ using RaftLog.Server.Cluster.Limits;
 namespace RaftLog.Server.KafkaApi.Fetch;
 
 /// <summary>
-/// A broker's fetch sessions, limited by session and partition count. When full, evicts the least recently used session if it has been idle long
-/// enough. Otherwise the new client is served without a session, which clients accept. Thread-safe.
+/// A broker's fetch sessions, limited by session and partition count. When full, evicts the least recently used session
+/// if it has been idle long enough. Otherwise the new client is served without a session, which clients accept.
+/// Thread-safe.
 /// </summary>
 internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
 {
@@ -24,7 +25,8 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     {
         get
         {
-            lock (_lock) return _sessions.Count;
+            lock (_lock)
+                return _sessions.Count;
         }
     }
 
@@ -34,13 +36,18 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         var usesTopicIds = version >= 13;
         lock (_lock)
         {
-            if (request.SessionEpoch is not (FinalEpoch or InitialEpoch)) return Continue(request, usesTopicIds);
+            if (request.SessionEpoch is not (FinalEpoch or InitialEpoch))
+                return Continue(request, usesTopicIds);
 
             // The initial and final epochs both close the named session, even if its last fetch is still waiting.
-            if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old)) Remove(old);
-            if (request.SessionEpoch == FinalEpoch) return FetchPlan.Full(TargetsOf(request), null);
+            if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old))
+                Remove(old);
+            if (request.SessionEpoch == FinalEpoch)
+                return FetchPlan.Full(TargetsOf(request), null);
             var session = TryOpen(request, usesTopicIds);
-            return session is null ? FetchPlan.Full(TargetsOf(request), null) : FetchPlan.Full([.. session.Targets], session);
+            return session is null
+                ? FetchPlan.Full(TargetsOf(request), null)
+                : FetchPlan.Full([.. session.Targets], session);
         }
     }
 
@@ -57,14 +64,18 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
 
     private FetchPlan Continue(FetchRequest request, bool usesTopicIds)
     {
-        if (!_sessions.TryGetValue(request.SessionId, out var session)) return FetchPlan.Failed(ErrorCode.FetchSessionIdNotFound);
-        if (session.UsesTopicIds != usesTopicIds) return FetchPlan.Failed(ErrorCode.FetchSessionTopicIdError);
-        if (session.NextEpoch != request.SessionEpoch || session.IsInUse) return FetchPlan.Failed(ErrorCode.InvalidFetchSessionEpoch);
+        if (!_sessions.TryGetValue(request.SessionId, out var session))
+            return FetchPlan.Failed(ErrorCode.FetchSessionIdNotFound);
+        if (session.UsesTopicIds != usesTopicIds)
+            return FetchPlan.Failed(ErrorCode.FetchSessionTopicIdError);
+        if (session.NextEpoch != request.SessionEpoch || session.IsInUse)
+            return FetchPlan.Failed(ErrorCode.InvalidFetchSessionEpoch);
         var before = session.Targets.Count;
         Forget(session, request);
         foreach (var topic in request.Topics)
         {
-            foreach (var partition in topic.Partitions) session.Put(QueryOf(topic, partition));
+            foreach (var partition in topic.Partitions)
+                session.Put(QueryOf(topic, partition));
         }
 
         _partitions += session.Targets.Count - before;
@@ -81,15 +92,18 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     }
 
     /// <summary>A session retains its topic names, also those that no topic can have.</summary>
-    private static bool HasOversizedName(FetchRequest request) => request.Topics.Exists(static topic => topic.Topic.Length > TopicNames.LengthMax);
+    private static bool HasOversizedName(FetchRequest request) =>
+        request.Topics.Exists(static topic => topic.Topic.Length > TopicNames.LengthMax);
 
     private static void Forget(FetchSession session, FetchRequest request)
     {
-        if (request.ForgottenTopicsData.Count == 0) return;
+        if (request.ForgottenTopicsData.Count == 0)
+            return;
         var keys = new HashSet<FetchKey>();
         foreach (var topic in request.ForgottenTopicsData)
         {
-            foreach (var partition in topic.Partitions) keys.Add(new FetchKey(topic.Topic, topic.TopicId, partition));
+            foreach (var partition in topic.Partitions)
+                keys.Add(new FetchKey(topic.Topic, topic.TopicId, partition));
         }
 
         session.Forget(keys);
@@ -98,14 +112,16 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     private FetchSession? TryOpen(FetchRequest request, bool usesTopicIds)
     {
         var partitions = request.Topics.Sum(static topic => topic.Partitions.Count);
-        if (partitions == 0 || HasOversizedName(request) || !TryMakeRoom(partitions)) return null;
+        if (partitions == 0 || HasOversizedName(request) || !TryMakeRoom(partitions))
+            return null;
         int id;
         do id = RandomNumberGenerator.GetInt32(1, int.MaxValue);
         while (_sessions.ContainsKey(id));
         var session = new FetchSession(id, usesTopicIds);
         foreach (var topic in request.Topics)
         {
-            foreach (var partition in topic.Partitions) session.Put(QueryOf(topic, partition));
+            foreach (var partition in topic.Partitions)
+                session.Put(QueryOf(topic, partition));
         }
 
         _sessions.Add(id, session);
@@ -116,11 +132,15 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
 
     private bool TryMakeRoom(int partitions)
     {
-        if (partitions > options.SessionPartitionsMax) return false;
+        if (partitions > options.SessionPartitionsMax)
+            return false;
         while (_sessions.Count >= options.SessionsMax || _partitions + partitions > options.SessionPartitionsMax)
         {
-            var oldest = _sessions.Values.Where(static session => !session.IsInUse).MinBy(static session => session.LastUsedTimestamp);
-            if (oldest is null || time.GetElapsedTime(oldest.LastUsedTimestamp) < options.SessionEvictionAge) return false;
+            var oldest = _sessions
+                .Values.Where(static session => !session.IsInUse)
+                .MinBy(static session => session.LastUsedTimestamp);
+            if (oldest is null || time.GetElapsedTime(oldest.LastUsedTimestamp) < options.SessionEvictionAge)
+                return false;
             Remove(oldest);
         }
 
@@ -144,18 +164,21 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         List<FetchTarget> targets = [];
         foreach (var topic in request.Topics)
         {
-            foreach (var partition in topic.Partitions) targets.Add(new FetchTarget(QueryOf(topic, partition)));
+            foreach (var partition in topic.Partitions)
+                targets.Add(new FetchTarget(QueryOf(topic, partition)));
         }
 
         return targets;
     }
 
-    private static FetchQuery QueryOf(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition) => new(
-        topic.Topic,
-        topic.TopicId,
-        partition.Partition,
-        partition.CurrentLeaderEpoch,
-        partition.FetchOffset,
-        partition.LastFetchedEpoch,
-        partition.PartitionMaxBytes);
+    private static FetchQuery QueryOf(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition) =>
+        new(
+            topic.Topic,
+            topic.TopicId,
+            partition.Partition,
+            partition.CurrentLeaderEpoch,
+            partition.FetchOffset,
+            partition.LastFetchedEpoch,
+            partition.PartitionMaxBytes
+        );
 }

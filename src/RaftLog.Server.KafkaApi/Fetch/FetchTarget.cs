@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.KafkaApi.Fetch;
 
 /// <summary>
-/// One partition of a fetch: its parameters and the result so far. Lives as long as its session, if any. Not thread-safe: one operation owns it at a
-/// time.
+/// One partition of a fetch: its parameters and the result so far. Lives as long as its session, if any. Not
+/// thread-safe: one operation owns it at a time.
 /// </summary>
 internal sealed class FetchTarget(FetchQuery query)
 {
@@ -37,7 +37,10 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>The batches found; null when there are none.</summary>
     internal BatchLease? Batches { get; private set; }
 
-    /// <summary>The point where the client's log diverges from this replica's. Null if it does not diverge or the client sent no epoch.</summary>
+    /// <summary>
+    /// The point where the client's log diverges from this replica's. Null if it does not diverge or the client sent no
+    /// epoch.
+    /// </summary>
     internal EpochEnd? Diverging { get; private set; }
 
     /// <summary>Record bytes found.</summary>
@@ -90,8 +93,8 @@ internal sealed class FetchTarget(FetchQuery query)
     }
 
     /// <summary>
-    /// False while a new leader's high watermark may be lower than the previous leader reported. Clients would see it go backwards and mistake an
-    /// earlier offset for the log end. They get -1 (unknown) or no row instead (KP-23).
+    /// False while a new leader's high watermark may be lower than the previous leader reported. Clients would see it
+    /// go backwards and mistake an earlier offset for the log end. They get -1 (unknown) or no row instead (KP-23).
     /// </summary>
     internal bool HasOffsets => Error == ErrorCode.None && Status.CanServe;
 
@@ -100,12 +103,18 @@ internal sealed class FetchTarget(FetchQuery query)
         Error != ErrorCode.None
         || Bytes > 0
         || Diverging is not null
-        || (HasOffsets && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset));
+        || (
+            HasOffsets
+            && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset)
+        );
 
     /// <summary>Set when a response includes records for this partition; cleared when the session rotates.</summary>
     internal bool WasServed { get; set; }
 
-    /// <summary>Records the offsets sent to the client. Offsets that were withheld, for example after an error, are sent next time.</summary>
+    /// <summary>
+    /// Records the offsets sent to the client. Offsets that were withheld, for example after an error, are sent next
+    /// time.
+    /// </summary>
     internal void MarkSent()
     {
         WasServed = Bytes > 0;

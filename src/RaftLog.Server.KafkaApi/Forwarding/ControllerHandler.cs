@@ -9,8 +9,9 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Forwarding;
 
 /// <summary>
-/// Wraps the handler of a controller-only API. Runs the handler locally if this broker is the controller, and otherwise forwards the request. The
-/// response is relayed only after this broker has applied everything the controller had committed, so the client reads its own writes.
+/// Wraps the handler of a controller-only API. Runs the handler locally if this broker is the controller, and otherwise
+/// forwards the request. The response is relayed only after this broker has applied everything the controller had
+/// committed, so the client reads its own writes.
 /// </summary>
 /// <param name="cluster">Finds and calls the controller.</param>
 /// <param name="quorum">Provides the voters, to resolve retried voter changes.</param>
@@ -18,7 +19,9 @@ namespace RaftLog.Server.KafkaApi.Forwarding;
 /// <param name="time">The clock for timeouts.</param>
 /// <param name="logger">Logs unexpected failures.</param>
 /// <param name="handler">The wrapped handler.</param>
-/// <param name="formatLevel">The lowest format level at which every broker, and therefore the controller, supports the API.</param>
+/// <param name="formatLevel">
+/// The lowest format level at which every broker, and therefore the controller, supports the API.
+/// </param>
 internal sealed class ControllerHandler(
     IClusterMetadata cluster,
     IMetadataQuorum quorum,
@@ -26,10 +29,12 @@ internal sealed class ControllerHandler(
     TimeProvider time,
     ILogger logger,
     IRequestHandler handler,
-    int formatLevel = 0)
-    : IRequestHandler
+    int formatLevel = 0
+) : IRequestHandler
 {
-    /// <summary>Extra time allowed for forwarding, on top of the client's timeout, which the controller enforces.</summary>
+    /// <summary>
+    /// Extra time allowed for forwarding, on top of the client's timeout, which the controller enforces.
+    /// </summary>
     private static readonly TimeSpan NetworkAllowance = TimeSpan.FromSeconds(5);
 
     /// <summary>The wrapped handler, for requests forwarded to this broker.</summary>
@@ -38,12 +43,15 @@ internal sealed class ControllerHandler(
     /// <inheritdoc/>
     public void Handle(RequestContext context, IWireMessage request)
     {
-        if (cluster.Image.FormatLevel >= formatLevel) _ = HandleAsync(context, request);
-        else Fail(context, request, ErrorCode.UnsupportedVersion);
+        if (cluster.Image.FormatLevel >= formatLevel)
+            _ = HandleAsync(context, request);
+        else
+            Fail(context, request, ErrorCode.UnsupportedVersion);
     }
 
     /// <inheritdoc/>
-    public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => handler.BuildErrorResponse(context, request, error);
+    public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) =>
+        handler.BuildErrorResponse(context, request, error);
 
     private async Task HandleAsync(RequestContext context, IWireMessage request)
     {
@@ -57,7 +65,8 @@ internal sealed class ControllerHandler(
                 ClientId = context.ClientId,
             };
             var isTriedLocally = cluster.IsController;
-            if (!isTriedLocally || !await TryLocallyAsync(context, header, request)) await ForwardAsync(context, header, request, isTriedLocally);
+            if (!isTriedLocally || !await TryLocallyAsync(context, header, request))
+                await ForwardAsync(context, header, request, isTriedLocally);
         }
         catch (MetadataUnavailableException e)
         {
@@ -81,10 +90,13 @@ internal sealed class ControllerHandler(
     private async Task<bool> TryLocallyAsync(RequestContext context, RequestHeader header, IWireMessage request)
     {
         var attempt = await LocalRequest.RunAsync(handler, context.Client, header, request, time);
-        if (attempt.FirstError == ErrorCode.NotController) return false;
+        if (attempt.FirstError == ErrorCode.NotController)
+            return false;
         context.RecordError(attempt.FirstError);
-        if (attempt.Response is { } response) Respond(context, response);
-        else context.CloseConnection();
+        if (attempt.Response is { } response)
+            Respond(context, response);
+        else
+            context.CloseConnection();
         return true;
     }
 
@@ -95,18 +107,27 @@ internal sealed class ControllerHandler(
         var call = ForwardedRequest.Write(context.Client, header, request);
         var reply = await cluster.CallControllerAsync(PeerCallKind.ForwardRequest, call, deadline.Token);
         var (firstError, response) = ForwardedRequest.ReadResponse(reply.Bytes, context.Api, context.Version);
-        await cluster.WaitForLeadersAsync(before, TopicsWithNewPartitions(response), ControllerTimeouts.RemainingLeaderWait(ControllerTimeouts.Of(request), time.GetElapsedTime(started)));
+        await cluster.WaitForLeadersAsync(
+            before,
+            TopicsWithNewPartitions(response),
+            ControllerTimeouts.RemainingLeaderWait(ControllerTimeouts.Of(request), time.GetElapsedTime(started))
+        );
         if (isRetry || reply.IsRetried)
         {
-            if (RetriedRequestErrors.TryResolveVoterChange(request, response, quorum.Status.Configuration)) firstError = ErrorCode.None;
-            else if (RetriedRequestErrors.ReplaceAmbiguousErrors(response)) firstError = ErrorCode.RequestTimedOut;
+            if (RetriedRequestErrors.TryResolveVoterChange(request, response, quorum.Status.Configuration))
+                firstError = ErrorCode.None;
+            else if (RetriedRequestErrors.ReplaceAmbiguousErrors(response))
+                firstError = ErrorCode.RequestTimedOut;
         }
 
         context.RecordError(firstError);
         Respond(context, response);
     }
 
-    /// <summary>Sends the response and applies its throttle time (controller mutation quota) to the client's connection on this broker.</summary>
+    /// <summary>
+    /// Sends the response and applies its throttle time (controller mutation quota) to the client's connection on this
+    /// broker.
+    /// </summary>
     private void Respond(RequestContext context, IWireMessage response)
     {
         if (response is IThrottledResponse { ThrottleTimeMs: > 0 and var throttleMs })
@@ -114,18 +135,24 @@ internal sealed class ControllerHandler(
         context.Respond(response);
     }
 
-    /// <summary>Returns the topics that may have new partitions. The client's next request to this broker will need their leaders.</summary>
-    private static IEnumerable<string> TopicsWithNewPartitions(IWireMessage response) => response switch
-    {
-        CreateTopicsResponse creation => creation.Topics.Select(static row => row.Name),
-        CreatePartitionsResponse growth => growth.Results.Select(static row => row.Name),
-        _ => [],
-    };
+    /// <summary>
+    /// Returns the topics that may have new partitions. The client's next request to this broker will need their
+    /// leaders.
+    /// </summary>
+    private static IEnumerable<string> TopicsWithNewPartitions(IWireMessage response) =>
+        response switch
+        {
+            CreateTopicsResponse creation => creation.Topics.Select(static row => row.Name),
+            CreatePartitionsResponse growth => growth.Results.Select(static row => row.Name),
+            _ => [],
+        };
 
     private void Fail(RequestContext context, IWireMessage request, ErrorCode error)
     {
         context.RecordError(error);
-        if (handler.BuildErrorResponse(context, request, error) is { } rejection) context.Respond(rejection);
-        else context.CloseConnection();
+        if (handler.BuildErrorResponse(context, request, error) is { } rejection)
+            context.Respond(rejection);
+        else
+            context.CloseConnection();
     }
 }

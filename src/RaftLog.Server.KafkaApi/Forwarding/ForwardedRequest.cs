@@ -13,14 +13,16 @@ namespace RaftLog.Server.KafkaApi.Forwarding;
 /// request   version(1) listener principal address : compact strings | port : int32 | Kafka request header and body
 /// response  first error : int16 | Kafka response header and body
 /// </code>
-/// The principal is trusted because the caller has authenticated as a broker of this cluster. The first error is recorded by the handler, for the
-/// forwarding broker's metrics.
+/// The principal is trusted because the caller has authenticated as a broker of this cluster. The first error is
+/// recorded by the handler, for the forwarding broker's metrics.
 /// </remarks>
 internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Header, IWireMessage Body)
 {
     private const byte EnvelopeVersion = 1;
 
-    /// <summary>The size prefix of a Kafka frame. It is stripped because the peer protocol already carries the length.</summary>
+    /// <summary>
+    /// The size prefix of a Kafka frame. It is stripped because the peer protocol already carries the length.
+    /// </summary>
     private const int FrameSizeBytes = sizeof(int);
 
     /// <summary>Writes a request.</summary>
@@ -33,21 +35,36 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
         writer.WriteString(client.Principal, flexible: true);
         writer.WriteString(client.Address.Address.ToString(), flexible: true);
         writer.WriteInt32(client.Address.Port);
-        writer.WriteRaw(Frame(frame => FrameEncoder.WriteRequest(
-            frame, header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, header.ClientId, body)));
+        writer.WriteRaw(
+            Frame(frame =>
+                FrameEncoder.WriteRequest(
+                    frame,
+                    header.RequestApiKey,
+                    header.RequestApiVersion,
+                    header.CorrelationId,
+                    header.ClientId,
+                    body
+                )
+            )
+        );
         writer.Complete();
         return output.WrittenMemory;
     }
 
     /// <summary>Reads a request.</summary>
-    /// <exception cref="InvalidDataException">The request is malformed or has an unsupported envelope version.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The request is malformed or has an unsupported envelope version.
+    /// </exception>
     internal static ForwardedRequest Read(ReadOnlyMemory<byte> bytes)
     {
         try
         {
             var reader = new KafkaReader(bytes);
             var version = (byte)reader.ReadInt8();
-            if (version != EnvelopeVersion) throw new InvalidDataException($"Unsupported forwarded request version {version}; this release supports version {EnvelopeVersion}.");
+            if (version != EnvelopeVersion)
+                throw new InvalidDataException(
+                    $"Unsupported forwarded request version {version}; this release supports version {EnvelopeVersion}."
+                );
             var listener = reader.ReadString(flexible: true);
             var principal = reader.ReadString(flexible: true);
             var address = reader.ReadString(flexible: true);
@@ -55,8 +72,14 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
             if (!IPAddress.TryParse(address, out var ip) || port is < IPEndPoint.MinPort or > IPEndPoint.MaxPort)
                 throw new InvalidDataException("The forwarded request has an invalid client address.");
             var status = RequestDecoder.TryDecode(bytes[reader.Position..], out var header, out var body);
-            if (status != DecodeStatus.Done) throw new InvalidDataException($"Cannot decode the forwarded request: {status}.");
-            return new ForwardedRequest(new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal }, header, body!); // not null when Done
+            if (status != DecodeStatus.Done)
+                throw new InvalidDataException($"Cannot decode the forwarded request: {status}.");
+            // not null when Done
+            return new ForwardedRequest(
+                new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal },
+                header,
+                body!
+            );
         }
         catch (MalformedMessageException e)
         {
@@ -70,14 +93,22 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
         var output = new ArrayBufferWriter<byte>(256);
         var writer = new KafkaWriter(output);
         writer.WriteInt16((short)context.FirstError);
-        writer.WriteRaw(Frame(frame => FrameEncoder.WriteResponse(frame, context.Api, context.Version, context.CorrelationId, response)));
+        writer.WriteRaw(
+            Frame(frame =>
+                FrameEncoder.WriteResponse(frame, context.Api, context.Version, context.CorrelationId, response)
+            )
+        );
         writer.Complete();
         return output.WrittenMemory;
     }
 
     /// <summary>Decodes a response of the given API and version.</summary>
     /// <exception cref="InvalidDataException">The response is malformed.</exception>
-    internal static (ErrorCode FirstError, IWireMessage Response) ReadResponse(ReadOnlyMemory<byte> bytes, ApiKey api, short version)
+    internal static (ErrorCode FirstError, IWireMessage Response) ReadResponse(
+        ReadOnlyMemory<byte> bytes,
+        ApiKey api,
+        short version
+    )
     {
         try
         {

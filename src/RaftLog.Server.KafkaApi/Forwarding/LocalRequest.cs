@@ -5,17 +5,27 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.KafkaApi.Forwarding;
 
-/// <summary>Runs a request without a connection, so that the caller can inspect the response before a client receives it.</summary>
+/// <summary>
+/// Runs a request without a connection, so that the caller can inspect the response before a client receives it.
+/// </summary>
 internal sealed class LocalRequest : IResponseQueue
 {
     private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Runs <paramref name="handler"/> on behalf of <paramref name="client"/> and waits for the response.</summary>
+    /// <summary>
+    /// Runs <paramref name="handler"/> on behalf of <paramref name="client"/> and waits for the response.
+    /// </summary>
     /// <remarks>
-    /// Exceptions that the handler throws synchronously propagate. After its first await, the handler turns failures into responses itself.
+    /// Exceptions that the handler throws synchronously propagate. After its first await, the handler turns failures
+    /// into responses itself.
     /// </remarks>
     internal static async Task<RequestContext> RunAsync(
-        IRequestHandler handler, ClientIdentity client, RequestHeader header, IWireMessage request, TimeProvider time)
+        IRequestHandler handler,
+        ClientIdentity client,
+        RequestHeader header,
+        IWireMessage request,
+        TimeProvider time
+    )
     {
         var attempt = new LocalRequest();
         var context = new RequestContext(attempt, client, header, time);

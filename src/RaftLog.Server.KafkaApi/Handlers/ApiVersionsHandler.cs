@@ -9,35 +9,45 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>ApiVersions (key 18), versions 0-4.</summary>
 /// <remarks>
-/// Returns the supported API versions and the finalized features. v3 flexible, client software (KIP-511); v4 supported features with a minimum of 0.
-/// Divergences from Kafka: any printable software name is accepted.
+/// Returns the supported API versions and the finalized features. v3 flexible, client software (KIP-511); v4 supported
+/// features with a minimum of 0. Divergences from Kafka: any printable software name is accepted.
 /// </remarks>
 internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetrics metrics, Func<ApiTable> table)
     : SyncRequestHandler<ApiVersionsRequest, ApiVersionsResponse>
 {
     private const int SoftwareCharsMax = 64;
 
-    private static readonly SearchValues<char> SoftwareChars =
-        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._+");
+    private static readonly SearchValues<char> SoftwareChars = SearchValues.Create(
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._+"
+    );
 
     /// <inheritdoc/>
     protected override ApiVersionsResponse Process(RequestContext context, ApiVersionsRequest request)
     {
-        if (context.Version >= 3) RecordSoftware(context, request);
+        if (context.Version >= 3)
+            RecordSoftware(context, request);
         var response = new ApiVersionsResponse { ApiKeys = table().Advertised() };
-        if (context.Version >= 3) AddFeatures(response, context.Version);
+        if (context.Version >= 3)
+            AddFeatures(response, context.Version);
         return response;
     }
 
     /// <inheritdoc/>
-    protected override ApiVersionsResponse BuildErrorResponse(RequestContext context, ApiVersionsRequest request, ErrorCode error) =>
-        new() { ErrorCode = error, ApiKeys = table().Advertised() };
+    protected override ApiVersionsResponse BuildErrorResponse(
+        RequestContext context,
+        ApiVersionsRequest request,
+        ErrorCode error
+    ) => new() { ErrorCode = error, ApiKeys = table().Advertised() };
 
-    /// <summary>Records the client software for diagnostics. The names become metric labels, so unusual names are ignored.</summary>
+    /// <summary>
+    /// Records the client software for diagnostics. The names become metric labels, so unusual names are ignored.
+    /// </summary>
     private void RecordSoftware(RequestContext context, ApiVersionsRequest request)
     {
-        if (context.Client.Software is not null) return;
-        if (!IsValidSoftwareText(request.ClientSoftwareName) || !IsValidSoftwareText(request.ClientSoftwareVersion)) return;
+        if (context.Client.Software is not null)
+            return;
+        if (!IsValidSoftwareText(request.ClientSoftwareName) || !IsValidSoftwareText(request.ClientSoftwareVersion))
+            return;
         context.Client.Software = (request.ClientSoftwareName, request.ClientSoftwareVersion);
         metrics.SoftwareConnected(request.ClientSoftwareName, request.ClientSoftwareVersion);
     }
@@ -50,25 +60,30 @@ internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetri
         foreach (var feature in ClusterFeatures.Supported)
         {
             // Clients before v4 throw when a feature starts at 0 (KAFKA-17011).
-            if (version < 4 && feature.LevelMin == 0) continue;
-            response.SupportedFeatures.Add(new ApiVersionsResponse.SupportedFeatureKey
-            {
-                Name = feature.Name,
-                MinVersion = feature.LevelMin,
-                MaxVersion = feature.LevelMax,
-            });
+            if (version < 4 && feature.LevelMin == 0)
+                continue;
+            response.SupportedFeatures.Add(
+                new ApiVersionsResponse.SupportedFeatureKey
+                {
+                    Name = feature.Name,
+                    MinVersion = feature.LevelMin,
+                    MaxVersion = feature.LevelMax,
+                }
+            );
         }
 
         var image = cluster.Image;
         response.FinalizedFeaturesEpoch = image.FeaturesEpoch;
         foreach (var (name, level) in image.Features)
         {
-            response.FinalizedFeatures.Add(new ApiVersionsResponse.FinalizedFeatureKey
-            {
-                Name = name,
-                MinVersionLevel = level,
-                MaxVersionLevel = level,
-            });
+            response.FinalizedFeatures.Add(
+                new ApiVersionsResponse.FinalizedFeatureKey
+                {
+                    Name = name,
+                    MinVersionLevel = level,
+                    MaxVersionLevel = level,
+                }
+            );
         }
     }
 }

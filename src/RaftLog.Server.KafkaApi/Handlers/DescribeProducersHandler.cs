@@ -10,18 +10,21 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>DescribeProducers (key 61), version 0.</summary>
 /// <remarks>
-/// Returns the idempotent producers that the partition leader tracks, and the first offsets of their open transactions (KIP-664). Divergences from
-/// Kafka: none.
+/// Returns the idempotent producers that the partition leader tracks, and the first offsets of their open transactions
+/// (KIP-664). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeProducersHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
     IPartitionLookup partitions,
-    ILogger logger)
-    : AsyncRequestHandler<DescribeProducersRequest, DescribeProducersResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<DescribeProducersRequest, DescribeProducersResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<DescribeProducersResponse> ProcessAsync(RequestContext context, DescribeProducersRequest request)
+    protected override async Task<DescribeProducersResponse> ProcessAsync(
+        RequestContext context,
+        DescribeProducersRequest request
+    )
     {
         var response = new DescribeProducersResponse();
         foreach (var topic in request.Topics)
@@ -41,13 +44,18 @@ internal sealed class DescribeProducersHandler(
     }
 
     /// <inheritdoc/>
-    protected override DescribeProducersResponse BuildErrorResponse(RequestContext context, DescribeProducersRequest request, ErrorCode error)
+    protected override DescribeProducersResponse BuildErrorResponse(
+        RequestContext context,
+        DescribeProducersRequest request,
+        ErrorCode error
+    )
     {
         var response = new DescribeProducersResponse();
         foreach (var topic in request.Topics)
         {
             var rows = new DescribeProducersResponse.TopicResponse { Name = topic.Name };
-            foreach (var partition in topic.PartitionIndexes) rows.Partitions.Add(Failed(partition, error));
+            foreach (var partition in topic.PartitionIndexes)
+                rows.Partitions.Add(Failed(partition, error));
             response.Topics.Add(rows);
         }
 
@@ -55,24 +63,36 @@ internal sealed class DescribeProducersHandler(
     }
 
     private static DescribeProducersResponse.PartitionResponse Failed(int partition, ErrorCode error) =>
-        new() { PartitionIndex = partition, ErrorCode = error, ErrorMessage = error.DefaultMessage() };
+        new()
+        {
+            PartitionIndex = partition,
+            ErrorCode = error,
+            ErrorMessage = error.DefaultMessage(),
+        };
 
-    private async Task<DescribeProducersResponse.PartitionResponse> DescribeAsync(RequestContext context, string name, int index)
+    private async Task<DescribeProducersResponse.PartitionResponse> DescribeAsync(
+        RequestContext context,
+        string name,
+        int index
+    )
     {
         var error = Find(context, name, index, out var partition);
-        if (error != ErrorCode.None) return Failed(index, error);
+        if (error != ErrorCode.None)
+            return Failed(index, error);
         var row = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
         foreach (var producer in await partition!.DescribeProducersAsync()) // not null without an error
         {
-            row.ActiveProducers.Add(new DescribeProducersResponse.ProducerState
-            {
-                ProducerId = producer.ProducerId,
-                ProducerEpoch = producer.ProducerEpoch,
-                LastSequence = producer.LastSequence,
-                LastTimestamp = producer.LastTimestampMs,
-                CoordinatorEpoch = producer.CoordinatorEpoch,
-                CurrentTxnStartOffset = producer.TransactionFirstOffset?.Value ?? -1,
-            });
+            row.ActiveProducers.Add(
+                new DescribeProducersResponse.ProducerState
+                {
+                    ProducerId = producer.ProducerId,
+                    ProducerEpoch = producer.ProducerEpoch,
+                    LastSequence = producer.LastSequence,
+                    LastTimestamp = producer.LastTimestampMs,
+                    CoordinatorEpoch = producer.CoordinatorEpoch,
+                    CurrentTxnStartOffset = producer.TransactionFirstOffset?.Value ?? -1,
+                }
+            );
         }
 
         return row;
@@ -81,10 +101,12 @@ internal sealed class DescribeProducersHandler(
     private ErrorCode Find(RequestContext context, string name, int index, out Partition? partition)
     {
         partition = null;
-        if (!authorizer.AllowsTopic(context, AclOperation.Read, name)) return ErrorCode.TopicAuthorizationFailed;
+        if (!authorizer.AllowsTopic(context, AclOperation.Read, name))
+            return ErrorCode.TopicAuthorizationFailed;
         if (!cluster.Image.TryGetTopic(name, out var topic) || (uint)index >= (uint)topic.Partitions.Length)
             return ErrorCode.UnknownTopicOrPartition;
-        if (!partitions.TryGet(topic.GroupOf(index), out partition)) return ErrorCode.NotLeaderOrFollower;
+        if (!partitions.TryGet(topic.GroupOf(index), out partition))
+            return ErrorCode.NotLeaderOrFollower;
         return Leadership.CheckLeader(partition.Status);
     }
 }

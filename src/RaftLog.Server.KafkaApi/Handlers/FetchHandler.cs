@@ -12,10 +12,11 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>Fetch (key 1), versions 4-16.</summary>
 /// <remarks>
-/// v7 sessions (KIP-227); v9 leader epoch; v11 rack; v12 flexible, diverging epochs; v13 topic ids; v16 leader hints (KIP-951). The leader serves all
-/// reads: the client's rack is ignored and preferred_read_replica is always -1. Divergences from Kafka: a response never ends with a partial batch,
-/// and holds at most 2 MiB of records unless one batch is larger. Follower fetches (replica_id 0 and above) are rejected, because replication does
-/// not use this API and a client must not pose as a replica.
+/// v7 sessions (KIP-227); v9 leader epoch; v11 rack; v12 flexible, diverging epochs; v13 topic ids; v16 leader hints
+/// (KIP-951). The leader serves all reads: the client's rack is ignored and preferred_read_replica is always -1.
+/// Divergences from Kafka: a response never ends with a partial batch, and holds at most 2 MiB of records unless one
+/// batch is larger. Follower fetches (replica_id 0 and above) are rejected, because replication does not use this API
+/// and a client must not pose as a replica.
 /// </remarks>
 internal sealed class FetchHandler(
     IAuthorizer authorizer,
@@ -23,8 +24,8 @@ internal sealed class FetchHandler(
     IPartitionLookup partitions,
     FetchOptions options,
     TimeProvider time,
-    FetchDependencies operationDependencies)
-    : RequestHandler<FetchRequest, FetchResponse>
+    FetchDependencies operationDependencies
+) : RequestHandler<FetchRequest, FetchResponse>
 {
     private readonly FetchOptions _options = options;
     private readonly TimeProvider _time = time;
@@ -46,14 +47,22 @@ internal sealed class FetchHandler(
 
         var replicaId = context.Version >= 15 ? request.ReplicaState.ReplicaId : request.ReplicaId;
         var image = cluster.Image;
-        foreach (var target in plan.Targets) Resolve(context, image, target, replicaId >= 0);
+        foreach (var target in plan.Targets)
+            Resolve(context, image, target, replicaId >= 0);
         StaleMetadata.CheckLeaderships(cluster, plan.Targets);
         new FetchOperation(operationDependencies, _sessions, context, request, plan, image.Acls).Start();
     }
 
     /// <inheritdoc/>
-    protected override FetchResponse BuildErrorResponse(RequestContext context, FetchRequest request, ErrorCode error) =>
-        FetchResponseBuilder.Failed(new FetchSessionCache(_options with { SessionsMax = 0 }, _time).Plan(Sessionless(request), context.Version), error);
+    protected override FetchResponse BuildErrorResponse(
+        RequestContext context,
+        FetchRequest request,
+        ErrorCode error
+    ) =>
+        FetchResponseBuilder.Failed(
+            new FetchSessionCache(_options with { SessionsMax = 0 }, _time).Plan(Sessionless(request), context.Version),
+            error
+        );
 
     private static FetchRequest Sessionless(FetchRequest request)
     {
@@ -66,7 +75,8 @@ internal sealed class FetchHandler(
     {
         var error = Find(context, image, target.Query, hasReplicaId, out var topic, out var partition);
         var exists = error is ErrorCode.None or ErrorCode.NotLeaderOrFollower;
-        target.Resolve(topic?.Name, exists ? topic!.GroupOf(target.Query.Partition) : null, partition, error); // not null if isThere
+        // not null if isThere
+        target.Resolve(topic?.Name, exists ? topic!.GroupOf(target.Query.Partition) : null, partition, error);
     }
 
     private ErrorCode Find(
@@ -75,17 +85,24 @@ internal sealed class FetchHandler(
         in FetchQuery query,
         bool hasReplicaId,
         out TopicImage? topic,
-        out Partition? partition)
+        out Partition? partition
+    )
     {
         partition = null;
         topic = null;
-        if (hasReplicaId) return ErrorCode.TopicAuthorizationFailed;
+        if (hasReplicaId)
+            return ErrorCode.TopicAuthorizationFailed;
         var isById = context.Version >= 13;
-        var isKnown = isById ? image.TryGetTopic(query.TopicId, out topic) : image.TryGetTopic(query.TopicName, out topic);
-        if (isById && !isKnown) return ErrorCode.UnknownTopicId;
+        var isKnown = isById
+            ? image.TryGetTopic(query.TopicId, out topic)
+            : image.TryGetTopic(query.TopicName, out topic);
+        if (isById && !isKnown)
+            return ErrorCode.UnknownTopicId;
         if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? query.TopicName))
             return ErrorCode.TopicAuthorizationFailed;
-        if (!isKnown || (uint)query.Partition >= (uint)topic!.Partitions.Length) return ErrorCode.UnknownTopicOrPartition; // not null if isKnown
+        // not null if isKnown
+        if (!isKnown || (uint)query.Partition >= (uint)topic!.Partitions.Length)
+            return ErrorCode.UnknownTopicOrPartition;
         return partitions.TryGet(topic.GroupOf(query.Partition), out partition)
             ? ErrorCode.None
             : ErrorCode.NotLeaderOrFollower;

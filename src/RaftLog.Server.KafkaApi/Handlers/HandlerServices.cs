@@ -52,7 +52,11 @@ internal sealed record HandlerServices
     public required TimeProvider Time { get; init; }
 
     /// <summary>The clock for retention, expiry and record timestamps. Defaults to <see cref="Time"/>.</summary>
-    public TimeProvider Calendar { get => field ?? Time; init; }
+    public TimeProvider Calendar
+    {
+        get => field ?? Time;
+        init;
+    }
 
     public required ILogger Logger { get; init; }
 
@@ -67,6 +71,9 @@ internal sealed record HandlerServices
     /// <summary>Matches clients' regular expressions.</summary>
     public PatternQueue Patterns { get; } = new();
 
-    /// <summary>The maximum decompressed size of a produced batch (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).</summary>
+    /// <summary>
+    /// The maximum decompressed size of a produced batch
+    /// (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).
+    /// </summary>
     public int DecompressedBytesMax { get; init; } = DefaultDecompressedBytesMax;
 }

@@ -13,10 +13,11 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>ListOffsets (key 2), versions 1-11.</summary>
 /// <remarks>
-/// Earliest and latest offsets come from memory; timestamp searches read the log on I/O threads. v2 isolation level; v4 leader epoch; v6 flexible; v7
-/// max timestamp; v8 earliest local; v9 latest tiered; v11 earliest pending upload. There is no tiered storage, so the local start is the log start
-/// and the tiered offsets are -1. Queries that depend on the high watermark wait for a quorum to confirm leadership, so a deposed leader cannot
-/// return stale offsets. Divergences from Kafka: none.
+/// Earliest and latest offsets come from memory; timestamp searches read the log on I/O threads. v2 isolation level; v4
+/// leader epoch; v6 flexible; v7 max timestamp; v8 earliest local; v9 latest tiered; v11 earliest pending upload. There
+/// is no tiered storage, so the local start is the log start and the tiered offsets are -1. Queries that depend on the
+/// high watermark wait for a quorum to confirm leadership, so a deposed leader cannot return stale offsets. Divergences
+/// from Kafka: none.
 /// </remarks>
 internal sealed class ListOffsetsHandler(
     IAuthorizer authorizer,
@@ -24,8 +25,8 @@ internal sealed class ListOffsetsHandler(
     IPartitionLookup partitions,
     IBlockingThreads blocking,
     TimeProvider time,
-    ILogger logger)
-    : RequestHandler<ListOffsetsRequest, ListOffsetsResponse>
+    ILogger logger
+) : RequestHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
     private const long Latest = -1;
     private const long Earliest = -2;
@@ -39,17 +40,27 @@ internal sealed class ListOffsetsHandler(
     {
         var search = new Search(this, cluster, logger, context, request);
         var confirmed = search.ConfirmAsync(authorizer, partitions, time);
-        if (confirmed.IsCompletedSuccessfully) RunSearch(search, context, request);
-        else _ = RunSearchAfterAsync(confirmed, search, context, request);
+        if (confirmed.IsCompletedSuccessfully)
+            RunSearch(search, context, request);
+        else
+            _ = RunSearchAfterAsync(confirmed, search, context, request);
     }
 
     /// <inheritdoc/>
-    protected override ListOffsetsResponse BuildErrorResponse(RequestContext context, ListOffsetsRequest request, ErrorCode error) =>
-        Build(request, (_, _) => Failed(error));
+    protected override ListOffsetsResponse BuildErrorResponse(
+        RequestContext context,
+        ListOffsetsRequest request,
+        ErrorCode error
+    ) => Build(request, (_, _) => Failed(error));
 
     private static ListOffsetsResponse Build(
         ListOffsetsRequest request,
-        Func<ListOffsetsRequest.ListOffsetsTopic, ListOffsetsRequest.ListOffsetsPartition, ListOffsetsResponse.ListOffsetsPartitionResponse> buildRow)
+        Func<
+            ListOffsetsRequest.ListOffsetsTopic,
+            ListOffsetsRequest.ListOffsetsPartition,
+            ListOffsetsResponse.ListOffsetsPartitionResponse
+        > buildRow
+    )
     {
         var response = new ListOffsetsResponse();
         foreach (var topic in request.Topics)
@@ -69,15 +80,31 @@ internal sealed class ListOffsetsHandler(
     }
 
     private static ListOffsetsResponse.ListOffsetsPartitionResponse Failed(ErrorCode error) =>
-        new() { ErrorCode = error, Timestamp = -1, Offset = -1, LeaderEpoch = -1 };
+        new()
+        {
+            ErrorCode = error,
+            Timestamp = -1,
+            Offset = -1,
+            LeaderEpoch = -1,
+        };
 
     private static ListOffsetsResponse.ListOffsetsPartitionResponse At(Offset offset, long timestamp, Term epoch) =>
-        new() { Timestamp = timestamp, Offset = offset.Value, LeaderEpoch = epoch.Value };
+        new()
+        {
+            Timestamp = timestamp,
+            Offset = offset.Value,
+            LeaderEpoch = epoch.Value,
+        };
 
     /// <summary>True when the result depends on the high watermark.</summary>
     private static bool NeedsConfirmation(long timestamp) => timestamp is Latest or MaxTimestamp or >= 0;
 
-    private async Task RunSearchAfterAsync(Task confirmed, Search search, RequestContext context, ListOffsetsRequest request)
+    private async Task RunSearchAfterAsync(
+        Task confirmed,
+        Search search,
+        RequestContext context,
+        ListOffsetsRequest request
+    )
     {
         // Ignore exceptions: a failure leaves its partition unconfirmed.
         await confirmed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -86,20 +113,23 @@ internal sealed class ListOffsetsHandler(
 
     private void RunSearch(Search search, RequestContext context, ListOffsetsRequest request)
     {
-        if (!search.NeedsDisk) search.Execute();
-        else if (!blocking.TryRun(search)) context.Respond(BuildErrorResponse(context, request, ErrorCode.RequestTimedOut));
+        if (!search.NeedsDisk)
+            search.Execute();
+        else if (!blocking.TryRun(search))
+            context.Respond(BuildErrorResponse(context, request, ErrorCode.RequestTimedOut));
     }
 
     /// <summary>Returns the first API version that supports the given timestamp value.</summary>
-    private static short VersionOf(long timestamp) => timestamp switch
-    {
-        >= Earliest => 1,
-        MaxTimestamp => 7,
-        EarliestLocal => 8,
-        LatestTiered => 9,
-        EarliestPendingUpload => 11,
-        _ => short.MaxValue,
-    };
+    private static short VersionOf(long timestamp) =>
+        timestamp switch
+        {
+            >= Earliest => 1,
+            MaxTimestamp => 7,
+            EarliestLocal => 8,
+            LatestTiered => 9,
+            EarliestPendingUpload => 11,
+            _ => short.MaxValue,
+        };
 
     private ListOffsetsResponse.ListOffsetsPartitionResponse FindOffset(
         RequestContext context,
@@ -107,19 +137,26 @@ internal sealed class ListOffsetsHandler(
         MetadataImage image,
         string topicName,
         ListOffsetsRequest.ListOffsetsPartition requested,
-        HashSet<Partition> confirmed)
+        HashSet<Partition> confirmed
+    )
     {
         if (!authorizer.AllowsTopic(context, AclOperation.Describe, topicName))
             return Failed(ErrorCode.TopicAuthorizationFailed);
-        if (!image.TryGetTopic(topicName, out var topic) || (uint)requested.PartitionIndex >= (uint)topic.Partitions.Length)
+        if (
+            !image.TryGetTopic(topicName, out var topic)
+            || (uint)requested.PartitionIndex >= (uint)topic.Partitions.Length
+        )
             return Failed(ErrorCode.UnknownTopicOrPartition);
-        if (context.Version < VersionOf(requested.Timestamp)) return Failed(ErrorCode.UnsupportedVersion);
+        if (context.Version < VersionOf(requested.Timestamp))
+            return Failed(ErrorCode.UnsupportedVersion);
         if (!partitions.TryGet(topic.GroupOf(requested.PartitionIndex), out var partition))
             return Failed(ErrorCode.NotLeaderOrFollower);
         var status = partition.Status;
         var error = Leadership.CheckEpoch(status, requested.CurrentLeaderEpoch);
-        if (error == ErrorCode.None) error = Leadership.CheckLeader(status);
-        if (error != ErrorCode.None) return Failed(error);
+        if (error == ErrorCode.None)
+            error = Leadership.CheckLeader(status);
+        if (error != ErrorCode.None)
+            return Failed(error);
         if (NeedsConfirmation(requested.Timestamp) && !(status.CanServe && confirmed.Contains(partition)))
             return Failed(ErrorCode.OffsetNotAvailable);
         try
@@ -134,7 +171,11 @@ internal sealed class ListOffsetsHandler(
     }
 
     private static ListOffsetsResponse.ListOffsetsPartitionResponse Find(
-        Partition partition, in PartitionStatus status, long timestamp, bool onlyStable)
+        Partition partition,
+        in PartitionStatus status,
+        long timestamp,
+        bool onlyStable
+    )
     {
         switch (timestamp)
         {
@@ -150,14 +191,23 @@ internal sealed class ListOffsetsHandler(
 
         // Ignore matches beyond the last offset that this isolation level may read.
         var end = onlyStable ? status.LastStableOffset : status.HighWatermark;
-        var found = timestamp == MaxTimestamp ? partition.FindMaxTimestamp(end) : partition.FindByTimestamp(timestamp, onlyStable);
+        var found =
+            timestamp == MaxTimestamp
+                ? partition.FindMaxTimestamp(end)
+                : partition.FindByTimestamp(timestamp, onlyStable);
         return found is { } record && record.Offset < end
             ? At(record.Offset, record.TimestampMs, record.LeaderEpoch)
             : Failed(ErrorCode.None);
     }
 
     /// <summary>Executes one request, inline or on an I/O thread.</summary>
-    private sealed class Search(ListOffsetsHandler handler, IClusterMetadata cluster, ILogger logger, RequestContext context, ListOffsetsRequest request) : IThreadPoolWorkItem
+    private sealed class Search(
+        ListOffsetsHandler handler,
+        IClusterMetadata cluster,
+        ILogger logger,
+        RequestContext context,
+        ListOffsetsRequest request
+    ) : IThreadPoolWorkItem
     {
         /// <summary>An upper bound on quorum confirmation. The Raft group normally times out first.</summary>
         private static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(5);
@@ -171,14 +221,21 @@ internal sealed class ListOffsetsHandler(
             var image = cluster.Image;
             foreach (var topic in request.Topics)
             {
-                if (!image.TryGetTopic(topic.Name, out var known)) continue;
+                if (!image.TryGetTopic(topic.Name, out var known))
+                    continue;
 
                 // Skip unauthorized topics: the confirmation delay would reveal that they exist.
-                if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.Omit)) continue;
+                if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.Omit))
+                    continue;
                 foreach (var requested in topic.Partitions)
                 {
-                    if (!NeedsConfirmation(requested.Timestamp) || !partitions.TryGet(known.GroupOf(requested.PartitionIndex), out var partition)) continue;
-                    if (partition.Status.IsLeader) _reads.Add((partition, partition.ConfirmReadAsync()));
+                    if (
+                        !NeedsConfirmation(requested.Timestamp)
+                        || !partitions.TryGet(known.GroupOf(requested.PartitionIndex), out var partition)
+                    )
+                        continue;
+                    if (partition.Status.IsLeader)
+                        _reads.Add((partition, partition.ConfirmReadAsync()));
                 }
             }
 
@@ -194,7 +251,8 @@ internal sealed class ListOffsetsHandler(
                 {
                     foreach (var partition in topic.Partitions)
                     {
-                        if (partition.Timestamp is >= 0 or MaxTimestamp) return true;
+                        if (partition.Timestamp is >= 0 or MaxTimestamp)
+                            return true;
                     }
                 }
 
@@ -207,8 +265,10 @@ internal sealed class ListOffsetsHandler(
             try
             {
                 var image = cluster.Image;
-                var confirmed = _reads.Where(static read => read.Read is { IsCompletedSuccessfully: true, Result: not null })
-                    .Select(static read => read.Partition).ToHashSet();
+                var confirmed = _reads
+                    .Where(static read => read.Read is { IsCompletedSuccessfully: true, Result: not null })
+                    .Select(static read => read.Partition)
+                    .ToHashSet();
                 context.Respond(Build(request, (topic, partition) => FindOffset(image, topic, partition, confirmed)));
             }
 #pragma warning disable CA1031 // The request's exception boundary on the continuation thread.
@@ -224,7 +284,8 @@ internal sealed class ListOffsetsHandler(
             MetadataImage image,
             ListOffsetsRequest.ListOffsetsTopic topic,
             ListOffsetsRequest.ListOffsetsPartition partition,
-            HashSet<Partition> confirmed)
+            HashSet<Partition> confirmed
+        )
         {
             // KP-4: duplicate entries for a partition are ambiguous.
             var row = _repeated.Contains(new TopicPartition(topic.Name, partition.PartitionIndex))
@@ -243,7 +304,8 @@ internal sealed class ListOffsetsHandler(
                 foreach (var partition in topic.Partitions)
                 {
                     var key = new TopicPartition(topic.Name, partition.PartitionIndex);
-                    if (!seen.Add(key)) repeated.Add(key);
+                    if (!seen.Add(key))
+                        repeated.Add(key);
                 }
             }
 

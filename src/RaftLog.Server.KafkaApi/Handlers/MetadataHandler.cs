@@ -12,10 +12,11 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>Metadata (key 3), versions 0-13.</summary>
 /// <remarks>
-/// Returns the brokers on the request's listener, and topics with their leaders and epochs. The advertised controller is a broker that clients can
-/// reach, since any broker forwards. v1 controller; v4 auto-creation flag; v7 leader epoch; v8 authorized operations; v9 flexible; v10 topic ids; v12
-/// lookup by id. The request waits for auto-creation, so the first response already lists the partitions. If that takes longer than
-/// <see cref="CreationTimeout"/>, it returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
+/// Returns the brokers on the request's listener, and topics with their leaders and epochs. The advertised controller
+/// is a broker that clients can reach, since any broker forwards. v1 controller; v4 auto-creation flag; v7 leader
+/// epoch; v8 authorized operations; v9 flexible; v10 topic ids; v12 lookup by id. The request waits for auto-creation,
+/// so the first response already lists the partitions. If that takes longer than <see cref="CreationTimeout"/>, it
+/// returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
 /// </remarks>
 internal sealed class MetadataHandler(
     IAuthorizer authorizer,
@@ -24,12 +25,12 @@ internal sealed class MetadataHandler(
     ClientQuotas quotas,
     AuditTrail? audit,
     TimeProvider time,
-    ILogger logger)
-    : DeferredResponseHandler<MetadataRequest, MetadataResponse>(logger)
+    ILogger logger
+) : DeferredResponseHandler<MetadataRequest, MetadataResponse>(logger)
 {
     /// <summary>
-    /// The maximum number of partitions that one request auto-creates. Further topics are reported as unknown, and are created when the client
-    /// retries.
+    /// The maximum number of partitions that one request auto-creates. Further topics are reported as unknown, and are
+    /// created when the client retries.
     /// </summary>
     private const int CreatedPartitionsMax = 1000;
 
@@ -40,48 +41,72 @@ internal sealed class MetadataHandler(
     {
         var rejections = new Dictionary<string, ErrorCode>(StringComparer.Ordinal);
         var missing = TopicsToCreate(context, request, rejections);
-        return missing.Count == 0 ? Task.FromResult(() => BuildResponse(context, request, rejections)) : CreateAsync(context, request, missing, rejections);
+        return missing.Count == 0
+            ? Task.FromResult(() => BuildResponse(context, request, rejections))
+            : CreateAsync(context, request, missing, rejections);
     }
 
     /// <inheritdoc/>
-    protected override MetadataResponse BuildErrorResponse(RequestContext context, MetadataRequest request, ErrorCode error)
+    protected override MetadataResponse BuildErrorResponse(
+        RequestContext context,
+        MetadataRequest request,
+        ErrorCode error
+    )
     {
         var response = NewResponse(context, request, cluster.Image);
-        if (context.Version >= 13) response.ErrorCode = error;
-        foreach (var topic in request.Topics ?? []) response.Topics.Add(Failed(context, topic.Name, topic.TopicId, error));
+        if (context.Version >= 13)
+            response.ErrorCode = error;
+        foreach (var topic in request.Topics ?? [])
+            response.Topics.Add(Failed(context, topic.Name, topic.TopicId, error));
         return response;
     }
 
     private async Task<Func<MetadataResponse>> CreateAsync(
-        RequestContext context, MetadataRequest request, List<string> missing, Dictionary<string, ErrorCode> rejections)
+        RequestContext context,
+        MetadataRequest request,
+        List<string> missing,
+        Dictionary<string, ErrorCode> rejections
+    )
     {
         try
         {
-            foreach (var (name, result) in await CreateAndRefundQuotaAsync(context, missing).WaitAsync(CreationTimeout, time))
+            foreach (
+                var (name, result) in await CreateAndRefundQuotaAsync(context, missing).WaitAsync(CreationTimeout, time)
+            )
             {
-                if (result.Error != ErrorCode.None) rejections[name] = ErrorOfCreation(result.Error);
+                if (result.Error != ErrorCode.None)
+                    rejections[name] = ErrorOfCreation(result.Error);
             }
         }
         catch (Exception e) when (e is TimeoutException or MetadataUnavailableException)
         {
             // Retriable, and the topic may be there when the client asks again.
-            foreach (var name in missing) rejections[name] = ErrorCode.UnknownTopicOrPartition;
+            foreach (var name in missing)
+                rejections[name] = ErrorCode.UnknownTopicOrPartition;
         }
 
         return () => BuildResponse(context, request, rejections);
     }
 
     /// <summary>
-    /// Auto-creates topics. Clients retry until a topic exists, so only the request that created it is charged mutation quota, even if its response
-    /// was already sent.
+    /// Auto-creates topics. Clients retry until a topic exists, so only the request that created it is charged mutation
+    /// quota, even if its response was already sent.
     /// </summary>
-    private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndRefundQuotaAsync(RequestContext context, List<string> missing)
+    private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndRefundQuotaAsync(
+        RequestContext context,
+        List<string> missing
+    )
     {
         var partitions = cluster.Configs.BrokerSettings(cluster.Image).NumPartitions;
         var notCreated = missing.Count;
         try
         {
-            return await cluster.AutoCreateAsync(missing, TopicChangeLogger.NameOf(context), Created, CancellationToken.None);
+            return await cluster.AutoCreateAsync(
+                missing,
+                TopicChangeLogger.NameOf(context),
+                Created,
+                CancellationToken.None
+            );
         }
         finally
         {
@@ -95,31 +120,57 @@ internal sealed class MetadataHandler(
         }
     }
 
-    /// <summary>Maps errors that the client cannot fix to the retriable UNKNOWN_TOPIC_OR_PARTITION, as Kafka does.</summary>
-    private static ErrorCode ErrorOfCreation(ErrorCode error) => error switch
-    {
-        ErrorCode.InvalidTopicException or ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidReplicationFactor => error,
-        _ => ErrorCode.UnknownTopicOrPartition,
-    };
+    /// <summary>
+    /// Maps errors that the client cannot fix to the retriable UNKNOWN_TOPIC_OR_PARTITION, as Kafka does.
+    /// </summary>
+    private static ErrorCode ErrorOfCreation(ErrorCode error) =>
+        error switch
+        {
+            ErrorCode.InvalidTopicException
+            or ErrorCode.TopicAuthorizationFailed
+            or ErrorCode.InvalidReplicationFactor => error,
+            _ => ErrorCode.UnknownTopicOrPartition,
+        };
 
-    /// <summary>Returns the missing topics to auto-create. Adds those that the client may not create to <paramref name="rejections"/>.</summary>
-    private List<string> TopicsToCreate(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> rejections)
+    /// <summary>
+    /// Returns the missing topics to auto-create. Adds those that the client may not create to
+    /// <paramref name="rejections"/>.
+    /// </summary>
+    private List<string> TopicsToCreate(
+        RequestContext context,
+        MetadataRequest request,
+        Dictionary<string, ErrorCode> rejections
+    )
     {
         List<string> missing = [];
         var image = cluster.Image;
         var isAllowed = context.Version < 4 || request.AllowAutoTopicCreation;
-        if (!isAllowed || request.Topics is not { Count: > 0 } topics || !cluster.Configs.BrokerSettings(image).AutoCreateTopicsEnable) return missing;
+        if (
+            !isAllowed
+            || request.Topics is not { Count: > 0 } topics
+            || !cluster.Configs.BrokerSettings(image).AutoCreateTopicsEnable
+        )
+            return missing;
         var quota = new MutationQuota(quotas, context, strictFrom: 0);
         var topicsMax = Math.Max(1, CreatedPartitionsMax / cluster.Configs.BrokerSettings(image).NumPartitions);
         foreach (var topic in topics)
         {
-            if (missing.Count == topicsMax) break;
-            if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _)) continue;
-            if (TopicNames.Check(name) is not null) continue;
-            if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit)) continue; // reported by DescribeByName
-            if (!MayCreate(context, name)) rejections[name] = ErrorCode.TopicAuthorizationFailed;
-            else if (quota.Charge(name, cluster.Configs.BrokerSettings(image).NumPartitions) is not null) rejections[name] = ErrorCode.UnknownTopicOrPartition; // retriable
-            else missing.Add(name);
+            if (missing.Count == topicsMax)
+                break;
+            if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _))
+                continue;
+            if (TopicNames.Check(name) is not null)
+                continue;
+            // reported by DescribeByName
+            if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit))
+                continue;
+            if (!MayCreate(context, name))
+                rejections[name] = ErrorCode.TopicAuthorizationFailed;
+            // retriable
+            else if (quota.Charge(name, cluster.Configs.BrokerSettings(image).NumPartitions) is not null)
+                rejections[name] = ErrorCode.UnknownTopicOrPartition;
+            else
+                missing.Add(name);
         }
 
         return missing;
@@ -129,15 +180,29 @@ internal sealed class MetadataHandler(
         authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.TryAlternative)
         || authorizer.AllowsTopic(context, AclOperation.Create, name);
 
-    private MetadataResponse BuildResponse(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> rejections)
+    private MetadataResponse BuildResponse(
+        RequestContext context,
+        MetadataRequest request,
+        Dictionary<string, ErrorCode> rejections
+    )
     {
         var image = cluster.Image;
         var response = NewResponse(context, request, image);
         var asksForAll = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
-        if (asksForAll) AddAll(context, request, image, response);
-        else foreach (var topic in request.Topics!) response.Topics.Add(DescribeRequested(context, request, image, topic, rejections)); // asksForAll covers null
+        if (asksForAll)
+            AddAll(context, request, image, response);
+        // asksForAll covers null
+        else
+            foreach (var topic in request.Topics!)
+                response.Topics.Add(DescribeRequested(context, request, image, topic, rejections));
         StaleMetadata.CloseIfClientIsStuck(
-            cluster, time, context, response.Topics.SelectMany(static topic => topic.Partitions.Select(static p => p.ErrorCode).Append(topic.ErrorCode)));
+            cluster,
+            time,
+            context,
+            response.Topics.SelectMany(static topic =>
+                topic.Partitions.Select(static p => p.ErrorCode).Append(topic.ErrorCode)
+            )
+        );
         return response;
     }
 
@@ -152,17 +217,20 @@ internal sealed class MetadataHandler(
                 : AuthorizedOperations.NotRequested,
         };
 
-        // All brokers are fenced while the whole cluster stops. librdkafka forgets every broker that is not listed, and with none left it never reconnects.
+        // All brokers are fenced while the whole cluster stops. librdkafka forgets every broker that is not listed, and
+        // with none left it never reconnects.
         var isAllFenced = !ReachableBrokers.On(image, context.Client.Listener).Any();
         foreach (var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener, withFenced: isAllFenced))
         {
-            response.Brokers.Add(new MetadataResponse.Broker
-            {
-                NodeId = broker.Id.Value,
-                Host = endpoint.Host,
-                Port = endpoint.Port,
-                Rack = broker.Rack,
-            });
+            response.Brokers.Add(
+                new MetadataResponse.Broker
+                {
+                    NodeId = broker.Id.Value,
+                    Host = endpoint.Host,
+                    Port = endpoint.Port,
+                    Rack = broker.Rack,
+                }
+            );
         }
 
         return response;
@@ -173,7 +241,8 @@ internal sealed class MetadataHandler(
         foreach (var topic in image.TopicsByName.Values)
         {
             // When listing all topics, silently omit those that the client may not describe (KP-85).
-            if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.Omit)) continue;
+            if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.Omit))
+                continue;
             response.Topics.Add(Describe(context, request, image, topic));
         }
     }
@@ -183,36 +252,56 @@ internal sealed class MetadataHandler(
         MetadataRequest request,
         MetadataImage image,
         MetadataRequest.Topic requested,
-        Dictionary<string, ErrorCode> rejections)
+        Dictionary<string, ErrorCode> rejections
+    )
     {
-        var response = requested.TopicId != Guid.Empty
-            ? DescribeById(context, request, image, requested)
-            : DescribeByName(context, request, image, requested.Name, rejections);
+        var response =
+            requested.TopicId != Guid.Empty
+                ? DescribeById(context, request, image, requested)
+                : DescribeByName(context, request, image, requested.Name, rejections);
         context.RecordError(response.ErrorCode);
         return response;
     }
 
     private MetadataResponse.Topic DescribeById(
-        RequestContext context, MetadataRequest request, MetadataImage image, MetadataRequest.Topic requested)
+        RequestContext context,
+        MetadataRequest request,
+        MetadataImage image,
+        MetadataRequest.Topic requested
+    )
     {
-        if (context.Version < 12) return Failed(context, requested.Name, requested.TopicId, ErrorCode.UnknownTopicId);
-        if (!image.TryGetTopic(requested.TopicId, out var topic)) return Failed(context, null, requested.TopicId, ErrorCode.UnknownTopicId);
+        if (context.Version < 12)
+            return Failed(context, requested.Name, requested.TopicId, ErrorCode.UnknownTopicId);
+        if (!image.TryGetTopic(requested.TopicId, out var topic))
+            return Failed(context, null, requested.TopicId, ErrorCode.UnknownTopicId);
         if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name))
             return Failed(context, null, requested.TopicId, ErrorCode.TopicAuthorizationFailed);
         return Describe(context, request, image, topic);
     }
 
     private MetadataResponse.Topic DescribeByName(
-        RequestContext context, MetadataRequest request, MetadataImage image, string? name, Dictionary<string, ErrorCode> rejections)
+        RequestContext context,
+        MetadataRequest request,
+        MetadataImage image,
+        string? name,
+        Dictionary<string, ErrorCode> rejections
+    )
     {
-        if (name is null || TopicNames.Check(name) is not null) return Failed(context, name, Guid.Empty, ErrorCode.InvalidTopicException);
+        if (name is null || TopicNames.Check(name) is not null)
+            return Failed(context, name, Guid.Empty, ErrorCode.InvalidTopicException);
         if (!authorizer.AllowsTopic(context, AclOperation.Describe, name))
             return Failed(context, name, Guid.Empty, ErrorCode.TopicAuthorizationFailed);
-        if (image.TryGetTopic(name, out var topic)) return Describe(context, request, image, topic);
+        if (image.TryGetTopic(name, out var topic))
+            return Describe(context, request, image, topic);
         return Failed(context, name, Guid.Empty, rejections.GetValueOrDefault(name, ErrorCode.UnknownTopicOrPartition));
     }
 
-    private MetadataResponse.Topic Describe(RequestContext context, MetadataRequest request, MetadataImage image, TopicImage topic)
+    private MetadataResponse.Topic Describe(
+        RequestContext context,
+        MetadataRequest request,
+        MetadataImage image,
+        TopicImage topic
+    )
     {
         var response = new MetadataResponse.Topic
         {
@@ -223,12 +312,17 @@ internal sealed class MetadataHandler(
                 ? AuthorizedOperations.OnTopic(authorizer, context, topic.Name)
                 : AuthorizedOperations.NotRequested,
         };
-        foreach (var partition in topic.Partitions) response.Partitions.Add(Describe(context, image, topic, partition));
+        foreach (var partition in topic.Partitions)
+            response.Partitions.Add(Describe(context, image, topic, partition));
         return response;
     }
 
     private MetadataResponse.Partition Describe(
-        RequestContext context, MetadataImage image, TopicImage topic, PartitionImage partition)
+        RequestContext context,
+        MetadataImage image,
+        TopicImage topic,
+        PartitionImage partition
+    )
     {
         var view = PartitionView.Of(leadership, image, topic, partition, context.Client.Listener, context.Version);
         return new MetadataResponse.Partition
@@ -245,5 +339,11 @@ internal sealed class MetadataHandler(
 
     /// <summary>Builds an error row. An unknown name is null, or empty before v12, where it is not nullable.</summary>
     private static MetadataResponse.Topic Failed(RequestContext context, string? name, Guid id, ErrorCode error) =>
-        new() { ErrorCode = error, Name = name ?? (context.Version >= 12 ? null : ""), TopicId = id, TopicAuthorizedOperations = AuthorizedOperations.NotRequested };
+        new()
+        {
+            ErrorCode = error,
+            Name = name ?? (context.Version >= 12 ? null : ""),
+            TopicId = id,
+            TopicAuthorizedOperations = AuthorizedOperations.NotRequested,
+        };
 }

@@ -14,12 +14,15 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers;
 
-/// <summary>Produce (key 0), versions 3-13. Versions 0-2 are advertised (KAFKA-18659), but using them closes the connection.</summary>
+/// <summary>
+/// Produce (key 0), versions 3-13. Versions 0-2 are advertised (KAFKA-18659), but using them closes the connection.
+/// </summary>
 /// <remarks>
-/// Each batch is validated, detached from the request and posted to its partition before the handler returns, so one connection's batches are
-/// appended in arrival order. v7 zstd; v8 record errors; v9 flexible; v10 leader hints (KIP-951); v13 topic ids. A transaction's first batch in a
-/// partition is verified with the coordinator; starting at v12, that also adds the partition to the transaction (KIP-890). As in Kafka, the
-/// transactional id is ignored for non-transactional batches. Divergences from Kafka: an unauthorized transactional id fails only the transactional
+/// Each batch is validated, detached from the request and posted to its partition before the handler returns, so one
+/// connection's batches are appended in arrival order. v7 zstd; v8 record errors; v9 flexible; v10 leader hints
+/// (KIP-951); v13 topic ids. A transaction's first batch in a partition is verified with the coordinator; starting at
+/// v12, that also adds the partition to the transaction (KIP-890). As in Kafka, the transactional id is ignored for
+/// non-transactional batches. Divergences from Kafka: an unauthorized transactional id fails only the transactional
 /// batches, and verification cannot be disabled.
 /// </remarks>
 internal sealed class ProduceHandler(
@@ -30,8 +33,8 @@ internal sealed class ProduceHandler(
     TransactionService transactions,
     PayloadPool payloads,
     TimeProvider calendar,
-    ProduceDependencies operationDependencies)
-    : RequestHandler<ProduceRequest, ProduceResponse>
+    ProduceDependencies operationDependencies
+) : RequestHandler<ProduceRequest, ProduceResponse>
 {
     /// <summary>The only client id that may write to internal topics, as in Kafka.</summary>
     private const string AdminClientId = "__admin_client";
@@ -43,13 +46,22 @@ internal sealed class ProduceHandler(
     private static readonly BatchRejection UnknownTopic = DefaultRejection(ErrorCode.UnknownTopicOrPartition);
     private static readonly BatchRejection UnknownTopicId = DefaultRejection(ErrorCode.UnknownTopicId);
     private static readonly BatchRejection NotLeader = DefaultRejection(ErrorCode.NotLeaderOrFollower);
-    private static readonly BatchRejection InternalTopic =
-        new(ErrorCode.InvalidTopicException, "Clients may not write to internal topics.");
+    private static readonly BatchRejection InternalTopic = new(
+        ErrorCode.InvalidTopicException,
+        "Clients may not write to internal topics."
+    );
 
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ProduceRequest request)
     {
-        var builder = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
+        var builder = new ProduceResponseBuilder(
+            request,
+            context.Version,
+            context.Client.Listener,
+            leadership,
+            partitions,
+            cluster.SelfId
+        );
         var acks = request.Acks switch
         {
             0 => AckLevel.None,
@@ -68,9 +80,13 @@ internal sealed class ProduceHandler(
                 var rejection = RejectionOf(context, request, topic, image, out var found);
                 foreach (var partition in topic.PartitionData)
                 {
-                    if (found is not null && (uint)partition.Index < (uint)found.Partitions.Length) builder.SetGroup(slot, found.GroupOf(partition.Index));
-                    if (rejection is not null) operation.Rejected(slot, rejection);
-                    else Post(context, found!, partition, acks, verifier, operation, builder, slot, nowMs); // not null unless rejected
+                    if (found is not null && (uint)partition.Index < (uint)found.Partitions.Length)
+                        builder.SetGroup(slot, found.GroupOf(partition.Index));
+                    if (rejection is not null)
+                        operation.Rejected(slot, rejection);
+                    // not null unless rejected
+                    else
+                        Post(context, found!, partition, acks, verifier, operation, builder, slot, nowMs);
                     slot++;
                 }
             }
@@ -85,17 +101,31 @@ internal sealed class ProduceHandler(
     }
 
     /// <inheritdoc/>
-    protected override ProduceResponse? BuildErrorResponse(RequestContext context, ProduceRequest request, ErrorCode error)
+    protected override ProduceResponse? BuildErrorResponse(
+        RequestContext context,
+        ProduceRequest request,
+        ErrorCode error
+    )
     {
-        if (request.Acks == 0) return null;
-        var builder = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
-        for (var slot = 0; slot < builder.Slots; slot++) builder.Rejected(slot, DefaultRejection(error));
+        if (request.Acks == 0)
+            return null;
+        var builder = new ProduceResponseBuilder(
+            request,
+            context.Version,
+            context.Client.Listener,
+            leadership,
+            partitions,
+            cluster.SelfId
+        );
+        for (var slot = 0; slot < builder.Slots; slot++)
+            builder.Rejected(slot, DefaultRejection(error));
         return builder.Response;
     }
 
     /// <summary>Returns null if the request is not allowed to contain transactional batches.</summary>
     private ProduceVerifier? VerifierOf(RequestContext context, ProduceRequest request) =>
-        request.TransactionalId is { Length: > 0 } id && Producers.MayUseTransactionalId(authorizer, transactions, context, id)
+        request.TransactionalId is { Length: > 0 } id
+        && Producers.MayUseTransactionalId(authorizer, transactions, context, id)
             ? new ProduceVerifier(transactions, id, adds: context.Version >= TransactionV2FromVersion)
             : null;
 
@@ -105,17 +135,25 @@ internal sealed class ProduceHandler(
         ProduceRequest request,
         ProduceRequest.TopicProduceData requested,
         MetadataImage image,
-        out TopicImage? topic)
+        out TopicImage? topic
+    )
     {
         topic = null;
         if (request.Acks is < -1 or > 1)
-            return new BatchRejection(ErrorCode.InvalidRequiredAcks, $"Required acks must be -1, 0 or 1, but the request has {request.Acks}.");
-        var isKnown = context.Version >= TopicIdsFromVersion
-            ? image.TryGetTopic(requested.TopicId, out topic)
-            : image.TryGetTopic(requested.Name, out topic);
-        if (!isKnown && context.Version >= TopicIdsFromVersion) return UnknownTopicId;
-        if (!authorizer.AllowsTopic(context, AclOperation.Write, topic?.Name ?? requested.Name)) return Unauthorized;
-        if (!isKnown) return UnknownTopic;
+            return new BatchRejection(
+                ErrorCode.InvalidRequiredAcks,
+                $"Required acks must be -1, 0 or 1, but the request has {request.Acks}."
+            );
+        var isKnown =
+            context.Version >= TopicIdsFromVersion
+                ? image.TryGetTopic(requested.TopicId, out topic)
+                : image.TryGetTopic(requested.Name, out topic);
+        if (!isKnown && context.Version >= TopicIdsFromVersion)
+            return UnknownTopicId;
+        if (!authorizer.AllowsTopic(context, AclOperation.Write, topic?.Name ?? requested.Name))
+            return Unauthorized;
+        if (!isKnown)
+            return UnknownTopic;
         return topic!.IsInternal && context.ClientId != AdminClientId ? InternalTopic : null; // not null if isKnown
     }
 
@@ -128,7 +166,8 @@ internal sealed class ProduceHandler(
         ProduceOperation operation,
         ProduceResponseBuilder builder,
         int slot,
-        long nowMs)
+        long nowMs
+    )
     {
         if ((uint)requested.Index >= (uint)topic.Partitions.Length)
         {
@@ -154,7 +193,8 @@ internal sealed class ProduceHandler(
             operation.DecompressedBytesMax,
             builder.RecordErrorsLeft,
             out var batch,
-            out var summary);
+            out var summary
+        );
         operation.Validated(records.Length, summary.DecompressedBytes);
         if (rejection is not null)
         {
@@ -167,13 +207,19 @@ internal sealed class ProduceHandler(
     }
 
     /// <summary>
-    /// Finds the local partition, or records the rejection. The partition may open and become leader a moment later, and later batches must not
-    /// overtake this batch's retry.
+    /// Finds the local partition, or records the rejection. The partition may open and become leader a moment later,
+    /// and later batches must not overtake this batch's retry.
     /// </summary>
-    private bool TryFind(RaftGroupId group, ProduceRequest.PartitionProduceData requested, [NotNullWhen(true)] out Partition? partition)
+    private bool TryFind(
+        RaftGroupId group,
+        ProduceRequest.PartitionProduceData requested,
+        [NotNullWhen(true)] out Partition? partition
+    )
     {
-        if (partitions.TryGet(group, out partition)) return true;
-        if (requested.Records.Bytes.Length >= RecordBatchHeader.Bytes) partitions.RecordRejectedBatch(group, new RecordBatchHeader(requested.Records.Bytes.Span));
+        if (partitions.TryGet(group, out partition))
+            return true;
+        if (requested.Records.Bytes.Length >= RecordBatchHeader.Bytes)
+            partitions.RecordRejectedBatch(group, new RecordBatchHeader(requested.Records.Bytes.Span));
         return partitions.TryGet(group, out partition);
     }
 

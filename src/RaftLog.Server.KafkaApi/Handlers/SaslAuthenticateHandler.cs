@@ -10,16 +10,27 @@ using RaftLog.Server.Security.Authentication;
 namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>SaslAuthenticate (key 36), versions 0-2, and raw SASL tokens without a request header.</summary>
-/// <remarks>v1 returns the session lifetime (KIP-368). Divergences from Kafka: an unknown user fails no earlier than a wrong password.</remarks>
+/// <remarks>
+/// v1 returns the session lifetime (KIP-368). Divergences from Kafka: an unknown user fails no earlier than a wrong
+/// password.
+/// </remarks>
 internal sealed class SaslAuthenticateHandler(ILogger logger)
     : AsyncRequestHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<SaslAuthenticateResponse> ProcessAsync(RequestContext context, SaslAuthenticateRequest request)
+    protected override async Task<SaslAuthenticateResponse> ProcessAsync(
+        RequestContext context,
+        SaslAuthenticateRequest request
+    )
     {
         if (context.Client.Sasl is not { } authenticator)
         {
-            ConnectionLog.SaslRefused(Logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
+            ConnectionLog.SaslRefused(
+                Logger,
+                context.Client,
+                context.Client.Listener,
+                context.Client.Security.KafkaName()
+            );
             return Fail(context, ErrorCode.IllegalSaslState);
         }
 
@@ -42,10 +53,12 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
         }
 
         context.RecordError(response.Error);
-        if (response.Ends) context.CloseReason = ConnectionCloseReason.LoginFailed;
+        if (response.Ends)
+            context.CloseReason = ConnectionCloseReason.LoginFailed;
 
         // A raw token cannot carry an error, so close the connection. The response below is then dropped.
-        if (context.IsRawToken && response.Error != ErrorCode.None) context.CloseConnection();
+        if (context.IsRawToken && response.Error != ErrorCode.None)
+            context.CloseConnection();
         return new SaslAuthenticateResponse
         {
             ErrorCode = response.Error,
@@ -56,7 +69,11 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
     }
 
     /// <inheritdoc/>
-    protected override SaslAuthenticateResponse? BuildErrorResponse(RequestContext context, SaslAuthenticateRequest request, ErrorCode error)
+    protected override SaslAuthenticateResponse? BuildErrorResponse(
+        RequestContext context,
+        SaslAuthenticateRequest request,
+        ErrorCode error
+    )
     {
         var failure = Fail(context, error);
         return context.IsRawToken ? null : failure;

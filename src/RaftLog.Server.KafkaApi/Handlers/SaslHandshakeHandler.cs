@@ -9,8 +9,9 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>SaslHandshake (key 17), versions 0-1.</summary>
 /// <remarks>
-/// After v0 the client sends raw tokens; after v1 it uses SaslAuthenticate. A listener without SASL returns ILLEGAL_SASL_STATE, because some clients
-/// disconnect without a useful error if the API is missing. Divergences from Kafka: none.
+/// After v0 the client sends raw tokens; after v1 it uses SaslAuthenticate. A listener without SASL returns
+/// ILLEGAL_SASL_STATE, because some clients disconnect without a useful error if the API is missing. Divergences from
+/// Kafka: none.
 /// </remarks>
 internal sealed class SaslHandshakeHandler(ILogger logger)
     : SyncRequestHandler<SaslHandshakeRequest, SaslHandshakeResponse>
@@ -20,18 +21,28 @@ internal sealed class SaslHandshakeHandler(ILogger logger)
     {
         if (context.Client.Sasl is not { } authenticator)
         {
-            ConnectionLog.SaslRefused(logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
+            ConnectionLog.SaslRefused(
+                logger,
+                context.Client,
+                context.Client.Listener,
+                context.Client.Security.KafkaName()
+            );
             return BuildErrorResponse(context, request, ErrorCode.IllegalSaslState);
         }
 
         var (error, ends) = authenticator.SelectMechanism(request.Mechanism, context.Version);
-        if (ends) context.CloseReason = ConnectionCloseReason.LoginFailed;
+        if (ends)
+            context.CloseReason = ConnectionCloseReason.LoginFailed;
         context.RecordError(error);
         return new SaslHandshakeResponse { ErrorCode = error, Mechanisms = [.. authenticator.Mechanisms] };
     }
 
     /// <inheritdoc/>
-    protected override SaslHandshakeResponse BuildErrorResponse(RequestContext context, SaslHandshakeRequest request, ErrorCode error)
+    protected override SaslHandshakeResponse BuildErrorResponse(
+        RequestContext context,
+        SaslHandshakeRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
         return new SaslHandshakeResponse { ErrorCode = error };

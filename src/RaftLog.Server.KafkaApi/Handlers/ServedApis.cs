@@ -10,7 +10,9 @@ using static RaftLog.Protocol.AclOperation;
 
 namespace RaftLog.Server.KafkaApi.Handlers;
 
-/// <summary>The list of all APIs that the broker serves. To add an API, start with a row here; see CONTRIBUTING.md.</summary>
+/// <summary>
+/// The list of all APIs that the broker serves. To add an API, start with a row here; see CONTRIBUTING.md.
+/// </summary>
 internal static class ServedApis
 {
     /// <summary>The table for a broker built from <paramref name="services"/>.</summary>
@@ -22,22 +24,87 @@ internal static class ServedApis
         var time = services.Time;
         var partitions = services.Partitions;
         var leadership = services.Leadership;
-        var produce = new ProduceDependencies(services.Deadlines, services.Metrics, services.Taps, services.DecompressedBytesMax);
+        var produce = new ProduceDependencies(
+            services.Deadlines,
+            services.Metrics,
+            services.Taps,
+            services.DecompressedBytesMax
+        );
         var fetch = new FetchDependencies(
-            authorizer, cluster, leadership, services.Quotas, services.Deadlines, services.Blocking, services.Metrics, services.Taps, services.Fetch, time, logger);
+            authorizer,
+            cluster,
+            leadership,
+            services.Quotas,
+            services.Deadlines,
+            services.Blocking,
+            services.Metrics,
+            services.Taps,
+            services.Fetch,
+            time,
+            logger
+        );
         ApiTable? table = null;
-        table = new ApiTable(
-        [
-            Concurrent(ApiKey.Produce, new ProduceHandler(authorizer, cluster, partitions, leadership, services.Transactions, services.Payloads, services.Calendar, produce), OnTopic(Write), TransactionApis.OnId(Write)),
-            Concurrent(ApiKey.Fetch, new FetchHandler(authorizer, cluster, partitions, services.Fetch, time, fetch), OnTopic(Read)),
-            Concurrent(ApiKey.ListOffsets, new ListOffsetsHandler(authorizer, cluster, partitions, services.Blocking, time, logger), OnTopic(Describe)),
-            Concurrent(ApiKey.Metadata, new MetadataHandler(authorizer, cluster, leadership, services.Quotas, services.Audit, time, logger), OnTopic(Describe), OnTopic(Create), OnCluster(Create)),
-            Concurrent(ApiKey.ApiVersions, new ApiVersionsHandler(cluster, services.Metrics, () => table!)), // set before a request can come
+        table = new ApiTable([
+            Concurrent(
+                ApiKey.Produce,
+                new ProduceHandler(
+                    authorizer,
+                    cluster,
+                    partitions,
+                    leadership,
+                    services.Transactions,
+                    services.Payloads,
+                    services.Calendar,
+                    produce
+                ),
+                OnTopic(Write),
+                TransactionApis.OnId(Write)
+            ),
+            Concurrent(
+                ApiKey.Fetch,
+                new FetchHandler(authorizer, cluster, partitions, services.Fetch, time, fetch),
+                OnTopic(Read)
+            ),
+            Concurrent(
+                ApiKey.ListOffsets,
+                new ListOffsetsHandler(authorizer, cluster, partitions, services.Blocking, time, logger),
+                OnTopic(Describe)
+            ),
+            Concurrent(
+                ApiKey.Metadata,
+                new MetadataHandler(authorizer, cluster, leadership, services.Quotas, services.Audit, time, logger),
+                OnTopic(Describe),
+                OnTopic(Create),
+                OnCluster(Create)
+            ),
+            // set before a request can come
+            Concurrent(ApiKey.ApiVersions, new ApiVersionsHandler(cluster, services.Metrics, () => table!)),
             Concurrent(ApiKey.SaslHandshake, new SaslHandshakeHandler(logger)),
-            new(ApiKey.SaslAuthenticate, Apis.AdvertisedVersions(ApiKey.SaslAuthenticate), RequestOrder.Exclusive, [], new SaslAuthenticateHandler(logger)),
-            Concurrent(ApiKey.InitProducerId, new InitProducerIdHandler(authorizer, cluster, services.Transactions, logger), OnCluster(IdempotentWrite), OnTopic(Write), TransactionApis.OnId(Write)),
-            Concurrent(ApiKey.OffsetForLeaderEpoch, new OffsetForLeaderEpochHandler(authorizer, cluster, partitions), OnCluster(ClusterAction), OnTopic(Describe)),
-            Concurrent(ApiKey.DescribeProducers, new DescribeProducersHandler(authorizer, cluster, partitions, logger), OnTopic(Read)),
+            new(
+                ApiKey.SaslAuthenticate,
+                Apis.AdvertisedVersions(ApiKey.SaslAuthenticate),
+                RequestOrder.Exclusive,
+                [],
+                new SaslAuthenticateHandler(logger)
+            ),
+            Concurrent(
+                ApiKey.InitProducerId,
+                new InitProducerIdHandler(authorizer, cluster, services.Transactions, logger),
+                OnCluster(IdempotentWrite),
+                OnTopic(Write),
+                TransactionApis.OnId(Write)
+            ),
+            Concurrent(
+                ApiKey.OffsetForLeaderEpoch,
+                new OffsetForLeaderEpochHandler(authorizer, cluster, partitions),
+                OnCluster(ClusterAction),
+                OnTopic(Describe)
+            ),
+            Concurrent(
+                ApiKey.DescribeProducers,
+                new DescribeProducersHandler(authorizer, cluster, partitions, logger),
+                OnTopic(Read)
+            ),
             .. AdminApis.Rows(services),
             .. GroupApis.Rows(services),
             .. TransactionApis.Rows(services),

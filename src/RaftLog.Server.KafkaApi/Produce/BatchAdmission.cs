@@ -7,8 +7,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.KafkaApi.Produce;
 
 /// <summary>
-/// Validates a produced batch against its topic's configs and prepares it for appending. The batch is modified only where the topic requires it
-/// (docs/internals/architecture.md, The life of a produce).
+/// Validates a produced batch against its topic's configs and prepares it for appending. The batch is modified only
+/// where the topic requires it (docs/internals/architecture.md, The life of a produce).
 /// </summary>
 internal static class BatchAdmission
 {
@@ -35,19 +35,27 @@ internal static class BatchAdmission
         int decompressedBytesMax,
         int recordErrorsLeft,
         out ProducedBatch batch,
-        out BatchSummary summary)
+        out BatchSummary summary
+    )
     {
         batch = default;
         var records = received.Bytes;
         var rules = RulesOf(settings, version, allowTransactional: verifier is not null, nowMs, decompressedBytesMax);
         var result = BatchValidator.Validate(records, rules, out summary);
-        if (result != BatchValidationResult.Valid) return BatchRejection.Of(result, records, rules, partition, recordErrorsLeft);
+        if (result != BatchValidationResult.Valid)
+            return BatchRejection.Of(result, records, rules, partition, recordErrorsLeft);
         if (records.Length > settings.SegmentBytes)
-            return new BatchRejection(ErrorCode.RecordListTooLarge, $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.SegmentBytes} (segment.bytes).");
+            return new BatchRejection(
+                ErrorCode.RecordListTooLarge,
+                $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.SegmentBytes} (segment.bytes)."
+            );
 
         var rejection = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
-        if (rejection is not null) return rejection;
-        if (summary.MaxTimestampNeedsRepair) RecordBatch.RepairMaxTimestamp(payload!.Span, summary.MaxTimestamp); // not null unless rejected
+        if (rejection is not null)
+            return rejection;
+        // not null unless rejected
+        if (summary.MaxTimestampNeedsRepair)
+            RecordBatch.RepairMaxTimestamp(payload!.Span, summary.MaxTimestamp);
         batch = new ProducedBatch
         {
             Payload = payload!, // not null, as above
@@ -62,18 +70,28 @@ internal static class BatchAdmission
         return null;
     }
 
-    private static BatchValidationRules RulesOf(TopicSettings settings, short version, bool allowTransactional, long nowMs, int decompressedBytesMax) => new()
-    {
-        BatchBytesMax = settings.MaxMessageBytes,
-        DecompressedBytesMax = decompressedBytesMax,
-        RequireKeys = settings.CleanupPolicy.HasFlag(CleanupPolicy.Compact),
-        TimestampType = settings.TimestampType == TopicTimestampType.LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
-        NowMs = nowMs,
-        TimestampBeforeMaxMs = settings.TimestampBeforeMaxMs,
-        TimestampAfterMaxMs = settings.TimestampAfterMaxMs,
-        AllowTransactional = allowTransactional,
-        AllowZstd = version >= ZstdFromVersion,
-    };
+    private static BatchValidationRules RulesOf(
+        TopicSettings settings,
+        short version,
+        bool allowTransactional,
+        long nowMs,
+        int decompressedBytesMax
+    ) =>
+        new()
+        {
+            BatchBytesMax = settings.MaxMessageBytes,
+            DecompressedBytesMax = decompressedBytesMax,
+            RequireKeys = settings.CleanupPolicy.HasFlag(CleanupPolicy.Compact),
+            TimestampType =
+                settings.TimestampType == TopicTimestampType.LogAppendTime
+                    ? TimestampType.LogAppendTime
+                    : TimestampType.CreateTime,
+            NowMs = nowMs,
+            TimestampBeforeMaxMs = settings.TimestampBeforeMaxMs,
+            TimestampAfterMaxMs = settings.TimestampAfterMaxMs,
+            AllowTransactional = allowTransactional,
+            AllowZstd = version >= ZstdFromVersion,
+        };
 
     private static BatchRejection? KeepOrRecompress(
         in ReceivedRecords received,
@@ -81,7 +99,8 @@ internal static class BatchAdmission
         in BatchSummary summary,
         in BatchValidationRules rules,
         TopicPartition partition,
-        out Payload? payload)
+        out Payload? payload
+    )
     {
         if (CodecOf(settings.Compression) is not { } codec || codec == summary.Codec)
         {
@@ -89,9 +108,24 @@ internal static class BatchAdmission
             return null;
         }
 
-        var fault = RecordBatch.Recompress(received.Bytes, codec, LevelOf(settings), rules.DecompressedBytesMax, received.Payloads, out payload);
-        if (fault != RecordFault.None) return BatchRejection.Of(BatchValidationResult.CompressionInvalid, received.Bytes, rules, partition, recordErrorsLeft: 0);
-        if (payload!.Length <= settings.MaxMessageBytes) return null; // not null without a fault
+        var fault = RecordBatch.Recompress(
+            received.Bytes,
+            codec,
+            LevelOf(settings),
+            rules.DecompressedBytesMax,
+            received.Payloads,
+            out payload
+        );
+        if (fault != RecordFault.None)
+            return BatchRejection.Of(
+                BatchValidationResult.CompressionInvalid,
+                received.Bytes,
+                rules,
+                partition,
+                recordErrorsLeft: 0
+            );
+        if (payload!.Length <= settings.MaxMessageBytes)
+            return null; // not null without a fault
 
         // max.message.bytes applies to the recompressed batch.
         var bytes = payload.Length;
@@ -99,25 +133,28 @@ internal static class BatchAdmission
         payload = null;
         return new BatchRejection(
             ErrorCode.MessageTooLarge,
-            $"The record batch has {bytes} bytes after recompression (compression.type, {codec}), which exceeds the topic's limit of {settings.MaxMessageBytes} (max.message.bytes).");
+            $"The record batch has {bytes} bytes after recompression (compression.type, {codec}), which exceeds the topic's limit of {settings.MaxMessageBytes} (max.message.bytes)."
+        );
     }
 
-    private static CompressionCodec? CodecOf(TopicCompression compression) => compression switch
-    {
-        TopicCompression.Producer => null,
-        TopicCompression.Uncompressed => CompressionCodec.None,
-        TopicCompression.Gzip => CompressionCodec.Gzip,
-        TopicCompression.Snappy => CompressionCodec.Snappy,
-        TopicCompression.Lz4 => CompressionCodec.Lz4,
-        TopicCompression.Zstd => CompressionCodec.Zstd,
-        _ => throw new InvariantBrokenException($"Unknown compression.type {compression}."),
-    };
+    private static CompressionCodec? CodecOf(TopicCompression compression) =>
+        compression switch
+        {
+            TopicCompression.Producer => null,
+            TopicCompression.Uncompressed => CompressionCodec.None,
+            TopicCompression.Gzip => CompressionCodec.Gzip,
+            TopicCompression.Snappy => CompressionCodec.Snappy,
+            TopicCompression.Lz4 => CompressionCodec.Lz4,
+            TopicCompression.Zstd => CompressionCodec.Zstd,
+            _ => throw new InvariantBrokenException($"Unknown compression.type {compression}."),
+        };
 
-    private static int? LevelOf(TopicSettings settings) => settings.Compression switch
-    {
-        TopicCompression.Gzip => settings.CompressionGzipLevel is var level and > 0 ? level : null,
-        TopicCompression.Lz4 => settings.CompressionLz4Level,
-        TopicCompression.Zstd => settings.CompressionZstdLevel,
-        _ => null,
-    };
+    private static int? LevelOf(TopicSettings settings) =>
+        settings.Compression switch
+        {
+            TopicCompression.Gzip => settings.CompressionGzipLevel is var level and > 0 ? level : null,
+            TopicCompression.Lz4 => settings.CompressionLz4Level,
+            TopicCompression.Zstd => settings.CompressionZstdLevel,
+            _ => null,
+        };
 }

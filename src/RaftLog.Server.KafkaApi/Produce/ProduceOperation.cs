@@ -6,14 +6,19 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Produce;
 
 /// <summary>
-/// An in-flight Produce request. Collects each partition's outcome from any thread, and responds when all have arrived or the timeout expires.
+/// An in-flight Produce request. Collects each partition's outcome from any thread, and responds when all have arrived
+/// or the timeout expires.
 /// </summary>
 /// <remarks>
-/// A batch still pending at the deadline gets REQUEST_TIMED_OUT but may commit later. The idempotence check deduplicates the producer's retry (KP-9).
+/// A batch still pending at the deadline gets REQUEST_TIMED_OUT but may commit later. The idempotence check
+/// deduplicates the producer's retry (KP-9).
 /// </remarks>
 internal sealed class ProduceOperation : Deadline, IProduceObserver
 {
-    /// <summary>The timeout for an acks=0 or acks=1 append that is delayed by backpressure. Matches clients' usual request timeout.</summary>
+    /// <summary>
+    /// The timeout for an acks=0 or acks=1 append that is delayed by backpressure. Matches clients' usual request
+    /// timeout.
+    /// </summary>
     private static readonly TimeSpan AppendTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>A request may decompress this much, plus <see cref="CompressionRatioMax"/> times its size.</summary>
@@ -34,7 +39,12 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     /// <param name="acks">The required acknowledgement level.</param>
     /// <param name="builder">Collects the outcomes, in one slot per partition.</param>
     /// <param name="dependencies">Provides the deadline wheel and the metrics.</param>
-    internal ProduceOperation(RequestContext context, AckLevel acks, ProduceResponseBuilder builder, ProduceDependencies dependencies)
+    internal ProduceOperation(
+        RequestContext context,
+        AckLevel acks,
+        ProduceResponseBuilder builder,
+        ProduceDependencies dependencies
+    )
     {
         _context = context;
         _acks = acks;
@@ -50,17 +60,20 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     internal int DecompressedBytesMax => (int)Math.Clamp(_decompressionLeft, 0, _dependencies.DecompressedBytesMax);
 
     /// <summary>Counts a batch, valid or not, against the request's limit on decompression.</summary>
-    internal void Validated(int bytes, int decompressedBytes) => _decompressionLeft += (CompressionRatioMax * bytes) - decompressedBytes;
+    internal void Validated(int bytes, int decompressedBytes) =>
+        _decompressionLeft += (CompressionRatioMax * bytes) - decompressedBytes;
 
     /// <summary>Records a batch's size before it is posted, for the metrics reported after the append.</summary>
-    internal void Admitted(int slot, string topic, int bytes, int records) => _batches[slot] = new Batch(topic, bytes, records);
+    internal void Admitted(int slot, string topic, int bytes, int records) =>
+        _batches[slot] = new Batch(topic, bytes, records);
 
     /// <summary>Completes a slot whose batch was rejected before being posted.</summary>
     internal void Rejected(int slot, BatchRejection rejection)
     {
         lock (_lock)
         {
-            if (!TryTake(slot)) return;
+            if (!TryTake(slot))
+                return;
             _builder.Rejected(slot, rejection);
         }
 
@@ -75,12 +88,14 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
             // Count the batch even if the request has already timed out.
             ref readonly var batch = ref _batches[slot];
             _dependencies.Metrics.Received(batch.Topic, batch.Bytes, batch.Records);
-            if (_dependencies.Taps.AreOpen && _builder.GroupOf(slot) is { } group) _dependencies.Taps.Produced(group, batch.Bytes, outcome.Times);
+            if (_dependencies.Taps.AreOpen && _builder.GroupOf(slot) is { } group)
+                _dependencies.Taps.Produced(group, batch.Bytes, outcome.Times);
         }
 
         lock (_lock)
         {
-            if (!TryTake(slot)) return;
+            if (!TryTake(slot))
+                return;
             _builder.Produced(slot, outcome);
         }
 
@@ -90,21 +105,28 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     /// <inheritdoc/>
     public bool IsAwaited(int slot)
     {
-        lock (_lock) return !_batches[slot].IsDone;
+        lock (_lock)
+            return !_batches[slot].IsDone;
     }
 
     /// <inheritdoc/>
     public void Paused(int slot, bool isPaused) => _context.PauseReading(isPaused);
 
-    /// <summary>Called after all batches are posted. Responds if all outcomes have arrived, otherwise starts the timeout.</summary>
-    /// <param name="timeout">The commit timeout, used for acks=all. With acks=0, a timeout closes the connection (KP-8).</param>
+    /// <summary>
+    /// Called after all batches are posted. Responds if all outcomes have arrived, otherwise starts the timeout.
+    /// </summary>
+    /// <param name="timeout">
+    /// The commit timeout, used for acks=all. With acks=0, a timeout closes the connection (KP-8).
+    /// </param>
     internal void Posted(TimeSpan timeout)
     {
-        if (Release()) return;
+        if (Release())
+            return;
         _dependencies.Deadlines.Add(this, _acks == AckLevel.Quorum ? timeout : AppendTimeout);
 
         // The last outcome may have arrived before the deadline was added, and so not cancelled it.
-        if (IsFinished) _dependencies.Deadlines.Cancel(this);
+        if (IsFinished)
+            _dependencies.Deadlines.Cancel(this);
     }
 
     /// <inheritdoc/>
@@ -114,10 +136,12 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         {
             for (var slot = 0; slot < _batches.Length; slot++)
             {
-                if (TryTake(slot)) _builder.TimedOut(slot);
+                if (TryTake(slot))
+                    _builder.TimedOut(slot);
             }
 
-            if (_isFinished) return;
+            if (_isFinished)
+                return;
             _isFinished = true;
         }
 
@@ -128,13 +152,15 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     {
         get
         {
-            lock (_lock) return _isFinished;
+            lock (_lock)
+                return _isFinished;
         }
     }
 
     private bool TryTake(int slot)
     {
-        if (_batches[slot].IsDone) return false;
+        if (_batches[slot].IsDone)
+            return false;
         _batches[slot].IsDone = true;
         return true;
     }
@@ -143,7 +169,8 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     {
         lock (_lock)
         {
-            if (--_remaining > 0 || _isFinished) return false;
+            if (--_remaining > 0 || _isFinished)
+                return false;
             _isFinished = true;
         }
 
@@ -155,12 +182,15 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private void Respond()
     {
         _context.RecordError(_builder.FirstError);
-        if (_dependencies.Taps.AreOpen) _builder.ReportRejections(_dependencies.Taps);
-        if (_acks != AckLevel.None) _builder.Respond(_context);
-        else if (_builder.FirstError == ErrorCode.None) _context.CompleteWithoutResponse();
-
+        if (_dependencies.Taps.AreOpen)
+            _builder.ReportRejections(_dependencies.Taps);
+        if (_acks != AckLevel.None)
+            _builder.Respond(_context);
+        else if (_builder.FirstError == ErrorCode.None)
+            _context.CompleteWithoutResponse();
         // With acks=0, closing the connection is the only way to signal a failure (KP-8).
-        else _context.CloseConnection();
+        else
+            _context.CloseConnection();
     }
 
     private record struct Batch(string Topic, int Bytes, int Records)

@@ -25,7 +25,14 @@ internal sealed class ProduceResponseBuilder
     private readonly bool _isTransactional;
     private int _recordErrors;
 
-    internal ProduceResponseBuilder(ProduceRequest request, short version, string listener, Leadership leadership, IPartitionLookup partitions, NodeId self)
+    internal ProduceResponseBuilder(
+        ProduceRequest request,
+        short version,
+        string listener,
+        Leadership leadership,
+        IPartitionLookup partitions,
+        NodeId self
+    )
     {
         _version = version;
         _isTransactional = !string.IsNullOrEmpty(request.TransactionalId);
@@ -54,7 +61,8 @@ internal sealed class ProduceResponseBuilder
     internal int Slots => _slots.Count;
 
     /// <summary>
-    /// The number of additional record errors that fit. Only the handler's thread rejects batches, so it may read this without the lock.
+    /// The number of additional record errors that fit. Only the handler's thread rejects batches, so it may read this
+    /// without the lock.
     /// </summary>
     internal int RecordErrorsLeft => BatchRejection.RecordErrorsMax - _recordErrors;
 
@@ -80,9 +88,15 @@ internal sealed class ProduceResponseBuilder
         }
 
         // If the batch is not part of its transaction, the producer can abort the transaction and continue (KP-53).
-        Fail(row, _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState ? ErrorCode.TransactionAbortable : ProduceErrors.Of(outcome.Status));
+        Fail(
+            row,
+            _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState
+                ? ErrorCode.TransactionAbortable
+                : ProduceErrors.Of(outcome.Status)
+        );
         row.ErrorMessage = ErrorMessageOf(slot, outcome.Status);
-        if (outcome.Status == ProduceStatus.NotLeader) (_needLeaderHint ??= []).Add(slot);
+        if (outcome.Status == ProduceStatus.NotLeader)
+            (_needLeaderHint ??= []).Add(slot);
     }
 
     /// <summary>Records that a batch was rejected before it reached its partition.</summary>
@@ -91,20 +105,26 @@ internal sealed class ProduceResponseBuilder
         var row = _slots[slot];
         Fail(row, rejection.Error);
         row.ErrorMessage = rejection.Message;
-        if (rejection.Error == ErrorCode.NotLeaderOrFollower) (_needLeaderHint ??= []).Add(slot);
+        if (rejection.Error == ErrorCode.NotLeaderOrFollower)
+            (_needLeaderHint ??= []).Add(slot);
         foreach (var (index, message) in rejection.RecordErrors)
         {
-            if (_recordErrors == BatchRejection.RecordErrorsMax) return;
+            if (_recordErrors == BatchRejection.RecordErrorsMax)
+                return;
             _recordErrors++;
-            row.RecordErrors.Add(new ProduceResponse.BatchIndexAndErrorMessage { BatchIndex = index, BatchIndexErrorMessage = message });
+            row.RecordErrors.Add(
+                new ProduceResponse.BatchIndexAndErrorMessage { BatchIndex = index, BatchIndexErrorMessage = message }
+            );
         }
     }
 
     /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
     internal void Respond(RequestContext context)
     {
-        if (_needLeaderHint is null || _version < LeaderHintsFromVersion) context.Respond(Response);
-        else context.RespondDeferred(ResponseWithHints);
+        if (_needLeaderHint is null || _version < LeaderHintsFromVersion)
+            context.Respond(Response);
+        else
+            context.RespondDeferred(ResponseWithHints);
     }
 
     /// <summary>Reports the failed batches to the traffic taps.</summary>
@@ -112,7 +132,8 @@ internal sealed class ProduceResponseBuilder
     {
         for (var slot = 0; slot < _slots.Count; slot++)
         {
-            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group) taps.Rejected(group, row.ErrorCode, row.ErrorMessage);
+            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group)
+                taps.Rejected(group, row.ErrorCode, row.ErrorMessage);
         }
     }
 
@@ -122,46 +143,59 @@ internal sealed class ProduceResponseBuilder
     private void Fail(ProduceResponse.PartitionProduceResponse row, ErrorCode error)
     {
         row.ErrorCode = error;
-        if (FirstError == ErrorCode.None) FirstError = error;
+        if (FirstError == ErrorCode.None)
+            FirstError = error;
     }
 
     private ProduceResponse ResponseWithHints()
     {
-        foreach (var slot in _needLeaderHint!) AddLeaderHint(slot); // called only when the list exists
+        foreach (var slot in _needLeaderHint!)
+            AddLeaderHint(slot); // called only when the list exists
         return Response;
     }
 
     /// <summary>
-    /// Adds a leader hint, saving the producer a Metadata request (KIP-951). Producers accept the hint only if its epoch is newer than theirs.
+    /// Adds a leader hint, saving the producer a Metadata request (KIP-951). Producers accept the hint only if its
+    /// epoch is newer than theirs.
     /// </summary>
     private void AddLeaderHint(int slot)
     {
-        if (_groups[slot] is not { } group || _leadership.FindHint(group, _listener) is not { } hint) return;
+        if (_groups[slot] is not { } group || _leadership.FindHint(group, _listener) is not { } hint)
+            return;
         var leader = hint.Known.Leader.Value;
         _slots[slot].CurrentLeader.LeaderId = leader;
         _slots[slot].CurrentLeader.LeaderEpoch = hint.Known.Epoch.Value;
-        if (Response.NodeEndpoints.Exists(known => known.NodeId == leader)) return;
-        Response.NodeEndpoints.Add(new ProduceResponse.NodeEndpoint
-        {
-            NodeId = leader,
-            Host = hint.Endpoint.Host,
-            Port = hint.Endpoint.Port,
-            Rack = hint.Rack,
-        });
+        if (Response.NodeEndpoints.Exists(known => known.NodeId == leader))
+            return;
+        Response.NodeEndpoints.Add(
+            new ProduceResponse.NodeEndpoint
+            {
+                NodeId = leader,
+                Host = hint.Endpoint.Host,
+                Port = hint.Endpoint.Port,
+                Rack = hint.Rack,
+            }
+        );
     }
 
     /// <summary>Returns an explanatory message if the error code alone is not actionable.</summary>
-    private string? ErrorMessageOf(int slot, ProduceStatus status) => status switch
-    {
-        ProduceStatus.NotEnoughReplicas when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) =>
-            $"{partition.InSyncCount} replicas are in sync, and acks=all needs {partition.InSyncReplicasMin} (min.insync.replicas).",
-        ProduceStatus.StorageError when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) => partition.StorageShortage switch
+    private string? ErrorMessageOf(int slot, ProduceStatus status) =>
+        status switch
         {
-            DiskFailure.Full => $"The disk of broker {_self} is full. Trim or delete a topic, or enlarge the volume.",
-            DiskFailure.Resources => $"Broker {_self} has too many open files, or no kernel memory. Its log has the details.",
+            ProduceStatus.NotEnoughReplicas
+                when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) =>
+                $"{partition.InSyncCount} replicas are in sync, and acks=all needs {partition.InSyncReplicasMin} (min.insync.replicas).",
+            ProduceStatus.StorageError
+                when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) =>
+                partition.StorageShortage switch
+                {
+                    DiskFailure.Full =>
+                        $"The disk of broker {_self} is full. Trim or delete a topic, or enlarge the volume.",
+                    DiskFailure.Resources =>
+                        $"Broker {_self} has too many open files, or no kernel memory. Its log has the details.",
+                    _ => null,
+                },
+            ProduceStatus.Overloaded => "The partition leader has too much uncommitted data. Retry the request.",
             _ => null,
-        },
-        ProduceStatus.Overloaded => "The partition leader has too much uncommitted data. Retry the request.",
-        _ => null,
-    };
+        };
 }

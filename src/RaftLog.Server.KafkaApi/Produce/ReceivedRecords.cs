@@ -16,5 +16,7 @@ internal readonly ref struct ReceivedRecords(ReadOnlySpan<byte> bytes, Payload? 
 
     /// <summary>Returns the records as a separate, writable payload.</summary>
     internal Payload ToPayload() =>
-        frame is not null && frame.Span.Overlaps(Bytes, out var start) ? frame.Extract(start, Bytes.Length) : Payloads.Copy(Bytes);
+        frame is not null && frame.Span.Overlaps(Bytes, out var start)
+            ? frame.Extract(start, Bytes.Length)
+            : Payloads.Copy(Bytes);
 }

@@ -27,7 +27,11 @@ internal static class ClientQuotaNames
     /// <summary>Every quota, in the order of <see cref="ClientQuota"/>.</summary>
     internal static IReadOnlyList<string> All { get; } =
     [
-        QuotaKeys.ProducerByteRate, QuotaKeys.ConsumerByteRate, QuotaKeys.RequestPercentage, QuotaKeys.ControllerMutationRate, QuotaKeys.ConnectionCreationRate,
+        QuotaKeys.ProducerByteRate,
+        QuotaKeys.ConsumerByteRate,
+        QuotaKeys.RequestPercentage,
+        QuotaKeys.ControllerMutationRate,
+        QuotaKeys.ConnectionCreationRate,
     ];
 
     /// <summary>Returns a quota's Kafka name.</summary>

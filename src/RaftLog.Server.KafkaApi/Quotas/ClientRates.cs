@@ -10,11 +10,13 @@ internal sealed class ClientRates
     /// <summary>Indexes the rates by entity.</summary>
     internal ClientRates(IEnumerable<KeyValuePair<QuotaEntity, double>> rates)
     {
-        foreach (var (entity, rate) in rates) _rates[(entity.User, entity.ClientId)] = rate;
+        foreach (var (entity, rate) in rates)
+            _rates[(entity.User, entity.ClientId)] = rate;
     }
 
     /// <summary>
-    /// Returns the quota of the most specific matching entity. The user takes precedence over the client id, and an exact name over the default.
+    /// Returns the quota of the most specific matching entity. The user takes precedence over the client id, and an
+    /// exact name over the default.
     /// </summary>
     internal QuotaShare? Find(string user, string clientId)
     {
@@ -24,7 +26,8 @@ internal sealed class ClientRates
         {
             foreach (var asClientId in clientIds)
             {
-                if (!_rates.TryGetValue((asUser, asClientId), out var rate)) continue;
+                if (!_rates.TryGetValue((asUser, asClientId), out var rate))
+                    continue;
 
                 // A default quota applies to each user or client id separately; it is not shared.
                 return new QuotaShare(rate, asUser is null ? null : user, asClientId is null ? null : clientId);

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace RaftLog.Server.KafkaApi.Quotas;
 
 /// <summary>
-/// The token buckets, by quota, user and client id. Their number is bounded because clients choose the keys. If all buckets were recently active, new
-/// clients share one overflow bucket. Thread-safe.
+/// The token buckets, by quota, user and client id. Their number is bounded because clients choose the keys. If all
+/// buckets were recently active, new clients share one overflow bucket. Thread-safe.
 /// </summary>
 internal sealed class QuotaBuckets
 {
@@ -15,7 +15,8 @@ internal sealed class QuotaBuckets
 
     private static readonly TimeSpan PruneInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<(ClientQuota Quota, string? User, string? ClientId), TokenBucket> _buckets = new();
+    private readonly ConcurrentDictionary<(ClientQuota Quota, string? User, string? ClientId), TokenBucket> _buckets =
+        new();
     private readonly Lock _lock = new();
     private TimeSpan _prunedAt = -PruneInterval;
 
@@ -32,8 +33,12 @@ internal sealed class QuotaBuckets
     {
         lock (_lock)
         {
-            if (_buckets.Count >= CountMax && now - _prunedAt >= PruneInterval) Prune(now);
-            return _buckets.GetOrAdd(_buckets.Count < CountMax ? key : (key.Quota, null, null), static _ => new TokenBucket());
+            if (_buckets.Count >= CountMax && now - _prunedAt >= PruneInterval)
+                Prune(now);
+            return _buckets.GetOrAdd(
+                _buckets.Count < CountMax ? key : (key.Quota, null, null),
+                static _ => new TokenBucket()
+            );
         }
     }
 
@@ -42,7 +47,8 @@ internal sealed class QuotaBuckets
         _prunedAt = now;
         foreach (var (key, bucket) in _buckets)
         {
-            if (bucket.IsFull(now)) _buckets.TryRemove(key, out _);
+            if (bucket.IsFull(now))
+                _buckets.TryRemove(key, out _);
         }
     }
 

@@ -17,8 +17,10 @@ internal sealed class QuotaTable
         _rates = [.. ClientQuotaNames.All.Select(RatesOf)];
         foreach (var (entity, rate) in Of(ClientQuota.Connections.Name()))
         {
-            if (entity.Address?.Value is not { } name) _anyAddress = rate;
-            else if (IPAddress.TryParse(name, out var address)) _addresses[ClientIdentity.NormalizeAddress(address)] = rate;
+            if (entity.Address?.Value is not { } name)
+                _anyAddress = rate;
+            else if (IPAddress.TryParse(name, out var address))
+                _addresses[ClientIdentity.NormalizeAddress(address)] = rate;
         }
 
         ClientRates? RatesOf(string name)
@@ -28,17 +30,21 @@ internal sealed class QuotaTable
         }
 
         List<KeyValuePair<QuotaEntity, double>> Of(string name) =>
-        [
-            .. quotas.Where(row => row.Value.ContainsKey(name)).Select(row => KeyValuePair.Create(row.Key, row.Value[name])),
-        ];
+            [
+                .. quotas
+                    .Where(row => row.Value.ContainsKey(name))
+                    .Select(row => KeyValuePair.Create(row.Key, row.Value[name])),
+            ];
     }
 
     /// <summary>Builds the table; returns null if there are no quotas.</summary>
-    internal static QuotaTable? Of(ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> quotas) =>
-        quotas.IsEmpty ? null : new QuotaTable(quotas);
+    internal static QuotaTable? Of(
+        ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> quotas
+    ) => quotas.IsEmpty ? null : new QuotaTable(quotas);
 
     /// <summary>Returns the quota that applies to a user and client id, or null.</summary>
-    internal QuotaShare? Find(ClientQuota quota, string user, string clientId) => _rates[(int)quota]?.Find(user, clientId);
+    internal QuotaShare? Find(ClientQuota quota, string user, string clientId) =>
+        _rates[(int)quota]?.Find(user, clientId);
 
     /// <summary>Returns an address's limit on new connections per second; null for unlimited.</summary>
     internal double? Find(IPAddress address) => _addresses.TryGetValue(address, out var rate) ? rate : _anyAddress;

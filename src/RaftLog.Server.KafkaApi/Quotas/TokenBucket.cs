@@ -1,8 +1,8 @@
 namespace RaftLog.Server.KafkaApi.Quotas;
 
 /// <summary>
-/// A token bucket that allows a burst of ten seconds' worth, like Kafka's ten one-second samples. Taking tokens never fails: the balance goes
-/// negative, and the caller must wait until it recovers. Thread-safe.
+/// A token bucket that allows a burst of ten seconds' worth, like Kafka's ten one-second samples. Taking tokens never
+/// fails: the balance goes negative, and the caller must wait until it recovers. Thread-safe.
 /// </summary>
 internal sealed class TokenBucket
 {
@@ -24,7 +24,8 @@ internal sealed class TokenBucket
         lock (_lock)
         {
             var capacity = rate * Window.TotalSeconds;
-            if (now > _asOf) (_tokens, _asOf) = (_tokens + ((now - _asOf).TotalSeconds * rate), now);
+            if (now > _asOf)
+                (_tokens, _asOf) = (_tokens + ((now - _asOf).TotalSeconds * rate), now);
             _tokens = Math.Min(Math.Min(_tokens, capacity) - amount, capacity);
             _secondsToFill = (capacity - _tokens) / rate;
             return _tokens;
@@ -34,6 +35,7 @@ internal sealed class TokenBucket
     /// <summary>True when the bucket is full, so it can be discarded without losing state.</summary>
     internal bool IsFull(TimeSpan now)
     {
-        lock (_lock) return (now - _asOf).TotalSeconds >= _secondsToFill;
+        lock (_lock)
+            return (now - _asOf).TotalSeconds >= _secondsToFill;
     }
 }

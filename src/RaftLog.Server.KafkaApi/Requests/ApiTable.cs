@@ -6,8 +6,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.KafkaApi.Requests;
 
 /// <summary>
-/// The APIs that this broker serves. Dispatch, ApiVersions and the declared authorization checks all use this table, so they cannot disagree. Only
-/// fully implemented APIs are listed. To add one, see src/RaftLog.Server/README.md.
+/// The APIs that this broker serves. Dispatch, ApiVersions and the declared authorization checks all use this table, so
+/// they cannot disagree. Only fully implemented APIs are listed. To add one, see src/RaftLog.Server/README.md.
 /// </summary>
 internal sealed class ApiTable
 {
@@ -39,18 +39,28 @@ internal sealed class ApiTable
     internal List<ApiVersionsResponse.ApiVersion> Advertised()
     {
         var rows = new List<ApiVersionsResponse.ApiVersion>(All.Count);
-        foreach (var api in All) rows.Add(RowOf(api));
+        foreach (var api in All)
+            rows.Add(RowOf(api));
         return rows;
     }
 
-    /// <summary>Builds the v0 response to an unsupported ApiVersions version. It lists only the supported ApiVersions range (KIP-511).</summary>
+    /// <summary>
+    /// Builds the v0 response to an unsupported ApiVersions version. It lists only the supported ApiVersions range
+    /// (KIP-511).
+    /// </summary>
     internal ApiVersionsResponse UnsupportedApiVersions()
     {
         var known = TryGet(ApiKey.ApiVersions, out var api);
         Invariant.Check(known);
-        return new ApiVersionsResponse { ErrorCode = ErrorCode.UnsupportedVersion, ApiKeys = [RowOf(api!)] }; // TryGet returned true
+        // TryGet returned true
+        return new ApiVersionsResponse { ErrorCode = ErrorCode.UnsupportedVersion, ApiKeys = [RowOf(api!)] };
     }
 
     private static ApiVersionsResponse.ApiVersion RowOf(ServedApi api) =>
-        new() { ApiKey = (short)api.Key, MinVersion = api.Versions.Lowest, MaxVersion = api.Versions.Highest };
+        new()
+        {
+            ApiKey = (short)api.Key,
+            MinVersion = api.Versions.Lowest,
+            MaxVersion = api.Versions.Highest,
+        };
 }

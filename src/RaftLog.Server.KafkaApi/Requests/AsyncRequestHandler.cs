@@ -4,7 +4,9 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.KafkaApi.Requests;
 
-/// <summary>A handler of an API that is off the hot path and may await, such as those that change the cluster's metadata.</summary>
+/// <summary>
+/// A handler of an API that is off the hot path and may await, such as those that change the cluster's metadata.
+/// </summary>
 /// <param name="logger">For failures after the first await; before it, the dispatcher logs.</param>
 internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger) : RequestHandler<TRequest, TResponse>
     where TRequest : class, IKafkaMessage<TRequest>
@@ -17,11 +19,15 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
     protected sealed override void Handle(RequestContext context, TRequest request)
     {
         var processing = ProcessAsync(context, request);
-        if (processing.IsCompletedSuccessfully) context.Respond(processing.Result);
-        else _ = FinishAsync(context, request, processing);
+        if (processing.IsCompletedSuccessfully)
+            context.Respond(processing.Result);
+        else
+            _ = FinishAsync(context, request, processing);
     }
 
-    /// <summary>Builds the response. Must not block, and must copy any request bytes that it needs before its first await.</summary>
+    /// <summary>
+    /// Builds the response. Must not block, and must copy any request bytes that it needs before its first await.
+    /// </summary>
     protected abstract Task<TResponse> ProcessAsync(RequestContext context, TRequest request);
 
     private async Task FinishAsync(RequestContext context, TRequest request, Task<TResponse> processing)
@@ -52,7 +58,9 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
 
     private static void Respond(RequestContext context, TResponse? response)
     {
-        if (response is null) context.CloseConnection();
-        else context.Respond(response);
+        if (response is null)
+            context.CloseConnection();
+        else
+            context.Respond(response);
     }
 }

@@ -11,10 +11,12 @@ internal readonly record struct ClientName(string Id, string Host)
     /// <summary>Generous, because Kafka Streams client ids are long and differ only at the end.</summary>
     private const int IdCharsMax = 256;
 
-    internal static ClientName Of(RequestContext request) => new(Truncate(request.ClientId), ClientIdentity.NormalizeAddress(request.Client.Address.Address).ToString());
+    internal static ClientName Of(RequestContext request) =>
+        new(Truncate(request.ClientId), ClientIdentity.NormalizeAddress(request.Client.Address.Address).ToString());
 
     /// <summary>Creates the name from a coordinator's description of a group member.</summary>
-    internal static ClientName OfMember(string clientId, string clientHost) => new(Truncate(clientId), MemberHost.AddressOf(clientHost));
+    internal static ClientName OfMember(string clientId, string clientHost) =>
+        new(Truncate(clientId), MemberHost.AddressOf(clientHost));
 
     /// <inheritdoc/>
     public override string ToString() => Id.Length == 0 ? $"at {Host}" : $"'{Id}' at {Host}";

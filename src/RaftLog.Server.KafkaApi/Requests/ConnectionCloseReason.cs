@@ -9,7 +9,9 @@ internal enum ConnectionCloseReason : byte
     /// <summary>The client sent non-Kafka data or an unsupported request.</summary>
     Protocol,
 
-    /// <summary>A timeout expired: the connection was idle, a request or handshake was too slow, or a response stayed unread.</summary>
+    /// <summary>
+    /// A timeout expired: the connection was idle, a request or handshake was too slow, or a response stayed unread.
+    /// </summary>
     Idle,
 
     /// <summary>A request failed, and closing is the only way to report it, as with acks=0.</summary>

@@ -6,12 +6,20 @@ namespace RaftLog.Server.KafkaApi.Requests;
 internal static class HandlerFailure
 {
     /// <summary>Responds with the API's error response, or closes the connection if the API has none.</summary>
-    internal static void Respond(IRequestHandler handler, RequestContext context, IWireMessage request, ErrorCode error = ErrorCode.UnknownServerError)
+    internal static void Respond(
+        IRequestHandler handler,
+        RequestContext context,
+        IWireMessage request,
+        ErrorCode error = ErrorCode.UnknownServerError
+    )
     {
-        if (context.IsCompleted) return;
+        if (context.IsCompleted)
+            return;
         context.RecordError(error);
         var rejection = handler.BuildErrorResponse(context, request, error);
-        if (rejection is null) context.CloseConnection();
-        else context.Respond(rejection);
+        if (rejection is null)
+            context.CloseConnection();
+        else
+            context.Respond(rejection);
     }
 }

@@ -2,7 +2,9 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.KafkaApi.Requests;
 
-/// <summary>Receives metrics from the connection layer and the handlers. Called on any thread; must not block.</summary>
+/// <summary>
+/// Receives metrics from the connection layer and the handlers. Called on any thread; must not block.
+/// </summary>
 internal interface IRequestMetrics
 {
     /// <summary>A connection was accepted.</summary>

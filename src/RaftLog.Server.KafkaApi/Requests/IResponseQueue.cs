@@ -3,19 +3,26 @@ namespace RaftLog.Server.KafkaApi.Requests;
 /// <summary>Receives responses and keeps them in the connection's request order.</summary>
 internal interface IResponseQueue
 {
-    /// <summary>Signals that the response to <paramref name="request"/> is ready. Called once per request, on any thread.</summary>
+    /// <summary>
+    /// Signals that the response to <paramref name="request"/> is ready. Called once per request, on any thread.
+    /// </summary>
     void Completed(RequestContext request);
 
     /// <summary>Adjusts the connection's count of actual or expected unsent response bytes.</summary>
     void Retain(long bytes);
 
-    /// <summary>Adjusts the broker-wide count of response memory, which determines <see cref="MemoryPressure"/>.</summary>
+    /// <summary>
+    /// Adjusts the broker-wide count of response memory, which determines <see cref="MemoryPressure"/>.
+    /// </summary>
     void Hold(long bytes)
     {
         // Only queues backed by a client connection track this.
     }
 
-    /// <summary>Pauses or resumes reading. Pauses nest: reading continues once each has been resumed. Thread-safe; does not block.</summary>
+    /// <summary>
+    /// Pauses or resumes reading. Pauses nest: reading continues once each has been resumed. Thread-safe; does not
+    /// block.
+    /// </summary>
     void PauseReading(bool isPaused)
     {
         // Only queues backed by a client connection can pause.

@@ -8,6 +8,8 @@ internal enum MemoryPressure : byte
     /// <summary>Fetch responses are kept small.</summary>
     High,
 
-    /// <summary>Fetches get only small batches from the tail cache, and connections that do not read their responses are closed.</summary>
+    /// <summary>
+    /// Fetches get only small batches from the tail cache, and connections that do not read their responses are closed.
+    /// </summary>
     Exhausted,
 }

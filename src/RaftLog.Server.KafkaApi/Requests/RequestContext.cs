@@ -7,10 +7,15 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Requests;
 
 /// <summary>
-/// One request and its position in the connection's response queue. A handler may respond on any thread. Only the first response counts, so a timeout
-/// can safely race with a completion.
+/// One request and its position in the connection's response queue. A handler may respond on any thread. Only the first
+/// response counts, so a timeout can safely race with a completion.
 /// </summary>
-internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client, RequestHeader header, TimeProvider time) : IAuthorizableRequest
+internal sealed class RequestContext(
+    IResponseQueue queue,
+    ClientIdentity client,
+    RequestHeader header,
+    TimeProvider time
+) : IAuthorizableRequest
 {
     private readonly long _receivedTimestamp = time.GetTimestamp();
     private long _handledTimestamp;
@@ -39,15 +44,18 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     public string ClientId { get; } = header.ClientId ?? "";
 
     /// <summary>
-    /// The payload that owns the request's bytes, for handlers that retain some of them. Null if they are in the connection's buffer. Valid only
-    /// until the handler returns.
+    /// The payload that owns the request's bytes, for handlers that retain some of them. Null if they are in the
+    /// connection's buffer. Valid only until the handler returns.
     /// </summary>
     internal Payload? Frame { get; init; }
 
     /// <summary>The injected fault; null except in client tests.</summary>
     internal RequestFault? Fault { get; init; }
 
-    /// <summary>Optional callback, invoked before the response is sent. The argument is null if the response is deferred or there is none.</summary>
+    /// <summary>
+    /// Optional callback, invoked before the response is sent. The argument is null if the response is deferred or
+    /// there is none.
+    /// </summary>
     internal Action<IWireMessage?>? Completed { get; set; }
 
     /// <summary>The first error noted, for metrics.</summary>
@@ -79,7 +87,9 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     /// <summary>The next request of the connection.</summary>
     internal RequestContext? Next { get; set; }
 
-    /// <summary>Links the responses that are written but not yet sent. Owned by the thread with the writer role.</summary>
+    /// <summary>
+    /// Links the responses that are written but not yet sent. Owned by the thread with the writer role.
+    /// </summary>
     internal RequestContext? NextUnsent { get; set; }
 
     /// <summary>The request bytes charged to the broker's memory budget until the response is ready.</summary>
@@ -91,7 +101,8 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     /// <summary>Records an error for metrics. Only the first is kept.</summary>
     internal void RecordError(ErrorCode error)
     {
-        if (FirstError == ErrorCode.None) FirstError = error;
+        if (FirstError == ErrorCode.None)
+            FirstError = error;
     }
 
     /// <summary>The state of the memory for unsent responses.</summary>
@@ -103,7 +114,9 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     /// <summary>The time at which the response became ready, on the broker's monotonic clock.</summary>
     internal long CompletedTimestamp => _completedTimestamp;
 
-    /// <summary>Charges the response's actual or expected bytes against the connection's limit on unsent bytes.</summary>
+    /// <summary>
+    /// Charges the response's actual or expected bytes against the connection's limit on unsent bytes.
+    /// </summary>
     internal void Retain(long bytes)
     {
         _retainedBytes += bytes;
@@ -127,16 +140,23 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     /// <summary>Completes the request with a response.</summary>
     /// <param name="response">The response, in the request's version.</param>
     /// <param name="borrowed">The owner of the response's buffers; disposed once they are written or dropped.</param>
-    /// <returns>False if the request was already completed, in which case <paramref name="borrowed"/> has been disposed.</returns>
-    internal bool Respond(IWireMessage response, IDisposable? borrowed = null) => Finish(response, null, borrowed, closes: false);
+    /// <returns>
+    /// False if the request was already completed, in which case <paramref name="borrowed"/> has been disposed.
+    /// </returns>
+    internal bool Respond(IWireMessage response, IDisposable? borrowed = null) =>
+        Finish(response, null, borrowed, closes: false);
 
     /// <summary>
-    /// Completes the request with a deferred response, built after all earlier responses so that it is never staler than they are. It does not
-    /// reflect changes made by a later exclusive request (<see cref="RequestOrder.Exclusive"/>).
+    /// Completes the request with a deferred response, built after all earlier responses so that it is never staler
+    /// than they are. It does not reflect changes made by a later exclusive request
+    /// (<see cref="RequestOrder.Exclusive"/>).
     /// </summary>
-    /// <param name="buildResponse">Builds the response, usually on the writing thread. Must use only in-memory state and must not block.</param>
+    /// <param name="buildResponse">
+    /// Builds the response, usually on the writing thread. Must use only in-memory state and must not block.
+    /// </param>
     /// <param name="borrowed">As for <see cref="Respond"/>.</param>
-    internal bool RespondDeferred(Func<IWireMessage> buildResponse, IDisposable? borrowed = null) => Finish(null, buildResponse, borrowed, closes: false);
+    internal bool RespondDeferred(Func<IWireMessage> buildResponse, IDisposable? borrowed = null) =>
+        Finish(null, buildResponse, borrowed, closes: false);
 
     /// <summary>Completes the request without a response (acks=0).</summary>
     internal bool CompleteWithoutResponse() => Finish(null, null, null, closes: false);
@@ -147,16 +167,22 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     /// <summary>Records that the handler has returned, whether or not it has responded.</summary>
     internal void MarkHandled()
     {
-        if (!IsCompleted) Volatile.Write(ref _handledTimestamp, time.GetTimestamp());
+        if (!IsCompleted)
+            Volatile.Write(ref _handledTimestamp, time.GetTimestamp());
     }
 
-    /// <summary>Registers work to notify when the request is abandoned or hurried. Notifies immediately if that has already happened.</summary>
+    /// <summary>
+    /// Registers work to notify when the request is abandoned or hurried. Notifies immediately if that has already
+    /// happened.
+    /// </summary>
     internal void SetPendingWork(IPendingWork work)
     {
         Volatile.Write(ref _pending, work);
         Interlocked.MemoryBarrier();
-        if (Volatile.Read(ref _isAbandoned)) work.Abandon();
-        else if (Volatile.Read(ref _completesEarly)) work.CompleteEarly();
+        if (Volatile.Read(ref _isAbandoned))
+            work.Abandon();
+        else if (Volatile.Read(ref _completesEarly))
+            work.CompleteEarly();
     }
 
     /// <summary>Notifies the pending work that the connection has closed.</summary>
@@ -180,11 +206,13 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     {
         // Another thread may respond before the handler returns. The waiting time is then zero.
         var handled = Volatile.Read(ref _handledTimestamp);
-        if (handled == 0 || handled > _completedTimestamp) handled = _completedTimestamp;
+        if (handled == 0 || handled > _completedTimestamp)
+            handled = _completedTimestamp;
         return new RequestTimes(
             time.GetElapsedTime(_receivedTimestamp, handled),
             time.GetElapsedTime(handled, _completedTimestamp),
-            time.GetElapsedTime(_completedTimestamp));
+            time.GetElapsedTime(_completedTimestamp)
+        );
     }
 
     /// <summary>Releases the response's resources, whether or not it was written.</summary>
@@ -193,17 +221,23 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
         Borrowed?.Dispose();
         Borrowed = null;
         (_buildResponse, _response) = (null, null);
-        if (_retainedBytes != 0) queue.Retain(-_retainedBytes);
+        if (_retainedBytes != 0)
+            queue.Retain(-_retainedBytes);
         _retainedBytes = 0;
-        if (_heldBytes != 0) queue.Hold(-_heldBytes);
+        if (_heldBytes != 0)
+            queue.Hold(-_heldBytes);
         _heldBytes = 0;
     }
 
-    /// <summary>Builds a deferred response once. The writing and reading threads may both call this, and get the same response.</summary>
+    /// <summary>
+    /// Builds a deferred response once. The writing and reading threads may both call this, and get the same response.
+    /// </summary>
     private IWireMessage? BuildDeferredResponse()
     {
-        if (_buildResponse is not { } buildResponse) return null;
-        lock (buildResponse) return _response ??= buildResponse();
+        if (_buildResponse is not { } buildResponse)
+            return null;
+        lock (buildResponse)
+            return _response ??= buildResponse();
     }
 
     private bool Finish(IWireMessage? response, Func<IWireMessage>? buildResponse, IDisposable? borrowed, bool closes)
@@ -219,8 +253,10 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
         Borrowed = borrowed;
         Completed?.Invoke(response);
         ClosesConnection = closes || Fault is { LosesAnswer: true };
-        if (Fault is { } fault && fault.Delay > TimeSpan.Zero) _ = CompleteLaterAsync(fault.Delay);
-        else queue.Completed(this);
+        if (Fault is { } fault && fault.Delay > TimeSpan.Zero)
+            _ = CompleteLaterAsync(fault.Delay);
+        else
+            queue.Completed(this);
         return true;
     }
 

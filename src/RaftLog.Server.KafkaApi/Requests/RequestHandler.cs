@@ -13,7 +13,8 @@ internal abstract class RequestHandler<TRequest, TResponse> : IRequestHandler
     public void Handle(RequestContext context, IWireMessage request) => Handle(context, (TRequest)request);
 
     /// <inheritdoc/>
-    public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => BuildErrorResponse(context, (TRequest)request, error);
+    public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) =>
+        BuildErrorResponse(context, (TRequest)request, error);
 
     /// <summary>See <see cref="IRequestHandler.Handle"/>.</summary>
     protected abstract void Handle(RequestContext context, TRequest request);

@@ -8,7 +8,8 @@ internal abstract class SyncRequestHandler<TRequest, TResponse> : RequestHandler
     where TResponse : class, IKafkaMessage<TResponse>
 {
     /// <inheritdoc/>
-    protected sealed override void Handle(RequestContext context, TRequest request) => context.Respond(Process(context, request));
+    protected sealed override void Handle(RequestContext context, TRequest request) =>
+        context.Respond(Process(context, request));
 
     /// <summary>Builds the response. Must not block.</summary>
     protected abstract TResponse Process(RequestContext context, TRequest request);

@@ -15,7 +15,10 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(RaftGroupId Group, ErrorCode Error), (int Count, string? Message)> _rejections = [];
-    private readonly Dictionary<RaftGroupId, Dictionary<ClientName, Reader>> _readers = read.ToDictionary(static group => group, static _ => new Dictionary<ClientName, Reader>());
+    private readonly Dictionary<RaftGroupId, Dictionary<ClientName, Reader>> _readers = read.ToDictionary(
+        static group => group,
+        static _ => new Dictionary<ClientName, Reader>()
+    );
     private BatchTally _batches;
 
     /// <summary>The accepted batches.</summary>
@@ -23,7 +26,8 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
     {
         get
         {
-            lock (_lock) return _batches;
+            lock (_lock)
+                return _batches;
         }
     }
 
@@ -31,22 +35,28 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
 
     internal void Produced(RaftGroupId group, int bytes, in ProduceTimes times)
     {
-        if (!Counts(group)) return;
-        lock (_lock) _batches += BatchTally.Of(bytes, times);
+        if (!Counts(group))
+            return;
+        lock (_lock)
+            _batches += BatchTally.Of(bytes, times);
     }
 
     internal void Rejected(RaftGroupId group, ErrorCode error, string? message)
     {
-        if (!Counts(group)) return;
-        lock (_lock) _rejections[(group, error)] = (_rejections.GetValueOrDefault((group, error)).Count + 1, message);
+        if (!Counts(group))
+            return;
+        lock (_lock)
+            _rejections[(group, error)] = (_rejections.GetValueOrDefault((group, error)).Count + 1, message);
     }
 
     internal void Fetched(ClientName name, RaftGroupId group, long offset, bool hasRecords)
     {
-        if (!_readers.TryGetValue(group, out var readers)) return;
+        if (!_readers.TryGetValue(group, out var readers))
+            return;
         lock (readers)
         {
-            if (!readers.TryGetValue(name, out var reader) && readers.Count < ReadersMax) readers.Add(name, reader = new Reader());
+            if (!readers.TryGetValue(name, out var reader) && readers.Count < ReadersMax)
+                readers.Add(name, reader = new Reader());
             reader?.Fetched(offset, hasRecords);
         }
     }
@@ -54,18 +64,29 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
     /// <summary>Lists rejection counts by partition and error, each with its latest message.</summary>
     internal List<(RaftGroupId Group, ErrorCode Error, int Count, string? Message)> ListRejections()
     {
-        lock (_lock) return [.. _rejections.Select(static each => (each.Key.Group, each.Key.Error, each.Value.Count, each.Value.Message))];
+        lock (_lock)
+            return
+            [
+                .. _rejections.Select(static each =>
+                    (each.Key.Group, each.Key.Error, each.Value.Count, each.Value.Message)
+                ),
+            ];
     }
 
     internal List<ReaderTally> ListReaders(RaftGroupId group)
     {
-        if (!_readers.TryGetValue(group, out var readers)) return [];
-        lock (readers) return [.. readers.Select(static each => each.Value.TallyOf(each.Key))];
+        if (!_readers.TryGetValue(group, out var readers))
+            return [];
+        lock (readers)
+            return [.. readers.Select(static each => each.Value.TallyOf(each.Key))];
     }
 
     private sealed class Reader
     {
-        /// <summary>A small bound is enough: a healthy consumer never repeats an offset, and a stuck consumer repeats it quickly.</summary>
+        /// <summary>
+        /// A small bound is enough: a healthy consumer never repeats an offset, and a stuck consumer repeats it
+        /// quickly.
+        /// </summary>
         private const int OffsetsMax = 64;
 
         private readonly Dictionary<long, int> _served = [];
@@ -74,12 +95,16 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
         internal void Fetched(long offset, bool hasRecords)
         {
             _offset = offset;
-            if (hasRecords && (_served.TryGetValue(offset, out var times) || _served.Count < OffsetsMax)) _served[offset] = times + 1;
+            if (hasRecords && (_served.TryGetValue(offset, out var times) || _served.Count < OffsetsMax))
+                _served[offset] = times + 1;
         }
 
         internal ReaderTally TallyOf(ClientName name)
         {
-            var (offset, times) = _served.OrderByDescending(static each => each.Value).ThenBy(static each => each.Key).FirstOrDefault();
+            var (offset, times) = _served
+                .OrderByDescending(static each => each.Value)
+                .ThenBy(static each => each.Key)
+                .FirstOrDefault();
             return new ReaderTally(name, _offset, times > 1 ? offset : null, times);
         }
     }

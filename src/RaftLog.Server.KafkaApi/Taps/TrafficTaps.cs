@@ -6,7 +6,8 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Taps;
 
 /// <summary>
-/// Lets diagnostics observe produces and fetches temporarily. With no open tap, a request pays only for reading <see cref="AreOpen"/>. Thread-safe.
+/// Lets diagnostics observe produces and fetches temporarily. With no open tap, a request pays only for reading
+/// <see cref="AreOpen"/>. Thread-safe.
 /// </summary>
 internal sealed class TrafficTaps
 {
@@ -23,7 +24,8 @@ internal sealed class TrafficTaps
     {
         lock (_lock)
         {
-            if (_open.Length == OpenMax) return false;
+            if (_open.Length == OpenMax)
+                return false;
             _open = [.. _open, tap];
             return true;
         }
@@ -31,24 +33,28 @@ internal sealed class TrafficTaps
 
     internal void Close(TrafficTap tap)
     {
-        lock (_lock) _open = Array.FindAll(_open, other => other != tap);
+        lock (_lock)
+            _open = Array.FindAll(_open, other => other != tap);
     }
 
     /// <summary>Records an accepted batch.</summary>
     internal void Produced(RaftGroupId group, int bytes, in ProduceTimes times)
     {
-        foreach (var tap in _open) tap.Produced(group, bytes, times);
+        foreach (var tap in _open)
+            tap.Produced(group, bytes, times);
     }
 
     /// <summary>Records a rejected batch.</summary>
     internal void Rejected(RaftGroupId group, ErrorCode error, string? message)
     {
-        foreach (var tap in _open) tap.Rejected(group, error, message);
+        foreach (var tap in _open)
+            tap.Rejected(group, error, message);
     }
 
     /// <summary>Records a partition's fetch response, with or without records.</summary>
     internal void Fetched(ClientName client, RaftGroupId group, long offset, bool hasRecords)
     {
-        foreach (var tap in _open) tap.Fetched(client, group, offset, hasRecords);
+        foreach (var tap in _open)
+            tap.Fetched(client, group, offset, hasRecords);
     }
 }

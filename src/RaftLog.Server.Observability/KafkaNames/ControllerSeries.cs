@@ -31,22 +31,61 @@ internal sealed class ControllerSeries
         string[] ofPartition = ["topic", "partition"];
         _perPartition = perPartition;
         _set = new SeriesSet(factory);
-        _brokers = factory.CreateGauge("kafka_brokers", "Brokers advertised to clients.", new GaugeConfiguration { SuppressInitialValue = true });
-        _brokerInfo = _set.Add("kafka_broker_info", "Always 1; the labels give a broker's advertised address.", "id", "address");
+        _brokers = factory.CreateGauge(
+            "kafka_brokers",
+            "Brokers advertised to clients.",
+            new GaugeConfiguration { SuppressInitialValue = true }
+        );
+        _brokerInfo = _set.Add(
+            "kafka_broker_info",
+            "Always 1; the labels give a broker's advertised address.",
+            "id",
+            "address"
+        );
         _partitions = _set.Add("kafka_topic_partitions", "Number of partitions of the topic.", "topic");
-        _leader = _set.Add("kafka_topic_partition_leader", "Node id of the leader; absent while the partition has no leader.", ofPartition);
+        _leader = _set.Add(
+            "kafka_topic_partition_leader",
+            "Node id of the leader; absent while the partition has no leader.",
+            ofPartition
+        );
         _replicas = _set.Add("kafka_topic_partition_replicas", "Number of replicas of the partition.", ofPartition);
         _inSync = _set.Add("kafka_topic_partition_in_sync_replica", "Number of in-sync replicas (ISR).", ofPartition);
-        _isPreferred = _set.Add("kafka_topic_partition_leader_is_preferred", "1 while the preferred replica is the leader.", ofPartition);
-        _isUnderReplicated = _set.Add("kafka_topic_partition_under_replicated_partition", "1 while some replica is not in sync.", ofPartition);
+        _isPreferred = _set.Add(
+            "kafka_topic_partition_leader_is_preferred",
+            "1 while the preferred replica is the leader.",
+            ofPartition
+        );
+        _isUnderReplicated = _set.Add(
+            "kafka_topic_partition_under_replicated_partition",
+            "1 while some replica is not in sync.",
+            ofPartition
+        );
 
         _isActive = factory.CreateGauge(Jmx + "activecontrollercount", "1 on the controller, 0 elsewhere.");
-        _activeBrokers = factory.CreateGauge(Jmx + "activebrokercount", "Brokers that are not fenced; 0 on all but the controller.");
-        _fencedBrokers = factory.CreateGauge(Jmx + "fencedbrokercount", "Brokers that are fenced; 0 on all but the controller.");
-        _allTopics = factory.CreateGauge(Jmx + "globaltopiccount", "Topics of the cluster; 0 on all but the controller.");
-        _allPartitions = factory.CreateGauge(Jmx + "globalpartitioncount", "Partitions of the cluster; 0 on all but the controller.");
-        _offline = factory.CreateGauge(Jmx + "offlinepartitionscount", "Partitions without a leader; 0 on all but the controller.");
-        _imbalance = factory.CreateGauge(Jmx + "preferredreplicaimbalancecount", "Partitions not led by their preferred replica; 0 on all but the controller.");
+        _activeBrokers = factory.CreateGauge(
+            Jmx + "activebrokercount",
+            "Brokers that are not fenced; 0 on all but the controller."
+        );
+        _fencedBrokers = factory.CreateGauge(
+            Jmx + "fencedbrokercount",
+            "Brokers that are fenced; 0 on all but the controller."
+        );
+        _allTopics = factory.CreateGauge(
+            Jmx + "globaltopiccount",
+            "Topics of the cluster; 0 on all but the controller."
+        );
+        _allPartitions = factory.CreateGauge(
+            Jmx + "globalpartitioncount",
+            "Partitions of the cluster; 0 on all but the controller."
+        );
+        _offline = factory.CreateGauge(
+            Jmx + "offlinepartitionscount",
+            "Partitions without a leader; 0 on all but the controller."
+        );
+        _imbalance = factory.CreateGauge(
+            Jmx + "preferredreplicaimbalancecount",
+            "Partitions not led by their preferred replica; 0 on all but the controller."
+        );
     }
 
     internal void Publish(in ClusterSample cluster, ILayoutSource? source)
@@ -57,13 +96,18 @@ internal sealed class ControllerSeries
         var topics = partitions.CountBy(static partition => partition.Topic, StringComparer.Ordinal).ToList();
 
         _set.Begin();
-        foreach (var (id, address) in brokers) _brokerInfo.Set(1, Label(id), address);
-        foreach (var (topic, count) in topics) _partitions.Set(count, topic);
-        if (_perPartition) partitions.ForEach(Publish);
+        foreach (var (id, address) in brokers)
+            _brokerInfo.Set(1, Label(id), address);
+        foreach (var (topic, count) in topics)
+            _partitions.Set(count, topic);
+        if (_perPartition)
+            partitions.ForEach(Publish);
         _set.End();
 
-        if (layout is null) _brokers.Unpublish();
-        else _brokers.Set(brokers.Count);
+        if (layout is null)
+            _brokers.Unpublish();
+        else
+            _brokers.Set(brokers.Count);
         _isActive.Set(Flag(cluster.IsController));
         _activeBrokers.Set(cluster.IsController ? cluster.Brokers - cluster.FencedBrokers : 0);
         _fencedBrokers.Set(cluster.IsController ? cluster.FencedBrokers : 0);
@@ -76,7 +120,8 @@ internal sealed class ControllerSeries
     private void Publish(PartitionLayout partition)
     {
         string[] labels = [partition.Topic, Label(partition.Partition)];
-        if (partition.LeaderId >= 0) _leader.Set(partition.LeaderId, labels);
+        if (partition.LeaderId >= 0)
+            _leader.Set(partition.LeaderId, labels);
         _replicas.Set(partition.Replicas, labels);
         _inSync.Set(partition.InSyncReplicas, labels);
         _isPreferred.Set(Flag(partition.LeaderId == partition.PreferredLeaderId), labels);

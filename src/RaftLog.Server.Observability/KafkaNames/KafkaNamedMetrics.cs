@@ -5,13 +5,20 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Observability.KafkaNames;
 
 /// <summary>
-/// The series of kafka_exporter and the JMX exporter (docs/operating/monitoring.md), derived from the same samples as RaftLog's own series.
+/// The series of kafka_exporter and the JMX exporter (docs/operating/monitoring.md), derived from the same samples as
+/// RaftLog's own series.
 /// </summary>
 /// <remarks>
-/// kafka_exporter is a single process for a whole cluster, so its dashboards sum all matching series. Each of its series therefore comes from only
-/// one broker: the controller, the partition leader or the group coordinator. Nothing here runs on the request path.
+/// kafka_exporter is a single process for a whole cluster, so its dashboards sum all matching series. Each of its
+/// series therefore comes from only one broker: the controller, the partition leader or the group coordinator. Nothing
+/// here runs on the request path.
 /// </remarks>
-internal sealed class KafkaNamedMetrics(MetricFactory factory, TopicMetrics topics, ConnectionMetrics connections, bool perPartition)
+internal sealed class KafkaNamedMetrics(
+    MetricFactory factory,
+    TopicMetrics topics,
+    ConnectionMetrics connections,
+    bool perPartition
+)
 {
     private readonly ControllerSeries _controller = new(factory, perPartition);
     private readonly ReplicaSeries _replicas = new(factory, perPartition);
@@ -22,7 +29,9 @@ internal sealed class KafkaNamedMetrics(MetricFactory factory, TopicMetrics topi
     /// <summary>Sets the source to read at each scrape.</summary>
     internal void ReadFrom(ILayoutSource layout) => _layout = layout;
 
-    /// <summary>Updates the series for the cluster and this broker's replicas. Called by one scrape at a time.</summary>
+    /// <summary>
+    /// Updates the series for the cluster and this broker's replicas. Called by one scrape at a time.
+    /// </summary>
     internal void Publish(in ClusterSample cluster, IReadOnlyList<PartitionSample> partitions)
     {
         _controller.Publish(cluster, _layout);
@@ -30,9 +39,12 @@ internal sealed class KafkaNamedMetrics(MetricFactory factory, TopicMetrics topi
         _traffic.Publish();
     }
 
-    /// <summary>Updates the series for the groups that this broker coordinates. Called by one scrape at a time.</summary>
+    /// <summary>
+    /// Updates the series for the groups that this broker coordinates. Called by one scrape at a time.
+    /// </summary>
     internal void Publish(IReadOnlyList<GroupSample> groups, IReadOnlyDictionary<TopicPartition, long> ends)
     {
-        if (_layout is { } layout) _groups.Publish(groups, ends, layout);
+        if (_layout is { } layout)
+            _groups.Publish(groups, ends, layout);
     }
 }

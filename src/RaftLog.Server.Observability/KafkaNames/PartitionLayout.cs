@@ -7,4 +7,11 @@ namespace RaftLog.Server.Observability.KafkaNames;
 /// <param name="PreferredLeaderId">The node id of the first replica.</param>
 /// <param name="Replicas">The number of replicas, excluding any witness.</param>
 /// <param name="InSyncReplicas">The ISR size.</param>
-internal readonly record struct PartitionLayout(string Topic, int Partition, int LeaderId, int PreferredLeaderId, int Replicas, int InSyncReplicas);
+internal readonly record struct PartitionLayout(
+    string Topic,
+    int Partition,
+    int LeaderId,
+    int PreferredLeaderId,
+    int Replicas,
+    int InSyncReplicas
+);

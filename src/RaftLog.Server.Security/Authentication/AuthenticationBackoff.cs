@@ -4,9 +4,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>
-/// Delays authentication from addresses with repeated failures. A few typos cost nothing, but password guessing is slowed. The delay applies to valid
-/// and invalid passwords alike. Delays are short and run concurrently, because a misconfigured client retries forever and may share its address with
-/// other clients. Thread-safe.
+/// Delays authentication from addresses with repeated failures. A few typos cost nothing, but password guessing is
+/// slowed. The delay applies to valid and invalid passwords alike. Delays are short and run concurrently, because a
+/// misconfigured client retries forever and may share its address with other clients. Thread-safe.
 /// </summary>
 internal sealed class AuthenticationBackoff(TimeProvider time)
 {
@@ -34,7 +34,12 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
     {
         lock (_lock)
         {
-            if (!_failures.TryGetValue(NetworkOf(address), out var known) || IsExpired(known) || known.Count < FreeFailures) return TimeSpan.Zero;
+            if (
+                !_failures.TryGetValue(NetworkOf(address), out var known)
+                || IsExpired(known)
+                || known.Count < FreeFailures
+            )
+                return TimeSpan.Zero;
             return ExponentialBackoff.Delay(FirstDelay, DelayMax, known.Count - FreeFailures + 1);
         }
     }
@@ -46,7 +51,8 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
         lock (_lock)
         {
             var count = _failures.TryGetValue(network, out var known) && !IsExpired(known) ? known.Count : 0;
-            if (count == 0 && _failures.Count >= AddressesMax) RemoveExpired();
+            if (count == 0 && _failures.Count >= AddressesMax)
+                RemoveExpired();
             _failures[network] = (count + 1, time.GetTimestamp());
         }
     }
@@ -56,20 +62,25 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
     {
         foreach (var (network, known) in _failures)
         {
-            if (IsExpired(known)) _failures.Remove(network);
+            if (IsExpired(known))
+                _failures.Remove(network);
         }
 
-        if (_failures.Count >= AddressesMax) _failures.Clear();
+        if (_failures.Count >= AddressesMax)
+            _failures.Clear();
     }
 
-    private bool IsExpired((int Count, long LastTimestamp) known) => time.GetElapsedTime(known.LastTimestamp) > FailureExpiry;
+    private bool IsExpired((int Count, long LastTimestamp) known) =>
+        time.GetElapsedTime(known.LastTimestamp) > FailureExpiry;
 
     /// <summary>Returns the tracking key: the IPv4 address or the IPv6 /64 prefix.</summary>
     internal static IPAddress NetworkOf(IPAddress address)
     {
-        if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();
+        if (address.IsIPv4MappedToIPv6)
+            return address.MapToIPv4();
         var bytes = address.GetAddressBytes();
-        if (bytes.Length > 4) bytes.AsSpan(NetworkBytes).Clear();
+        if (bytes.Length > 4)
+            bytes.AsSpan(NetworkBytes).Clear();
         return new IPAddress(bytes);
     }
 }

@@ -5,21 +5,53 @@ namespace RaftLog.Server.Security.Authentication;
 /// <summary>Log messages about authentication; event ids 5012, 5013 and 5100-5149.</summary>
 internal static partial class AuthenticationLog
 {
-    [LoggerMessage(5012, LogLevel.Debug, "Authenticated {Client} as {Principal} on listener {Listener} with {Mechanism}.")]
-    internal static partial void LoggedIn(ILogger logger, ClientIdentity client, string principal, string listener, string mechanism);
+    [LoggerMessage(
+        5012,
+        LogLevel.Debug,
+        "Authenticated {Client} as {Principal} on listener {Listener} with {Mechanism}."
+    )]
+    internal static partial void LoggedIn(
+        ILogger logger,
+        ClientIdentity client,
+        string principal,
+        string listener,
+        string mechanism
+    );
 
-    [LoggerMessage(5013, LogLevel.Warning, "Authentication failed for {Client}{User} on listener {Listener}: {Reason}.")]
-    internal static partial void LoginFailed(ILogger logger, ClientIdentity client, string user, string listener, string reason);
+    [LoggerMessage(
+        5013,
+        LogLevel.Warning,
+        "Authentication failed for {Client}{User} on listener {Listener}: {Reason}."
+    )]
+    internal static partial void LoginFailed(
+        ILogger logger,
+        ClientIdentity client,
+        string user,
+        string listener,
+        string reason
+    );
 
     [LoggerMessage(5100, LogLevel.Information, "Loaded {Count} OAuth signing keys (JWKS) from {Source}.")]
     internal static partial void KeysRead(ILogger logger, int count, string source);
 
-    [LoggerMessage(5101, LogLevel.Error, "Cannot load OAuth signing keys (JWKS) from {Source}: {Problem}. OAUTHBEARER authentication fails until they are loaded.")]
+    [LoggerMessage(
+        5101,
+        LogLevel.Error,
+        "Cannot load OAuth signing keys (JWKS) from {Source}: {Problem}. OAUTHBEARER authentication fails until they are loaded."
+    )]
     internal static partial void KeysMissing(ILogger logger, string source, string problem);
 
-    [LoggerMessage(5102, LogLevel.Warning, "Cannot refresh OAuth signing keys (JWKS) from {Source}: {Problem}. The previous keys remain in use.")]
+    [LoggerMessage(
+        5102,
+        LogLevel.Warning,
+        "Cannot refresh OAuth signing keys (JWKS) from {Source}: {Problem}. The previous keys remain in use."
+    )]
     internal static partial void KeysNotRenewed(ILogger logger, string source, string problem);
 
-    [LoggerMessage(5103, LogLevel.Warning, "Cannot reload the admin token: {Problem}. The previous token remains in use.")]
+    [LoggerMessage(
+        5103,
+        LogLevel.Warning,
+        "Cannot reload the admin token: {Problem}. The previous token remains in use."
+    )]
     internal static partial void TokenNotRenewed(ILogger logger, string problem);
 }

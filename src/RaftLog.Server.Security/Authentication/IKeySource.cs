@@ -18,7 +18,8 @@ internal interface IKeySource
 }
 
 /// <summary>
-/// A JWKS file. It is read on every refresh, because modification times are unreliable when a symlink's target is swapped, as in Kubernetes.
+/// A JWKS file. It is read on every refresh, because modification times are unreliable when a symlink's target is
+/// swapped, as in Kubernetes.
 /// </summary>
 internal sealed class KeyFile(string path) : IKeySource
 {
@@ -32,7 +33,8 @@ internal sealed class KeyFile(string path) : IKeySource
     public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
-    public async Task<string> ReadAsync(CancellationToken cancellationToken) => (await File.ReadAllTextAsync(path, cancellationToken)).Trim();
+    public async Task<string> ReadAsync(CancellationToken cancellationToken) =>
+        (await File.ReadAllTextAsync(path, cancellationToken)).Trim();
 }
 
 /// <summary>The issuer's JWKS URL.</summary>
@@ -52,16 +54,27 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     /// <inheritdoc/>
     public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(15);
 
-    /// <summary>True for an HTTPS or loopback URL, whose response cannot be tampered with in transit, that has no embedded credentials.</summary>
+    /// <summary>
+    /// True for an HTTPS or loopback URL, whose response cannot be tampered with in transit, that has no embedded
+    /// credentials.
+    /// </summary>
     internal static bool IsSafe(string url) =>
-        Uri.TryCreate(url, UriKind.Absolute, out var address) && address.UserInfo.Length == 0
+        Uri.TryCreate(url, UriKind.Absolute, out var address)
+        && address.UserInfo.Length == 0
         && (address.Scheme == Uri.UriSchemeHttps || (address.Scheme == Uri.UriSchemeHttp && address.IsLoopback));
 
     /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken)
     {
         // Do not follow redirects, which could lead to an insecure URL. Bypass the proxy for loopback.
-        using var client = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = !url.IsLoopback })
+        using var client = new HttpClient(
+            new SocketsHttpHandler
+            {
+                AllowAutoRedirect = false,
+                UseCookies = false,
+                UseProxy = !url.IsLoopback,
+            }
+        )
         {
             Timeout = Timeout,
             MaxResponseContentBufferSize = BytesMax,

@@ -4,12 +4,17 @@ namespace RaftLog.Server.Security.Authentication;
 internal interface ISaslExchange
 {
     /// <summary>Processes the client's next token. Not called after the final step.</summary>
-    /// <param name="token">The token, valid until the returned task completes. Malformed input must produce a failed step, not an exception.</param>
+    /// <param name="token">
+    /// The token, valid until the returned task completes. Malformed input must produce a failed step, not an
+    /// exception.
+    /// </param>
     ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token);
 }
 
 /// <summary>The result of one SASL token: a challenge, success or failure.</summary>
-/// <param name="Token">The token for the client. If a failure has a token, the client must acknowledge it with one more token.</param>
+/// <param name="Token">
+/// The token for the client. If a failure has a token, the client must acknowledge it with one more token.
+/// </param>
 /// <param name="User">The authenticated user, on success.</param>
 /// <param name="Failure">The reason, on failure.</param>
 internal readonly record struct SaslStep(byte[] Token, string? User = null, SaslFailure? Failure = null)
@@ -18,13 +23,15 @@ internal readonly record struct SaslStep(byte[] Token, string? User = null, Sasl
     internal TimeSpan? Lifetime { get; init; }
 
     /// <summary>Creates a failed step.</summary>
-    internal static SaslStep Fail(string reason, string? text = null, string? user = null) => new([], Failure: new SaslFailure(reason, text, user));
+    internal static SaslStep Fail(string reason, string? text = null, string? user = null) =>
+        new([], Failure: new SaslFailure(reason, text, user));
 }
 
 /// <summary>The reason that authentication failed.</summary>
 /// <param name="Reason">The log text, which must contain no client-supplied data.</param>
 /// <param name="Text">The message for the client; null for Kafka's generic invalid-credentials message.</param>
 /// <param name="User">
-/// The attempted user. Null if that user does not exist, because people sometimes enter a password as the user name, and it must not be logged.
+/// The attempted user. Null if that user does not exist, because people sometimes enter a password as the user name,
+/// and it must not be logged.
 /// </param>
 internal sealed record SaslFailure(string Reason, string? Text = null, string? User = null);

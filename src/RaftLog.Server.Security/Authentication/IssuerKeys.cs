@@ -5,8 +5,8 @@ using Microsoft.IdentityModel.Tokens;
 namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>
-/// A token issuer's public keys. Issuers can rotate keys at any time, so they are refreshed periodically and when a token matches no known key. A
-/// failed refresh keeps the previous keys. Thread-safe.
+/// A token issuer's public keys. Issuers can rotate keys at any time, so they are refreshed periodically and when a
+/// token matches no known key. A failed refresh keeps the previous keys. Thread-safe.
 /// </summary>
 internal sealed class IssuerKeys : IDisposable
 {
@@ -25,16 +25,26 @@ internal sealed class IssuerKeys : IDisposable
     /// <param name="source">The key source.</param>
     /// <param name="time">The clock for refreshes.</param>
     /// <param name="logger">Logs key changes and read failures.</param>
-    internal IssuerKeys(IKeySource source, TimeProvider time, ILogger logger) => (_source, _time, _logger) = (source, time, logger);
+    internal IssuerKeys(IKeySource source, TimeProvider time, ILogger logger) =>
+        (_source, _time, _logger) = (source, time, logger);
 
     /// <summary>The most recently loaded keys; empty until the first load.</summary>
     internal IReadOnlyList<SecurityKey> Current => Volatile.Read(ref _keys);
 
-    /// <summary>Starts periodic refreshes, and an immediate refresh if there are no keys. Does not wait for it.</summary>
+    /// <summary>
+    /// Starts periodic refreshes, and an immediate refresh if there are no keys. Does not wait for it.
+    /// </summary>
     internal void StartRefreshing()
     {
-        _timer ??= _time.CreateTimer(static self => _ = ((IssuerKeys)self!).RefreshAsync(), this, _source.RefreshInterval, _source.RefreshInterval); // the state is this
-        if (Current.Count == 0) _ = RefreshAsync();
+        // the state is this
+        _timer ??= _time.CreateTimer(
+            static self => _ = ((IssuerKeys)self!).RefreshAsync(),
+            this,
+            _source.RefreshInterval,
+            _source.RefreshInterval
+        );
+        if (Current.Count == 0)
+            _ = RefreshAsync();
     }
 
     /// <summary>Refreshes the keys. Rate-limited, so that clients cannot make the broker flood the issuer.</summary>
@@ -44,7 +54,8 @@ internal sealed class IssuerKeys : IDisposable
         lock (_lock)
         {
             var isTooSoon = _readTimestamp is { } last && _time.GetElapsedTime(last) < _source.RefreshIntervalMin;
-            if (!_reading.IsCompleted || isTooSoon || _stopping.IsCancellationRequested) return _reading;
+            if (!_reading.IsCompleted || isTooSoon || _stopping.IsCancellationRequested)
+                return _reading;
             _readTimestamp = _time.GetTimestamp();
             return _reading = Task.Run(ReadAsync);
         }
@@ -62,15 +73,19 @@ internal sealed class IssuerKeys : IDisposable
         try
         {
             var text = await _source.ReadAsync(_stopping.Token);
-            if (text != _text) Load(text, mayBeEmpty: true);
+            if (text != _text)
+                Load(text, mayBeEmpty: true);
             _problem = null;
         }
         catch (Exception e)
         {
             // On any failure, keep the known keys and retry at the next refresh.
-            if (_stopping.IsCancellationRequested || _problem == e.Message) return;
-            if (Current.Count == 0) AuthenticationLog.KeysMissing(_logger, _source.Name, e.Message);
-            else if (_problem is null) AuthenticationLog.KeysNotRenewed(_logger, _source.Name, e.Message);
+            if (_stopping.IsCancellationRequested || _problem == e.Message)
+                return;
+            if (Current.Count == 0)
+                AuthenticationLog.KeysMissing(_logger, _source.Name, e.Message);
+            else if (_problem is null)
+                AuthenticationLog.KeysNotRenewed(_logger, _source.Name, e.Message);
             _problem = e.Message;
         }
     }
@@ -82,7 +97,8 @@ internal sealed class IssuerKeys : IDisposable
     internal void Load(string text, bool mayBeEmpty = false)
     {
         var keys = Parse(text);
-        if (keys.Length == 0 && !mayBeEmpty) throw new ArgumentException("the JWK set has no public signing keys");
+        if (keys.Length == 0 && !mayBeEmpty)
+            throw new ArgumentException("the JWK set has no public signing keys");
         Volatile.Write(ref _keys, keys);
         _text = text;
         AuthenticationLog.KeysRead(_logger, Current.Count, _source.Name);
@@ -96,7 +112,8 @@ internal sealed class IssuerKeys : IDisposable
             using var json = JsonDocument.Parse(text);
             _ = json.RootElement.GetProperty("keys").GetArrayLength();
             var set = new JsonWebKeySet(text);
-            foreach (var key in set.Keys.Where(static key => !IsForSignatures(key)).ToList()) set.Keys.Remove(key);
+            foreach (var key in set.Keys.Where(static key => !IsForSignatures(key)).ToList())
+                set.Keys.Remove(key);
 
             // Never trust symmetric keys: any party that can verify a token could also forge one.
             return [.. set.GetSigningKeys().Where(static key => key is not SymmetricSecurityKey)];
@@ -109,5 +126,6 @@ internal sealed class IssuerKeys : IDisposable
 
     /// <summary>The library checks only <c>use</c>.</summary>
     private static bool IsForSignatures(JsonWebKey key) =>
-        (key.KeyOps.Count == 0 || key.KeyOps.Contains("verify")) && (string.IsNullOrEmpty(key.Alg) || OAuthTokenValidator.Algorithms.Contains(key.Alg));
+        (key.KeyOps.Count == 0 || key.KeyOps.Contains("verify"))
+        && (string.IsNullOrEmpty(key.Alg) || OAuthTokenValidator.Algorithms.Contains(key.Alg));
 }

@@ -11,12 +11,20 @@ internal sealed class OAuthTokenValidator : IDisposable
 {
     private const string AlgorithmProblem = "its token is signed with an unsupported algorithm";
 
-    /// <summary>Asymmetric algorithms only: with a symmetric key, any party that can verify a token could also forge one.</summary>
+    /// <summary>
+    /// Asymmetric algorithms only: with a symmetric key, any party that can verify a token could also forge one.
+    /// </summary>
     internal static readonly string[] Algorithms =
     [
-        SecurityAlgorithms.RsaSha256, SecurityAlgorithms.RsaSha384, SecurityAlgorithms.RsaSha512,
-        SecurityAlgorithms.RsaSsaPssSha256, SecurityAlgorithms.RsaSsaPssSha384, SecurityAlgorithms.RsaSsaPssSha512,
-        SecurityAlgorithms.EcdsaSha256, SecurityAlgorithms.EcdsaSha384, SecurityAlgorithms.EcdsaSha512,
+        SecurityAlgorithms.RsaSha256,
+        SecurityAlgorithms.RsaSha384,
+        SecurityAlgorithms.RsaSha512,
+        SecurityAlgorithms.RsaSsaPssSha256,
+        SecurityAlgorithms.RsaSsaPssSha384,
+        SecurityAlgorithms.RsaSsaPssSha512,
+        SecurityAlgorithms.EcdsaSha256,
+        SecurityAlgorithms.EcdsaSha384,
+        SecurityAlgorithms.EcdsaSha512,
     ];
 
     private static readonly TimeSpan ShortestLifetime = TimeSpan.FromSeconds(1);
@@ -28,17 +36,26 @@ internal sealed class OAuthTokenValidator : IDisposable
     private OAuthTokenValidator(ListenerOAuthOptions options, IssuerKeys keys) => (_options, _keys) = (options, keys);
 
     /// <summary>
-    /// Loads the issuer's keys and refreshes them until disposal. Keys from a URL load in the background; no token is accepted until they arrive.
+    /// Loads the issuer's keys and refreshes them until disposal. Keys from a URL load in the background; no token is
+    /// accepted until they arrive.
     /// </summary>
     /// <param name="options">The validated options.</param>
     /// <param name="section">The options' configuration section.</param>
     /// <param name="time">The clock for key refreshes.</param>
     /// <param name="logger">Logs key changes and read failures.</param>
     /// <exception cref="BrokerStartException">The file with the keys cannot be used.</exception>
-    internal static OAuthTokenValidator Open(ListenerOAuthOptions options, string section, TimeProvider time, ILogger logger)
+    internal static OAuthTokenValidator Open(
+        ListenerOAuthOptions options,
+        string section,
+        TimeProvider time,
+        ILogger logger
+    )
     {
-        if (options.JwksUrl is { } url) return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
-        if (options.JwksFile is not { } file) return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger); // validated at startup
+        if (options.JwksUrl is { } url)
+            return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
+        // validated at startup
+        if (options.JwksFile is not { } file)
+            return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger);
         try
         {
             return Of(options, new KeyFile(file), SecretFile.Read($"{section}.jwksFile", file), time, logger);
@@ -51,10 +68,17 @@ internal sealed class OAuthTokenValidator : IDisposable
 
     /// <summary>Like <see cref="Open"/>, but with any key source.</summary>
     /// <exception cref="ArgumentException">There are no keys in <paramref name="first"/>.</exception>
-    internal static OAuthTokenValidator Of(ListenerOAuthOptions options, IKeySource source, string? first, TimeProvider time, ILogger logger)
+    internal static OAuthTokenValidator Of(
+        ListenerOAuthOptions options,
+        IKeySource source,
+        string? first,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         var keys = new IssuerKeys(source, time, logger);
-        if (first is not null) keys.Load(first);
+        if (first is not null)
+            keys.Load(first);
         keys.StartRefreshing();
         return new OAuthTokenValidator(options, keys);
     }
@@ -70,22 +94,28 @@ internal sealed class OAuthTokenValidator : IDisposable
         if (result.Exception is SecurityTokenInvalidSignatureException || known.Count == 0)
         {
             await _keys.RefreshAsync();
-            if (!ReferenceEquals(known, _keys.Current)) result = await ValidateAsync(token, _keys.Current);
+            if (!ReferenceEquals(known, _keys.Current))
+                result = await ValidateAsync(token, _keys.Current);
         }
 
-        if (_keys.Current.Count == 0) return Reject("the issuer's signing keys (JWKS) are not loaded yet");
-        if (!result.IsValid) return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
+        if (_keys.Current.Count == 0)
+            return Reject("the issuer's signing keys (JWKS) are not loaded yet");
+        if (!result.IsValid)
+            return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
         var read = (JsonWebToken)result.SecurityToken;
 
         // No extension is supported, so every critical one is unknown (RFC 7515 §4.1.11).
-        if (read.TryGetHeaderValue<object>("crit", out _)) return Reject("its token has a critical header, which is not supported");
+        if (read.TryGetHeaderValue<object>("crit", out _))
+            return Reject("its token has a critical header, which is not supported");
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
-        if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }]) return Reject($"its token has no name in the claim {_options.NameClaim}");
+        if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }])
+            return Reject($"its token has no name in the claim {_options.NameClaim}");
         var left = read.ValidTo - DateTime.UtcNow;
         return (name, left > ShortestLifetime ? left : ShortestLifetime, "");
     }
 
-    private static (string? User, TimeSpan Lifetime, string Problem) Reject(string problem) => (null, TimeSpan.Zero, problem);
+    private static (string? User, TimeSpan Lifetime, string Problem) Reject(string problem) =>
+        (null, TimeSpan.Zero, problem);
 
     private static bool HasUnknownAlgorithm(string token)
     {
@@ -99,24 +129,29 @@ internal sealed class OAuthTokenValidator : IDisposable
         }
     }
 
-    private Task<TokenValidationResult> ValidateAsync(string token, IReadOnlyList<SecurityKey> keys) => _handler.ValidateTokenAsync(token, new TokenValidationParameters
-    {
-        ValidIssuer = _options.Issuer,
-        ValidAudience = _options.Audience,
-        ValidAudiences = _options.Audiences,
-        IssuerSigningKeys = keys,
-        ValidAlgorithms = Algorithms,
-        ClockSkew = _options.ClockSkew,
-    });
+    private Task<TokenValidationResult> ValidateAsync(string token, IReadOnlyList<SecurityKey> keys) =>
+        _handler.ValidateTokenAsync(
+            token,
+            new TokenValidationParameters
+            {
+                ValidIssuer = _options.Issuer,
+                ValidAudience = _options.Audience,
+                ValidAudiences = _options.Audiences,
+                IssuerSigningKeys = keys,
+                ValidAlgorithms = Algorithms,
+                ClockSkew = _options.ClockSkew,
+            }
+        );
 
-    private static string ProblemOf(Exception? exception) => exception switch
-    {
-        SecurityTokenExpiredException => "its token has expired",
-        SecurityTokenNotYetValidException => "its token is not valid yet",
-        SecurityTokenInvalidIssuerException => "its token is from another issuer",
-        SecurityTokenInvalidAudienceException => "its token is for another audience",
-        SecurityTokenInvalidAlgorithmException => AlgorithmProblem,
-        SecurityTokenInvalidSignatureException => "its token is not signed by a key of the issuer",
-        _ => "its token is not valid",
-    };
+    private static string ProblemOf(Exception? exception) =>
+        exception switch
+        {
+            SecurityTokenExpiredException => "its token has expired",
+            SecurityTokenNotYetValidException => "its token is not valid yet",
+            SecurityTokenInvalidIssuerException => "its token is from another issuer",
+            SecurityTokenInvalidAudienceException => "its token is for another audience",
+            SecurityTokenInvalidAlgorithmException => AlgorithmProblem,
+            SecurityTokenInvalidSignatureException => "its token is not signed by a key of the issuer",
+            _ => "its token is not valid",
+        };
 }

@@ -7,14 +7,19 @@ namespace RaftLog.Server.Security.Authentication;
 /// <code>
 /// Handshake --SaslHandshake--> Tokens --last token--> Done --SaslHandshake--> Tokens ...
 /// </code>
-/// A request that is invalid during authentication closes the connection. Calls are serialized: no request is read until the previous token has its
-/// response.
+/// A request that is invalid during authentication closes the connection. Calls are serialized: no request is read
+/// until the previous token has its response.
 /// </summary>
 /// <param name="services">The shared authentication services.</param>
 /// <param name="settings">The listener's SASL settings.</param>
 /// <param name="client">The client, whose principal is set on success.</param>
 /// <param name="cancellationToken">Cancelled when the connection closes.</param>
-internal sealed class SaslAuthenticator(AuthenticationServices services, SaslListenerSettings settings, ClientIdentity client, CancellationToken cancellationToken)
+internal sealed class SaslAuthenticator(
+    AuthenticationServices services,
+    SaslListenerSettings settings,
+    ClientIdentity client,
+    CancellationToken cancellationToken
+)
 {
     private readonly long _startedTimestamp = services.Time.GetTimestamp();
     private State _state;
@@ -45,22 +50,35 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     /// <summary>True when the next frame is a raw token instead of a request, as after SaslHandshake v0.</summary>
     internal bool ExpectsRawToken => _state == State.RawTokens;
 
-    /// <summary>True when the initial authentication was rejected with an error token, and the client has not yet acknowledged it.</summary>
+    /// <summary>
+    /// True when the initial authentication was rejected with an error token, and the client has not yet acknowledged
+    /// it.
+    /// </summary>
     internal bool IsFailureUnacknowledged => _hasFailed && _state == State.Tokens && !_isAuthenticated;
 
     /// <summary>The listener's enabled mechanisms.</summary>
     internal IReadOnlyList<string> Mechanisms => settings.Mechanisms;
 
-    /// <summary>The time that the connection has been unauthenticated; zero after authentication. Thread-safe.</summary>
-    internal TimeSpan UnauthenticatedTime => _isAuthenticated ? TimeSpan.Zero : services.Time.GetElapsedTime(_startedTimestamp);
+    /// <summary>
+    /// The time that the connection has been unauthenticated; zero after authentication. Thread-safe.
+    /// </summary>
+    internal TimeSpan UnauthenticatedTime =>
+        _isAuthenticated ? TimeSpan.Zero : services.Time.GetElapsedTime(_startedTimestamp);
 
     /// <summary>Returns null if the API is allowed in the current state, otherwise the violation.</summary>
     internal ProtocolViolation? CheckRequest(ApiKey api)
     {
-        if (_state == State.Failed) return ProtocolViolation.AfterFailedAuthentication(api);
-        if (api is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate) return null;
-        if (!_isAuthenticated) return _hasFailed ? ProtocolViolation.AfterFailedAuthentication(api) : ProtocolViolation.BeforeAuthentication(api, client);
-        return _lifetime is { } lifetime && services.Time.GetElapsedTime(_authenticatedTimestamp) > lifetime ? ProtocolViolation.SessionExpired(api) : null;
+        if (_state == State.Failed)
+            return ProtocolViolation.AfterFailedAuthentication(api);
+        if (api is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate)
+            return null;
+        if (!_isAuthenticated)
+            return _hasFailed
+                ? ProtocolViolation.AfterFailedAuthentication(api)
+                : ProtocolViolation.BeforeAuthentication(api, client);
+        return _lifetime is { } lifetime && services.Time.GetElapsedTime(_authenticatedTimestamp) > lifetime
+            ? ProtocolViolation.SessionExpired(api)
+            : null;
     }
 
     /// <summary>Handles the client's choice of mechanism.</summary>
@@ -69,14 +87,21 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     /// <returns>The error, and whether to close the connection after the response.</returns>
     internal (ErrorCode Error, bool Ends) SelectMechanism(string mechanism, short version)
     {
-        if (_state == State.Done && _lifetime is null) return (ErrorCode.IllegalSaslState, false);
-        if (_state is State.Tokens) return Fail(ErrorCode.IllegalSaslState, new("it sent a second SaslHandshake during authentication"));
-        if (!settings.Mechanisms.Contains(mechanism)) return Fail(ErrorCode.UnsupportedSaslMechanism, new("the SASL mechanism is not enabled on the listener"));
-        _exchange = _isAuthenticated && mechanism != _mechanism
-            ? new RejectedExchange(new SaslFailure(
-                "it changed the mechanism during re-authentication",
-                $"SASL mechanism '{mechanism}' requested by client is not supported for re-authentication of mechanism '{_mechanism}'"))
-            : SaslMechanisms.Begin(mechanism, services.Users, settings.Tokens, QueuePasswordCheckAsync);
+        if (_state == State.Done && _lifetime is null)
+            return (ErrorCode.IllegalSaslState, false);
+        if (_state is State.Tokens)
+            return Fail(ErrorCode.IllegalSaslState, new("it sent a second SaslHandshake during authentication"));
+        if (!settings.Mechanisms.Contains(mechanism))
+            return Fail(ErrorCode.UnsupportedSaslMechanism, new("the SASL mechanism is not enabled on the listener"));
+        _exchange =
+            _isAuthenticated && mechanism != _mechanism
+                ? new RejectedExchange(
+                    new SaslFailure(
+                        "it changed the mechanism during re-authentication",
+                        $"SASL mechanism '{mechanism}' requested by client is not supported for re-authentication of mechanism '{_mechanism}'"
+                    )
+                )
+                : SaslMechanisms.Begin(mechanism, services.Users, settings.Tokens, QueuePasswordCheckAsync);
         (_mechanism, _hasWaited, _hasFailed) = (mechanism, false, false);
         _state = version == 0 ? State.RawTokens : State.Tokens;
         return default;
@@ -87,44 +112,68 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     /// <exception cref="OperationCanceledException">The client disconnected.</exception>
     internal async Task<SaslTokenResponse> AuthenticateAsync(byte[] token)
     {
-        if (_state == State.Done) return new(ErrorCode.IllegalSaslState, "SaslAuthenticate request received after successful authentication", [], false);
+        if (_state == State.Done)
+            return new(
+                ErrorCode.IllegalSaslState,
+                "SaslAuthenticate request received after successful authentication",
+                [],
+                false
+            );
         if (_exchange is not { } exchange || _state is not (State.Tokens or State.RawTokens))
         {
             Fail(ErrorCode.IllegalSaslState, new("it sent SaslAuthenticate before SaslHandshake"));
             return new(ErrorCode.IllegalSaslState, "SaslAuthenticate request received before SaslHandshake", [], true);
         }
 
-        if (!_hasWaited && services.Failures.DelayOf(client.Address.Address) is var delay && delay > TimeSpan.Zero) await Task.Delay(delay, services.Time, cancellationToken);
+        if (!_hasWaited && services.Failures.DelayOf(client.Address.Address) is var delay && delay > TimeSpan.Zero)
+            await Task.Delay(delay, services.Time, cancellationToken);
         _hasWaited = true;
         var step = await exchange.NextAsync(token);
-        var failure = step.Failure ?? (_user is not null && step.User is not null && step.User != _user ? ChangedUser(_user, step.User) : null);
+        var failure = step.Failure
+            ?? (
+                _user is not null && step.User is not null && step.User != _user ? ChangedUser(_user, step.User) : null
+            );
         if (failure is not null)
         {
-            if (!_hasFailed) services.Failures.RecordFailure(client.Address.Address);
+            if (!_hasFailed)
+                services.Failures.RecordFailure(client.Address.Address);
             if (step.Failure is not null && step.Token.Length > 0)
             {
                 ReportFailure(failure);
                 return new(ErrorCode.None, null, step.Token, false);
             }
 
-            var text = failure.Text ?? $"Authentication failed during {(_isAuthenticated ? "re-" : "")}authentication due to invalid credentials with SASL mechanism {_mechanism}";
+            var text = failure.Text
+                ?? $"Authentication failed during {(_isAuthenticated ? "re-" : "")}authentication due to invalid credentials with SASL mechanism {_mechanism}";
             Fail(ErrorCode.SaslAuthenticationFailed, failure);
             return new(ErrorCode.SaslAuthenticationFailed, text, [], true);
         }
 
-        if (step.User is null) return new(ErrorCode.None, null, step.Token, false);
+        if (step.User is null)
+            return new(ErrorCode.None, null, step.Token, false);
         Finish(step.User, step.Lifetime);
-        return new(ErrorCode.None, null, step.Token, false) { SessionLifetimeMs = (long)(_lifetime?.TotalMilliseconds ?? 0) };
+        return new(ErrorCode.None, null, step.Token, false)
+        {
+            SessionLifetimeMs = (long)(_lifetime?.TotalMilliseconds ?? 0),
+        };
     }
 
-    private Task<SaslStep> QueuePasswordCheckAsync(Func<SaslStep> check) => services.Checks.CheckAsync(client.Address.Address, _isAuthenticated, check, cancellationToken);
+    private Task<SaslStep> QueuePasswordCheckAsync(Func<SaslStep> check) =>
+        services.Checks.CheckAsync(client.Address.Address, _isAuthenticated, check, cancellationToken);
 
-    private static SaslFailure ChangedUser(string before, string now) => new(
-        "it changed the user during re-authentication", $"Cannot change principals during re-authentication from User.{before}: User.{now}", now);
+    private static SaslFailure ChangedUser(string before, string now) =>
+        new(
+            "it changed the user during re-authentication",
+            $"Cannot change principals during re-authentication from User.{before}: User.{now}",
+            now
+        );
 
     private void Finish(string user, TimeSpan? credentialLifetime)
     {
-        _lifetime = credentialLifetime < settings.SessionLifetime || settings.SessionLifetime is null ? credentialLifetime : settings.SessionLifetime;
+        _lifetime =
+            credentialLifetime < settings.SessionLifetime || settings.SessionLifetime is null
+                ? credentialLifetime
+                : settings.SessionLifetime;
         _user = user;
         _exchange = null;
         _authenticatedTimestamp = services.Time.GetTimestamp();
@@ -147,7 +196,8 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     /// <summary>Logs a failure, once: some mechanisms take two steps to end.</summary>
     private void ReportFailure(SaslFailure failure)
     {
-        if (_hasFailed) return;
+        if (_hasFailed)
+            return;
         _hasFailed = true;
         var user = failure.User is { } name ? $" as '{name}'" : "";
         AuthenticationLog.LoginFailed(services.Logger, client, user, client.Listener, failure.Reason);
@@ -157,7 +207,8 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     /// <summary>A re-authentication that must fail. As in Kafka, the failure is returned for the first token.</summary>
     private sealed class RejectedExchange(SaslFailure failure) : ISaslExchange
     {
-        public ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token) => ValueTask.FromResult(new SaslStep([], Failure: failure));
+        public ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token) =>
+            ValueTask.FromResult(new SaslStep([], Failure: failure));
     }
 }
 

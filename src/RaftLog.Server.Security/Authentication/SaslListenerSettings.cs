@@ -5,7 +5,9 @@ namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>A listener's SASL settings.</summary>
 /// <param name="Mechanisms">The names of the enabled mechanisms.</param>
-/// <param name="SessionLifetime">The time after which a client must re-authenticate on the same connection (KIP-368); null for never.</param>
+/// <param name="SessionLifetime">
+/// The time after which a client must re-authenticate on the same connection (KIP-368); null for never.
+/// </param>
 internal sealed record SaslListenerSettings(IReadOnlyList<string> Mechanisms, TimeSpan? SessionLifetime = null)
 {
     /// <summary>The OAuth token validator; null for a listener without OAUTHBEARER.</summary>
@@ -17,10 +19,13 @@ internal sealed record SaslListenerSettings(IReadOnlyList<string> Mechanisms, Ti
     /// <param name="time">The clock for refreshing the token issuer's keys.</param>
     /// <param name="logger">Logs key changes and read failures.</param>
     /// <exception cref="BrokerStartException">The JWKS file is unusable.</exception>
-    internal static SaslListenerSettings? Of(ListenerOptions listener, int index, TimeProvider time, ILogger logger) => listener.Security.UsesSasl()
-        ? new([.. listener.Sasl.Mechanisms.Select(SaslMechanisms.NameOf)], listener.Sasl.SessionLifetime)
-        {
-            Tokens = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer) ? OAuthTokenValidator.Open(listener.Sasl.OAuth, $"listeners.{index}.sasl.oauth", time, logger) : null,
-        }
-        : null;
+    internal static SaslListenerSettings? Of(ListenerOptions listener, int index, TimeProvider time, ILogger logger) =>
+        listener.Security.UsesSasl()
+            ? new([.. listener.Sasl.Mechanisms.Select(SaslMechanisms.NameOf)], listener.Sasl.SessionLifetime)
+            {
+                Tokens = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer)
+                    ? OAuthTokenValidator.Open(listener.Sasl.OAuth, $"listeners.{index}.sasl.oauth", time, logger)
+                    : null,
+            }
+            : null;
 }

@@ -12,26 +12,33 @@ internal static class SaslMechanisms
     internal const string OAuthBearer = "OAUTHBEARER";
 
     /// <summary>Returns the standard name of a configured mechanism.</summary>
-    internal static string NameOf(ListenerSaslMechanism mechanism) => mechanism switch
-    {
-        ListenerSaslMechanism.Plain => Plain,
-        ListenerSaslMechanism.ScramSha256 => ScramSha256,
-        ListenerSaslMechanism.ScramSha512 => ScramSha512,
-        ListenerSaslMechanism.OAuthBearer => OAuthBearer,
-        _ => throw new ArgumentOutOfRangeException(nameof(mechanism)),
-    };
+    internal static string NameOf(ListenerSaslMechanism mechanism) =>
+        mechanism switch
+        {
+            ListenerSaslMechanism.Plain => Plain,
+            ListenerSaslMechanism.ScramSha256 => ScramSha256,
+            ListenerSaslMechanism.ScramSha512 => ScramSha512,
+            ListenerSaslMechanism.OAuthBearer => OAuthBearer,
+            _ => throw new ArgumentOutOfRangeException(nameof(mechanism)),
+        };
 
     /// <summary>Begins an exchange of a mechanism that a listener offers.</summary>
     /// <param name="mechanism">The mechanism's name.</param>
     /// <param name="users">The user credentials.</param>
     /// <param name="tokens">The OAuth token validator; null for a listener without OAUTHBEARER.</param>
     /// <param name="queueCheckAsync">Schedules CPU-intensive checks.</param>
-    internal static ISaslExchange Begin(string mechanism, UserDirectory users, OAuthTokenValidator? tokens, Func<Func<SaslStep>, Task<SaslStep>> queueCheckAsync) => mechanism switch
-    {
-        Plain => new PlainExchange(users, queueCheckAsync),
-        ScramSha256 => new ScramExchange(users, ScramMechanism.Sha256),
-        ScramSha512 => new ScramExchange(users, ScramMechanism.Sha512),
-        OAuthBearer when tokens is not null => new OAuthBearerExchange(tokens),
-        _ => throw new ArgumentOutOfRangeException(nameof(mechanism)),
-    };
+    internal static ISaslExchange Begin(
+        string mechanism,
+        UserDirectory users,
+        OAuthTokenValidator? tokens,
+        Func<Func<SaslStep>, Task<SaslStep>> queueCheckAsync
+    ) =>
+        mechanism switch
+        {
+            Plain => new PlainExchange(users, queueCheckAsync),
+            ScramSha256 => new ScramExchange(users, ScramMechanism.Sha256),
+            ScramSha512 => new ScramExchange(users, ScramMechanism.Sha512),
+            OAuthBearer when tokens is not null => new OAuthBearerExchange(tokens),
+            _ => throw new ArgumentOutOfRangeException(nameof(mechanism)),
+        };
 }

@@ -15,17 +15,22 @@ internal sealed record ScramFirstMessage(string Header, string Bare, string Auth
     {
         // Extensions may follow the nonce. They are signed but otherwise ignored.
         var parts = message.Split(',');
-        if (parts.Length < 4 || parts[0] is not ("n" or "y")) return null;
-        if (parts[1].Length > 0 && !parts[1].StartsWith("a=", StringComparison.Ordinal)) return null;
+        if (parts.Length < 4 || parts[0] is not ("n" or "y"))
+            return null;
+        if (parts[1].Length > 0 && !parts[1].StartsWith("a=", StringComparison.Ordinal))
+            return null;
         var authorizationId = parts[1].Length == 0 ? "" : Unescape(parts[1].AsSpan(2));
         var user = parts[2].StartsWith("n=", StringComparison.Ordinal) ? Unescape(parts[2].AsSpan(2)) : null;
         var nonce = parts[3].StartsWith("r=", StringComparison.Ordinal) ? parts[3][2..] : "";
-        if (authorizationId is null || string.IsNullOrEmpty(user) || nonce.Length == 0) return null;
+        if (authorizationId is null || string.IsNullOrEmpty(user) || nonce.Length == 0)
+            return null;
         var header = $"{parts[0]},{parts[1]},";
         return new ScramFirstMessage(header, message[header.Length..], authorizationId, user, nonce);
     }
 
-    /// <summary>Decodes <c>=2C</c> (comma) and <c>=3D</c> (equals sign) in a name. Returns null for any other escape.</summary>
+    /// <summary>
+    /// Decodes <c>=2C</c> (comma) and <c>=3D</c> (equals sign) in a name. Returns null for any other escape.
+    /// </summary>
     private static string? Unescape(ReadOnlySpan<char> escaped)
     {
         var name = new StringBuilder(escaped.Length);
@@ -38,9 +43,12 @@ internal sealed record ScramFirstMessage(string Header, string Bare, string Auth
             }
 
             var sequence = escaped[i..];
-            if (sequence.StartsWith("=2C")) name.Append(',');
-            else if (sequence.StartsWith("=3D")) name.Append('=');
-            else return null;
+            if (sequence.StartsWith("=2C"))
+                name.Append(',');
+            else if (sequence.StartsWith("=3D"))
+                name.Append('=');
+            else
+                return null;
             i += 2;
         }
 

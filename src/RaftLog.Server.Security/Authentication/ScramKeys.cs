@@ -9,7 +9,12 @@ namespace RaftLog.Server.Security.Authentication;
 internal static class ScramKeys
 {
     /// <summary>Derives a credential from a password. Takes a millisecond or more.</summary>
-    internal static ScramCredential OfPassword(ScramMechanism mechanism, ReadOnlySpan<byte> password, ImmutableArray<byte> salt, int iterations)
+    internal static ScramCredential OfPassword(
+        ScramMechanism mechanism,
+        ReadOnlySpan<byte> password,
+        ImmutableArray<byte> salt,
+        int iterations
+    )
     {
         var salted = ScramKeyDerivation.SaltPassword(HashOf(mechanism), password, salt.AsSpan(), iterations);
         var credential = OfSaltedPassword(mechanism, salted, salt, iterations);
@@ -18,7 +23,12 @@ internal static class ScramKeys
     }
 
     /// <summary>Derives a credential from an already salted password, as sent in AlterUserScramCredentials.</summary>
-    internal static ScramCredential OfSaltedPassword(ScramMechanism mechanism, ReadOnlySpan<byte> salted, ImmutableArray<byte> salt, int iterations)
+    internal static ScramCredential OfSaltedPassword(
+        ScramMechanism mechanism,
+        ReadOnlySpan<byte> salted,
+        ImmutableArray<byte> salt,
+        int iterations
+    )
     {
         var (clientKey, storedKey, serverKey) = ScramKeyDerivation.DeriveKeys(HashOf(mechanism), salted);
         var credential = new ScramCredential(iterations, salt, [.. storedKey], [.. serverKey]);
@@ -29,7 +39,8 @@ internal static class ScramKeys
     internal static byte[] Hmac(ScramMechanism mechanism, ReadOnlySpan<byte> key, ReadOnlySpan<byte> data) =>
         CryptographicOperations.HmacData(HashOf(mechanism), key, data);
 
-    internal static byte[] Hash(ScramMechanism mechanism, ReadOnlySpan<byte> data) => CryptographicOperations.HashData(HashOf(mechanism), data);
+    internal static byte[] Hash(ScramMechanism mechanism, ReadOnlySpan<byte> data) =>
+        CryptographicOperations.HashData(HashOf(mechanism), data);
 
     private static HashAlgorithmName HashOf(ScramMechanism mechanism) =>
         mechanism == ScramMechanism.Sha512 ? HashAlgorithmName.SHA512 : HashAlgorithmName.SHA256;

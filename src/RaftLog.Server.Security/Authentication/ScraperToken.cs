@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>
-/// The bearer token in <c>admin.tokenFile</c>, which grants read access to the admin endpoint. Changes to the file are picked up. Thread-safe.
+/// The bearer token in <c>admin.tokenFile</c>, which grants read access to the admin endpoint. Changes to the file are
+/// picked up. Thread-safe.
 /// </summary>
 internal sealed class ScraperToken
 {
@@ -41,7 +42,8 @@ internal sealed class ScraperToken
     {
         lock (_lock)
         {
-            if (_time.GetElapsedTime(_readTimestamp) < CheckInterval) return _hash;
+            if (_time.GetElapsedTime(_readTimestamp) < CheckInterval)
+                return _hash;
             _readTimestamp = _time.GetTimestamp();
             try
             {
@@ -50,7 +52,8 @@ internal sealed class ScraperToken
             }
             catch (BrokerStartException e)
             {
-                if (_problem != e.Message) AuthenticationLog.TokenNotRenewed(_logger, e.Message);
+                if (_problem != e.Message)
+                    AuthenticationLog.TokenNotRenewed(_logger, e.Message);
                 _problem = e.Message;
             }
 
@@ -63,7 +66,9 @@ internal sealed class ScraperToken
         var token = SecretFile.Read(Key, _path);
         return token.Length >= CharactersMin
             ? HashOf(token)
-            : throw new BrokerStartException($"{Key}: {_path} needs a token of at least {CharactersMin} characters; generate one with openssl rand -hex 32");
+            : throw new BrokerStartException(
+                $"{Key}: {_path} needs a token of at least {CharactersMin} characters; generate one with openssl rand -hex 32"
+            );
     }
 
     private static byte[] HashOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));

@@ -5,8 +5,9 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>
-/// Looks up the credentials of users in the metadata, and of the configured administrator unless the metadata has a user with that name. Unknown
-/// users get a decoy, so that their authentication takes the same steps and time. Thread-safe.
+/// Looks up the credentials of users in the metadata, and of the configured administrator unless the metadata has a
+/// user with that name. Unknown users get a decoy, so that their authentication takes the same steps and time.
+/// Thread-safe.
 /// </summary>
 /// <param name="metadata">Returns the current metadata; called for each lookup.</param>
 /// <param name="administrator">The configured administrator's name and password; null if there is none.</param>
@@ -16,29 +17,53 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
     private CredentialSnapshot? _known;
 
     /// <summary>Returns the credential to check, and whether it is real or a decoy.</summary>
-    internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism) => Current().Find(name, mechanism);
+    internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism) =>
+        Current().Find(name, mechanism);
 
-    /// <summary>The credential for verifying a SCRAM proof that the client computed from the salt and iterations of <paramref name="challenged"/>.</summary>
-    internal (ScramCredential Credential, bool IsReal) FindForProof(string name, ScramMechanism mechanism, ScramCredential challenged)
+    /// <summary>
+    /// The credential for verifying a SCRAM proof that the client computed from the salt and iterations of
+    /// <paramref name="challenged"/>.
+    /// </summary>
+    internal (ScramCredential Credential, bool IsReal) FindForProof(
+        string name,
+        ScramMechanism mechanism,
+        ScramCredential challenged
+    )
     {
         var known = Current();
         var found = known.Find(name, mechanism);
 
-        // The configured administrator's salt and iterations follow the decoys, which may have changed since the challenge. The password has not.
-        var hasChanged = found.Credential.Iterations != challenged.Iterations || !found.Credential.Salt.SequenceEqual(challenged.Salt);
-        return hasChanged && administrator is var (configured, password) && name == configured && !known.Users.ContainsKey(name)
-            ? (ScramKeys.OfPassword(mechanism, Encoding.UTF8.GetBytes(password), challenged.Salt, challenged.Iterations), true)
+        // The configured administrator's salt and iterations follow the decoys, which may have changed since the
+        // challenge. The password has not.
+        var hasChanged =
+            found.Credential.Iterations != challenged.Iterations
+            || !found.Credential.Salt.SequenceEqual(challenged.Salt);
+        return
+            hasChanged
+            && administrator is var (configured, password)
+            && name == configured
+            && !known.Users.ContainsKey(name)
+            ? (
+                ScramKeys.OfPassword(
+                    mechanism,
+                    Encoding.UTF8.GetBytes(password),
+                    challenged.Salt,
+                    challenged.Iterations
+                ),
+                true
+            )
             : found;
     }
 
     /// <summary>
-    /// Returns the single credential to check a PLAIN password against. If both SCRAM credentials were accepted, a password replaced in only one
-    /// would stay valid.
+    /// Returns the single credential to check a PLAIN password against. If both SCRAM credentials were accepted, a
+    /// password replaced in only one would stay valid.
     /// </summary>
     internal (ScramMechanism Mechanism, ScramCredential Credential, bool IsReal) FindForPassword(string name)
     {
         var known = Current();
-        var mechanism = !known.Users.TryGetValue(name, out var user) ? known.Decoys.PasswordMechanism
+        var mechanism =
+            !known.Users.TryGetValue(name, out var user) ? known.Decoys.PasswordMechanism
             : user.Sha512 is null ? ScramMechanism.Sha256
             : ScramMechanism.Sha512;
         var (credential, isReal) = known.Find(name, mechanism);
@@ -50,9 +75,15 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
         var image = metadata();
         lock (_lock)
         {
-            if (_known is { } known && ReferenceEquals(known.Users, image.Users) && ReferenceEquals(known.Brokers, image.Brokers)) return known;
+            if (
+                _known is { } known
+                && ReferenceEquals(known.Users, image.Users)
+                && ReferenceEquals(known.Brokers, image.Brokers)
+            )
+                return known;
 
-            // The administrator's credentials use the decoys' parameters and take milliseconds to derive, so reuse them if possible.
+            // The administrator's credentials use the decoys' parameters and take milliseconds to derive, so reuse them
+            // if possible.
             var decoys = Decoys.Of(image);
             var first = _known is not null && _known.Decoys == decoys ? _known.Administrator : Administrator(decoys);
             return _known = new CredentialSnapshot(image.Users, image.Brokers, decoys, first);
@@ -61,20 +92,37 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
 
     private UserImage? Administrator(Decoys decoys)
     {
-        if (administrator is not var (name, password)) return null;
-        return new UserImage(name) { Sha256 = Credential(ScramMechanism.Sha256), Sha512 = Credential(ScramMechanism.Sha512) };
+        if (administrator is not var (name, password))
+            return null;
+        return new UserImage(name)
+        {
+            Sha256 = Credential(ScramMechanism.Sha256),
+            Sha512 = Credential(ScramMechanism.Sha512),
+        };
 
-        ScramCredential Credential(ScramMechanism mechanism) => ScramKeys.OfPassword(
-            mechanism, Encoding.UTF8.GetBytes(password), decoys.SaltOf(name, mechanism), decoys.IterationsOf(mechanism));
+        ScramCredential Credential(ScramMechanism mechanism) =>
+            ScramKeys.OfPassword(
+                mechanism,
+                Encoding.UTF8.GetBytes(password),
+                decoys.SaltOf(name, mechanism),
+                decoys.IterationsOf(mechanism)
+            );
     }
 
     /// <summary>State derived from the metadata, cached until its users or brokers change.</summary>
     private sealed record CredentialSnapshot(
-        ImmutableSortedDictionary<string, UserImage> Users, ImmutableSortedDictionary<int, BrokerImage> Brokers, Decoys Decoys, UserImage? Administrator)
+        ImmutableSortedDictionary<string, UserImage> Users,
+        ImmutableSortedDictionary<int, BrokerImage> Brokers,
+        Decoys Decoys,
+        UserImage? Administrator
+    )
     {
         internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism)
         {
-            var user = Users.TryGetValue(name, out var known) ? known : name == Administrator?.Name ? Administrator : null;
+            var user =
+                Users.TryGetValue(name, out var known) ? known
+                : name == Administrator?.Name ? Administrator
+                : null;
             var decoy = Decoys.CredentialOf(name, mechanism);
             return user?.Find(mechanism) is { } credential ? (credential, true) : (decoy, false);
         }

@@ -9,7 +9,13 @@ internal sealed class AllowAll : IAuthorizer
     public bool HasAcls => false;
 
     /// <inheritdoc/>
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial) => true;
+    public bool Allows(
+        IAuthorizableRequest context,
+        AclOperation operation,
+        AclResource resource,
+        string name,
+        OnDenial onDenial
+    ) => true;
 
     /// <inheritdoc/>
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => true;

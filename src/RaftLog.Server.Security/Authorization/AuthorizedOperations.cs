@@ -2,7 +2,10 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Security.Authorization;
 
-/// <summary>Computes the authorized-operations fields of Metadata and similar responses. Bit n represents operation code n (KP-26).</summary>
+/// <summary>
+/// Computes the authorized-operations fields of Metadata and similar responses. Bit n represents operation code n
+/// (KP-26).
+/// </summary>
 internal static class AuthorizedOperations
 {
     /// <summary>The field's value when the client did not request it.</summary>
@@ -10,19 +13,34 @@ internal static class AuthorizedOperations
 
     private static readonly AclOperation[] OfTopics =
     [
-        AclOperation.Read, AclOperation.Write, AclOperation.Create, AclOperation.Delete, AclOperation.Alter, AclOperation.Describe,
-        AclOperation.DescribeConfigs, AclOperation.AlterConfigs,
+        AclOperation.Read,
+        AclOperation.Write,
+        AclOperation.Create,
+        AclOperation.Delete,
+        AclOperation.Alter,
+        AclOperation.Describe,
+        AclOperation.DescribeConfigs,
+        AclOperation.AlterConfigs,
     ];
 
     private static readonly AclOperation[] OfCluster =
     [
-        AclOperation.Create, AclOperation.Alter, AclOperation.Describe, AclOperation.ClusterAction, AclOperation.DescribeConfigs,
-        AclOperation.AlterConfigs, AclOperation.IdempotentWrite,
+        AclOperation.Create,
+        AclOperation.Alter,
+        AclOperation.Describe,
+        AclOperation.ClusterAction,
+        AclOperation.DescribeConfigs,
+        AclOperation.AlterConfigs,
+        AclOperation.IdempotentWrite,
     ];
 
     private static readonly AclOperation[] OfGroups =
     [
-        AclOperation.Read, AclOperation.Describe, AclOperation.Delete, AclOperation.DescribeConfigs, AclOperation.AlterConfigs,
+        AclOperation.Read,
+        AclOperation.Describe,
+        AclOperation.Delete,
+        AclOperation.DescribeConfigs,
+        AclOperation.AlterConfigs,
     ];
 
     /// <summary>Returns the client's authorized operations on a topic.</summary>
@@ -33,19 +51,28 @@ internal static class AuthorizedOperations
     internal static int OnGroup(IAuthorizer authorizer, IAuthorizableRequest context, string groupId) =>
         Collect(authorizer, context, OfGroups, AclResource.Group, groupId);
 
-    /// <summary>Returns the client's authorized operations on the cluster. As in Kafka, none are reported without Describe on the cluster.</summary>
+    /// <summary>
+    /// Returns the client's authorized operations on the cluster. As in Kafka, none are reported without Describe on
+    /// the cluster.
+    /// </summary>
     internal static int OnCluster(IAuthorizer authorizer, IAuthorizableRequest context) =>
         authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.Omit)
             ? Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName)
             : 0;
 
     private static int Collect(
-        IAuthorizer authorizer, IAuthorizableRequest context, AclOperation[] operations, AclResource resource, string name)
+        IAuthorizer authorizer,
+        IAuthorizableRequest context,
+        AclOperation[] operations,
+        AclResource resource,
+        string name
+    )
     {
         var bits = 0;
         foreach (var operation in operations)
         {
-            if (authorizer.Allows(context, operation, resource, name, OnDenial.Omit)) bits |= 1 << (int)operation;
+            if (authorizer.Allows(context, operation, resource, name, OnDenial.Omit))
+                bits |= 1 << (int)operation;
         }
 
         return bits;

@@ -7,16 +7,27 @@ internal static class AuthorizerExtensions
 {
     /// <summary>Authorizes an operation on the cluster.</summary>
     internal static bool AllowsCluster(
-        this IAuthorizer authorizer, IAuthorizableRequest context, AclOperation operation, OnDenial onDenial = OnDenial.Fail) =>
-        authorizer.Allows(context, operation, AclResource.Cluster, IAuthorizer.ClusterName, onDenial);
+        this IAuthorizer authorizer,
+        IAuthorizableRequest context,
+        AclOperation operation,
+        OnDenial onDenial = OnDenial.Fail
+    ) => authorizer.Allows(context, operation, AclResource.Cluster, IAuthorizer.ClusterName, onDenial);
 
     /// <summary>Authorizes an operation on a topic.</summary>
     internal static bool AllowsTopic(
-        this IAuthorizer authorizer, IAuthorizableRequest context, AclOperation operation, string topic, OnDenial onDenial = OnDenial.Fail) =>
-        authorizer.Allows(context, operation, AclResource.Topic, topic, onDenial);
+        this IAuthorizer authorizer,
+        IAuthorizableRequest context,
+        AclOperation operation,
+        string topic,
+        OnDenial onDenial = OnDenial.Fail
+    ) => authorizer.Allows(context, operation, AclResource.Topic, topic, onDenial);
 
     /// <summary>Authorizes an operation on a consumer group.</summary>
     internal static bool AllowsGroup(
-        this IAuthorizer authorizer, IAuthorizableRequest context, AclOperation operation, string groupId, OnDenial onDenial = OnDenial.Fail) =>
-        authorizer.Allows(context, operation, AclResource.Group, groupId, onDenial);
+        this IAuthorizer authorizer,
+        IAuthorizableRequest context,
+        AclOperation operation,
+        string groupId,
+        OnDenial onDenial = OnDenial.Fail
+    ) => authorizer.Allows(context, operation, AclResource.Group, groupId, onDenial);
 }

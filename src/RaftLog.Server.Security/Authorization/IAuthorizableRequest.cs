@@ -2,7 +2,9 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Security.Authorization;
 
-/// <summary>The parts of a request that authorization and auditing need. Kafka calls this <c>AuthorizableRequestContext</c>.</summary>
+/// <summary>
+/// The parts of a request that authorization and auditing need. Kafka calls this <c>AuthorizableRequestContext</c>.
+/// </summary>
 internal interface IAuthorizableRequest
 {
     /// <summary>The client that sent the request.</summary>

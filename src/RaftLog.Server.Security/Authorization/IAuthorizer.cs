@@ -13,7 +13,13 @@ internal interface IAuthorizer
     bool HasAcls { get; }
 
     /// <summary>True if the client of <paramref name="context"/> may perform the operation on the resource.</summary>
-    bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail);
+    bool Allows(
+        IAuthorizableRequest context,
+        AclOperation operation,
+        AclResource resource,
+        string name,
+        OnDenial onDenial = OnDenial.Fail
+    );
 
     /// <summary>True if the client may perform the operation on at least one resource of this type.</summary>
     bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource);

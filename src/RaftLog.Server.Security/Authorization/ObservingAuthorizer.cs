@@ -5,30 +5,46 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.Security.Authorization;
 
 /// <summary>
-/// A dry-run authorizer. Allows everything and reports the operations that would be denied, so that ACLs can be completed before they are enforced.
+/// A dry-run authorizer. Allows everything and reports the operations that would be denied, so that ACLs can be
+/// completed before they are enforced.
 /// </summary>
 /// <param name="inner">The authorizer to evaluate.</param>
 /// <param name="countDenial">Receives each would-be denial, for metrics.</param>
 /// <param name="time">The clock for rate-limiting the log lines.</param>
 /// <param name="logger">Logs would-be denials with their client.</param>
-internal sealed class ObservingAuthorizer(IAuthorizer inner, Action<AclOperation, AclResource> countDenial, TimeProvider time, ILogger logger) : IAuthorizer
+internal sealed class ObservingAuthorizer(
+    IAuthorizer inner,
+    Action<AclOperation, AclResource> countDenial,
+    TimeProvider time,
+    ILogger logger
+) : IAuthorizer
 {
     /// <inheritdoc/>
     public bool HasAcls => inner.HasAcls;
 
     /// <inheritdoc/>
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail)
+    public bool Allows(
+        IAuthorizableRequest context,
+        AclOperation operation,
+        AclResource resource,
+        string name,
+        OnDenial onDenial = OnDenial.Fail
+    )
     {
-        if (inner.Allows(context, operation, resource, name, onDenial)) return true;
-        if (onDenial == OnDenial.TryAlternative) return false;
-        if (onDenial == OnDenial.Fail) ReportDenial(context, operation, resource, name);
+        if (inner.Allows(context, operation, resource, name, onDenial))
+            return true;
+        if (onDenial == OnDenial.TryAlternative)
+            return false;
+        if (onDenial == OnDenial.Fail)
+            ReportDenial(context, operation, resource, name);
         return true;
     }
 
     /// <inheritdoc/>
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource)
     {
-        if (!inner.AllowsAny(context, operation, resource)) ReportDenial(context, operation, resource, "");
+        if (!inner.AllowsAny(context, operation, resource))
+            ReportDenial(context, operation, resource, "");
         return true;
     }
 
@@ -37,6 +53,13 @@ internal sealed class ObservingAuthorizer(IAuthorizer inner, Action<AclOperation
         countDenial(operation, resource);
         var limiter = context.Client.DenialLog ??= new DenialLogLimiter(time);
         if (limiter.ShouldLog(context.Api, operation, resource, name, out _))
-            Log.WouldRefuse(logger, context.Client.Principal, operation, resource, name.Length == 0 ? "" : $" '{LoggedId.Of(name)}'", context.Client);
+            Log.WouldRefuse(
+                logger,
+                context.Client.Principal,
+                operation,
+                resource,
+                name.Length == 0 ? "" : $" '{LoggedId.Of(name)}'",
+                context.Client
+            );
     }
 }

@@ -8,10 +8,16 @@ namespace RaftLog.Server.Security.Authorization;
 internal sealed class ResourcesWithAcls(ImmutableSortedSet<StandardAcl> acls)
 {
     private readonly HashSet<(AclResource Resource, AclPattern Pattern, string Name)> _patterns =
-        [.. acls.Select(static acl => (acl.Resource, acl.Pattern, acl.Name))];
+    [
+        .. acls.Select(static acl => (acl.Resource, acl.Pattern, acl.Name)),
+    ];
 
     private readonly int[] _prefixLengths =
-        [.. acls.Where(static acl => acl.Pattern == AclPattern.Prefixed).Select(static acl => acl.Name.Length).Distinct()];
+    [
+        .. acls.Where(static acl => acl.Pattern == AclPattern.Prefixed)
+            .Select(static acl => acl.Name.Length)
+            .Distinct(),
+    ];
 
     internal bool IsValidFor(ImmutableSortedSet<StandardAcl> current) => ReferenceEquals(acls, current);
 
@@ -19,9 +25,13 @@ internal sealed class ResourcesWithAcls(ImmutableSortedSet<StandardAcl> acls)
     /// <param name="name">The resource's name; null asks whether ACLs match every name.</param>
     internal bool Contains(AclResource resource, string? name)
     {
-        if (_patterns.Contains((resource, AclPattern.Literal, StandardAcl.AnyName))) return true;
-        if (name is null) return false;
+        if (_patterns.Contains((resource, AclPattern.Literal, StandardAcl.AnyName)))
+            return true;
+        if (name is null)
+            return false;
         return _patterns.Contains((resource, AclPattern.Literal, name))
-            || _prefixLengths.Any(length => length <= name.Length && _patterns.Contains((resource, AclPattern.Prefixed, name[..length])));
+            || _prefixLengths.Any(length =>
+                length <= name.Length && _patterns.Contains((resource, AclPattern.Prefixed, name[..length]))
+            );
     }
 }

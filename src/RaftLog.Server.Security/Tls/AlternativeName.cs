@@ -12,18 +12,23 @@ internal static class AlternativeName
     /// <summary>The first name of a kind; null if there is none, or the extension is malformed.</summary>
     internal static string? First(X509Certificate2 certificate, TlsPrincipalSource kind)
     {
-        if (certificate.Extensions[ExtensionOid] is not { } extension) return null;
-        var tag = new Asn1Tag(TagClass.ContextSpecific, kind switch
-        {
-            TlsPrincipalSource.Email => 1,
-            TlsPrincipalSource.Dns => 2,
-            TlsPrincipalSource.Uri => 6,
-            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
-        });
+        if (certificate.Extensions[ExtensionOid] is not { } extension)
+            return null;
+        var tag = new Asn1Tag(
+            TagClass.ContextSpecific,
+            kind switch
+            {
+                TlsPrincipalSource.Email => 1,
+                TlsPrincipalSource.Dns => 2,
+                TlsPrincipalSource.Uri => 6,
+                _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+            }
+        );
         try
         {
             var names = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence();
-            while (names.HasData && names.PeekTag() != tag) names.ReadEncodedValue();
+            while (names.HasData && names.PeekTag() != tag)
+                names.ReadEncodedValue();
             return names.HasData ? names.ReadCharacterString(UniversalTagNumber.IA5String, tag) : null;
         }
         catch (AsnContentException)

@@ -4,7 +4,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Security.Tls;
 
-/// <summary>Reads certificates and keys from files, with specific error messages. .NET uses the same message for many different faults.</summary>
+/// <summary>
+/// Reads certificates and keys from files, with specific error messages. .NET uses the same message for many different
+/// faults.
+/// </summary>
 internal static class CertificateReader
 {
     private const string ConversionAdvice = "; openssl x509 -in FILE -out NEWFILE converts other formats";
@@ -30,12 +33,14 @@ internal static class CertificateReader
     internal static bool IsPkcs12(string path)
     {
         var bytes = File.ReadAllBytes(path);
-        if (bytes.AsSpan().StartsWith(JavaKeystoreStart)) throw new CryptographicException(JavaKeystore);
+        if (bytes.AsSpan().StartsWith(JavaKeystoreStart))
+            throw new CryptographicException(JavaKeystore);
         return bytes is [AsnSequence, ..] && X509Certificate2.GetCertContentType(bytes) == X509ContentType.Pkcs12;
     }
 
     /// <summary>Reads all certificates in a PEM file. Throws if there are none.</summary>
-    internal static X509Certificate2Collection ReadPem(string path) => CertificateLoader.LoadPem(File.ReadAllText(path), ConversionAdvice);
+    internal static X509Certificate2Collection ReadPem(string path) =>
+        CertificateLoader.LoadPem(File.ReadAllText(path), ConversionAdvice);
 
     /// <summary>Reads a PEM file's first certificate with its private key, which may be in the same file.</summary>
     internal static X509Certificate2 ReadPemWithKey(string certificate, string key, string? password)
@@ -43,20 +48,30 @@ internal static class CertificateReader
         var text = File.ReadAllText(key);
         var certificates = ReadPem(certificate);
         if (UnsupportedAlgorithms.TryGetValue(certificates[0].GetKeyAlgorithm(), out var algorithm))
-            throw new CryptographicException($"the certificate has an {algorithm} key, which is not supported; issue one with an RSA or ECDSA key");
+            throw new CryptographicException(
+                $"the certificate has an {algorithm} key, which is not supported; issue one with an RSA or ECDSA key"
+            );
         var keyPassword = CertificateLoader.IsEncryptedKey(text) ? password : null;
-        if (WithKey(certificates[0], text, keyPassword) is { } leaf) return leaf;
+        if (WithKey(certificates[0], text, keyPassword) is { } leaf)
+            return leaf;
         throw new CryptographicException(
             certificates.Skip(1).FirstOrDefault(other => WithKey(other, text, keyPassword) is not null) is { } later
                 ? $"it belongs to {later.Subject}, which is not the first certificate in {certificate}; put the broker's own certificate first"
-            : UsesScrypt(text) ? "it is encrypted with scrypt, which is not supported; openssl pkcs8 -topk8 -in FILE -out NEWFILE encrypts it with PBKDF2"
-            : keyPassword is not null ? "its password is not the one in passwordFile, or it is not the key of the certificate"
-            : text.Contains("ENCRYPTED", StringComparison.Ordinal) ? "it is encrypted; openssl pkey -in FILE -out NEWFILE decrypts it"
-            : text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? $"it is not the key of the certificate in {certificate}"
-            : "it holds no private key in PEM form");
+            : UsesScrypt(text)
+                ? "it is encrypted with scrypt, which is not supported; openssl pkcs8 -topk8 -in FILE -out NEWFILE encrypts it with PBKDF2"
+            : keyPassword is not null
+                ? "its password is not the one in passwordFile, or it is not the key of the certificate"
+            : text.Contains("ENCRYPTED", StringComparison.Ordinal)
+                ? "it is encrypted; openssl pkey -in FILE -out NEWFILE decrypts it"
+            : text.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
+                ? $"it is not the key of the certificate in {certificate}"
+            : "it holds no private key in PEM form"
+        );
     }
 
-    /// <summary>Reads a PKCS#12 file. Returns the certificate that has a private key, and the remaining certificates.</summary>
+    /// <summary>
+    /// Reads a PKCS#12 file. Returns the certificate that has a private key, and the remaining certificates.
+    /// </summary>
     internal static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPkcs12(string path, string? password)
     {
         try
@@ -65,7 +80,12 @@ internal static class CertificateReader
         }
         catch (CryptographicException e) when (e.HResult == WrongPassword)
         {
-            throw new CryptographicException(password is null ? "it needs a password; set passwordFile to a file that contains it" : "its password is not the one in passwordFile", e);
+            throw new CryptographicException(
+                password is null
+                    ? "it needs a password; set passwordFile to a file that contains it"
+                    : "its password is not the one in passwordFile",
+                e
+            );
         }
     }
 
@@ -85,7 +105,8 @@ internal static class CertificateReader
     {
         for (; PemEncoding.TryFind(pem, out var fields); pem = pem[fields.Location.End..])
         {
-            if (pem[fields.Label] == "ENCRYPTED PRIVATE KEY") return Convert.FromBase64String(pem[fields.Base64Data]).AsSpan().IndexOf(ScryptOid) >= 0;
+            if (pem[fields.Label] == "ENCRYPTED PRIVATE KEY")
+                return Convert.FromBase64String(pem[fields.Base64Data]).AsSpan().IndexOf(ScryptOid) >= 0;
         }
 
         return false;

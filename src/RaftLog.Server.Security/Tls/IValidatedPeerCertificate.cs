@@ -4,8 +4,8 @@ namespace RaftLog.Server.Security.Tls;
 internal interface IValidatedPeerCertificate
 {
     /// <summary>
-    /// Returns the reason the certificate is no longer trusted, or null if it still is. Cheap unless the listener's files changed since the last
-    /// call.
+    /// Returns the reason the certificate is no longer trusted, or null if it still is. Cheap unless the listener's
+    /// files changed since the last call.
     /// </summary>
     string? Problem();
 }

@@ -4,7 +4,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Security.Tls;
 
-/// <summary>Validates the broker's own certificate as peers and clients will, so that the operator sees any problem on this broker.</summary>
+/// <summary>
+/// Validates the broker's own certificate as peers and clients will, so that the operator sees any problem on this
+/// broker.
+/// </summary>
 internal static class LocalCertificateValidator
 {
     private const string MissingIssuerAdvice =
@@ -22,7 +25,11 @@ internal static class LocalCertificateValidator
     /// <param name="now">The time at which it must be valid.</param>
     /// <returns>The problem and its fix (null if valid), and the certificate in the chain that expires first.</returns>
     internal static (string? Problem, X509Certificate2 FirstToExpire) Check(
-        X509Certificate2 leaf, X509Certificate2Collection intermediates, TrustedAuthorities authorities, DateTimeOffset now)
+        X509Certificate2 leaf,
+        X509Certificate2Collection intermediates,
+        TrustedAuthorities authorities,
+        DateTimeOffset now
+    )
     {
         using var chain = new X509Chain { ChainPolicy = authorities.Policy() };
         chain.ChainPolicy.VerificationTime = now.LocalDateTime;
@@ -31,18 +38,28 @@ internal static class LocalCertificateValidator
         chain.ChainPolicy.ExtraStore.AddRange(intermediates);
         var problem = authorities.ProblemWith(chain, chain.Build(leaf));
         var path = authorities.PathToTrustedCa(chain);
-        if (problem is not null) problem = path.Length == 0 ? problem + MissingIssuerAdvice : Diagnose(path, chain, now) ?? problem;
+        if (problem is not null)
+            problem = path.Length == 0 ? problem + MissingIssuerAdvice : Diagnose(path, chain, now) ?? problem;
         return (problem, path.DefaultIfEmpty(leaf).MinBy(static c => c.NotAfter)!); // never empty
     }
 
-    /// <summary>Describes a defect that would make every client reject the certificate, and its fix. Returns null if there is none.</summary>
+    /// <summary>
+    /// Describes a defect that would make every client reject the certificate, and its fix. Returns null if there is
+    /// none.
+    /// </summary>
     /// <param name="leaf">The certificate.</param>
     /// <param name="now">The time at which it must be valid; null to skip the date check.</param>
     internal static string? ProblemForClients(X509Certificate2 leaf, DateTimeOffset? now)
     {
-        if (now is { } time && ValidityProblem([leaf], time) is { } problem) return problem;
-        var usages = leaf.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages.Cast<Oid>();
-        return usages is null || usages.Any(static usage => usage.Value == ServerAuthentication.Value || usage.Value == AnyUsage)
+        if (now is { } time && ValidityProblem([leaf], time) is { } problem)
+            return problem;
+        var usages = leaf
+            .Extensions.OfType<X509EnhancedKeyUsageExtension>()
+            .FirstOrDefault()
+            ?.EnhancedKeyUsages.Cast<Oid>();
+        return
+            usages is null
+            || usages.Any(static usage => usage.Value == ServerAuthentication.Value || usage.Value == AnyUsage)
             ? null
             : "its extended key usage does not allow server authentication; issue it with extendedKeyUsage = serverAuth";
     }
@@ -50,7 +67,8 @@ internal static class LocalCertificateValidator
     /// <summary>Diagnoses common mistakes and suggests a fix for each.</summary>
     private static string? Diagnose(X509Certificate2[] path, X509Chain chain, DateTimeOffset now)
     {
-        if (ValidityProblem(path, now) is { } problem) return problem;
+        if (ValidityProblem(path, now) is { } problem)
+            return problem;
         return chain.ChainStatus.Any(static s => s.Status == X509ChainStatusFlags.NotValidForUsage)
             ? "its extended key usage does not allow both server and client authentication, and a broker needs both; issue it with extendedKeyUsage = serverAuth, clientAuth"
             : null;
@@ -74,5 +92,6 @@ internal static class LocalCertificateValidator
     private static string NameOf(X509Certificate2 certificate, X509Certificate2[] path) =>
         ReferenceEquals(certificate, path[0]) ? "it" : $"the certificate of its CA {certificate.Subject}";
 
-    private static string FormatTime(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+    private static string FormatTime(DateTime time) =>
+        time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 }

@@ -7,8 +7,9 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Server.Security.Tls;
 
 /// <summary>
-/// Mutual TLS between brokers, configured by <c>cluster.listener.tls</c>. Any certificate from the cluster's CA is trusted as a broker. Host names
-/// are not verified, because a broker may be dialled at an address that is not in its certificate. Thread-safe.
+/// Mutual TLS between brokers, configured by <c>cluster.listener.tls</c>. Any certificate from the cluster's CA is
+/// trusted as a broker. Host names are not verified, because a broker may be dialled at an address that is not in its
+/// certificate. Thread-safe.
 /// </summary>
 internal sealed class PeerTls : IDisposable
 {
@@ -24,10 +25,18 @@ internal sealed class PeerTls : IDisposable
     /// <param name="reportExpiry">See <see cref="TlsIdentity"/>.</param>
     /// <param name="time">The clock for certificate validity checks.</param>
     /// <param name="logger">Logs rejected, renewed and expiring certificates.</param>
-    /// <exception cref="BrokerStartException">A file is unreadable, or other brokers would not accept its contents.</exception>
-    internal static PeerTls? Open(PeerTlsOptions options, Action<string, DateTimeOffset> reportExpiry, TimeProvider time, ILogger logger)
+    /// <exception cref="BrokerStartException">
+    /// A file is unreadable, or other brokers would not accept its contents.
+    /// </exception>
+    internal static PeerTls? Open(
+        PeerTlsOptions options,
+        Action<string, DateTimeOffset> reportExpiry,
+        TimeProvider time,
+        ILogger logger
+    )
     {
-        if (options is not { Certificate: { } certificate, Key: { } key, Ca: { } ca }) return null;
+        if (options is not { Certificate: { } certificate, Key: { } key, Ca: { } ca })
+            return null;
         var files = new TlsFiles("cluster.listener.tls", certificate, key, ca);
         return new PeerTls(new TlsIdentity(files, reportExpiry, time, logger), logger);
     }
@@ -63,16 +72,24 @@ internal sealed class PeerTls : IDisposable
             TargetHost = address.Host,
             ClientCertificateContext = credentials.Local,
             CertificateChainPolicy = authorities.Policy(),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => ProblemWith($"{address}", authorities, certificate, chain, errors) is { } problem
-                ? throw new PeerCertificateException(problem)
-                : true,
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                ProblemWith($"{address}", authorities, certificate, chain, errors) is { } problem
+                    ? throw new PeerCertificateException(problem)
+                    : true,
         };
     }
 
-    private string? ProblemWith(string peer, TrustedAuthorities authorities, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private string? ProblemWith(
+        string peer,
+        TrustedAuthorities authorities,
+        X509Certificate? certificate,
+        X509Chain? chain,
+        SslPolicyErrors errors
+    )
     {
         var problem = authorities.ValidateRemote(certificate, chain, errors);
-        if (problem is not null) TlsLog.PeerCertificateRefused(_logger, peer, problem);
+        if (problem is not null)
+            TlsLog.PeerCertificateRefused(_logger, peer, problem);
         return problem;
     }
 }

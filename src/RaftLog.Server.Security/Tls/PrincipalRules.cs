@@ -3,8 +3,9 @@ using System.Text;
 namespace RaftLog.Server.Security.Tls;
 
 /// <summary>
-/// Maps a certificate subject to a principal, with Kafka's <c>ssl.principal.mapping.rules</c> syntax. <c>RULE:pattern/replacement/</c> may end in
-/// <c>L</c> or <c>U</c> for lower or upper case; <c>DEFAULT</c> keeps the subject unchanged. The first rule that matches the whole subject wins.
+/// Maps a certificate subject to a principal, with Kafka's <c>ssl.principal.mapping.rules</c> syntax.
+/// <c>RULE:pattern/replacement/</c> may end in <c>L</c> or <c>U</c> for lower or upper case; <c>DEFAULT</c> keeps the
+/// subject unchanged. The first rule that matches the whole subject wins.
 /// </summary>
 internal sealed class PrincipalRules
 {
@@ -13,9 +14,7 @@ internal sealed class PrincipalRules
 
     private readonly List<Rule> _rules = [];
 
-    private PrincipalRules()
-    {
-    }
+    private PrincipalRules() { }
 
     /// <summary>Parses comma-separated rules.</summary>
     /// <param name="text">The rules; null for <c>DEFAULT</c>.</param>
@@ -28,8 +27,10 @@ internal sealed class PrincipalRules
         {
             rules._rules.Add(ReadRule(ref rest));
             rest = rest.TrimStart();
-            if (rest.IsEmpty) return rules;
-            if (rest[0] != ',') throw new FormatException($"expected a comma before '{rest}'");
+            if (rest.IsEmpty)
+                return rules;
+            if (rest[0] != ',')
+                throw new FormatException($"expected a comma before '{rest}'");
             rest = rest[1..].TrimStart();
         }
     }
@@ -39,7 +40,8 @@ internal sealed class PrincipalRules
     {
         foreach (var rule in _rules)
         {
-            if (rule.NameOf(subject) is { Length: > 0 } name) return name;
+            if (rule.NameOf(subject) is { Length: > 0 } name)
+                return name;
         }
 
         return null;
@@ -53,7 +55,8 @@ internal sealed class PrincipalRules
             return new Rule(null, ' ');
         }
 
-        if (!rest.StartsWith(Start, StringComparison.Ordinal)) throw new FormatException($"'{rest}' begins with neither {Start} nor {Subject}");
+        if (!rest.StartsWith(Start, StringComparison.Ordinal))
+            throw new FormatException($"'{rest}' begins with neither {Start} nor {Subject}");
         var rule = rest.ToString();
         rest = rest[Start.Length..];
         var pattern = ReadPart(ref rest, rule);
@@ -82,7 +85,8 @@ internal sealed class PrincipalRules
 
             if (rest[i] == '\\' && i + 1 < rest.Length)
             {
-                if (rest[i + 1] != '/') part.Append('\\');
+                if (rest[i + 1] != '/')
+                    part.Append('\\');
                 i++;
             }
 
@@ -96,8 +100,10 @@ internal sealed class PrincipalRules
     {
         internal string? NameOf(string subject)
         {
-            if (Substitution is null) return subject;
-            if (Substitution.Apply(subject) is not { } name) return null;
+            if (Substitution is null)
+                return subject;
+            if (Substitution.Apply(subject) is not { } name)
+                return null;
             return Letters switch
             {
                 'L' => name.ToLowerInvariant(),

@@ -6,8 +6,8 @@ namespace RaftLog.Server.Security.Tls;
 
 /// <summary>The revoked certificates, read from a PEM file of certificates or CRLs. Thread-safe.</summary>
 /// <remarks>
-/// Certificates are matched by issuer and serial number, not by bytes, because ECDSA signatures are malleable. CRL signatures and dates are not
-/// checked: the file comes from the operator and can only deny access.
+/// Certificates are matched by issuer and serial number, not by bytes, because ECDSA signatures are malleable. CRL
+/// signatures and dates are not checked: the file comes from the operator and can only deny access.
 /// </remarks>
 internal sealed class RevocationList
 {
@@ -23,23 +23,31 @@ internal sealed class RevocationList
     internal string File { get; }
 
     /// <summary>
-    /// Reads the file, which may be empty or contain only comments. Every block must parse, because a skipped entry would remain trusted.
+    /// Reads the file, which may be empty or contain only comments. Every block must parse, because a skipped entry
+    /// would remain trusted.
     /// </summary>
     /// <exception cref="CryptographicException">The file has corrupt or unsupported content.</exception>
     internal static RevocationList Read(string file)
     {
         var (revoked, text, blocks) = (new RevocationList(file), System.IO.File.ReadAllText(file), 0);
-        for (var rest = text.AsSpan(); PemEncoding.TryFind(rest, out var block); rest = rest[block.Location.End..], blocks++)
+        for (
+            var rest = text.AsSpan();
+            PemEncoding.TryFind(rest, out var block);
+            rest = rest[block.Location.End..], blocks++
+        )
             revoked.Add(rest[block.Label], Convert.FromBase64String(rest[block.Base64Data].ToString()));
-        if (blocks != text.AsSpan().Count(Begin)) throw new CryptographicException("one of its PEM blocks is truncated or corrupt; regenerate the file");
+        if (blocks != text.AsSpan().Count(Begin))
+            throw new CryptographicException("one of its PEM blocks is truncated or corrupt; regenerate the file");
         var isEmpty = text.Split('\n', StringSplitOptions.TrimEntries).All(static line => line is "" or ['#', ..]);
         return blocks > 0 || isEmpty ? revoked : throw new CryptographicException(UnsupportedContent);
     }
 
     /// <summary>True if the certificate is revoked.</summary>
-    internal bool Contains(X509Certificate2 certificate) => _revoked.Contains(KeyOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
+    internal bool Contains(X509Certificate2 certificate) =>
+        _revoked.Contains(KeyOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
 
-    private static (string, string) KeyOf(X500DistinguishedName issuer, ReadOnlySpan<byte> serial) => (issuer.Name, Convert.ToHexString(serial));
+    private static (string, string) KeyOf(X500DistinguishedName issuer, ReadOnlySpan<byte> serial) =>
+        (issuer.Name, Convert.ToHexString(serial));
 
     private void Add(ReadOnlySpan<char> label, byte[] encoded)
     {
@@ -50,7 +58,8 @@ internal sealed class RevocationList
             return;
         }
 
-        if (label is not "X509 CRL") throw new CryptographicException(UnsupportedContent);
+        if (label is not "X509 CRL")
+            throw new CryptographicException(UnsupportedContent);
         try
         {
             AddCrl(new AsnReader(encoded, AsnEncodingRules.DER).ReadSequence().ReadSequence());
@@ -62,16 +71,20 @@ internal sealed class RevocationList
     }
 
     /// <summary>
-    /// Parses TBSCertList (RFC 5280 §5.1): version?, algorithm, issuer, thisUpdate, nextUpdate?, entries?, extensions?. .NET does not expose these
-    /// fields.
+    /// Parses TBSCertList (RFC 5280 §5.1): version?, algorithm, issuer, thisUpdate, nextUpdate?, entries?, extensions?.
+    /// .NET does not expose these fields.
     /// </summary>
     private void AddCrl(AsnReader list)
     {
-        if (list.PeekTag() == Asn1Tag.Integer) list.ReadEncodedValue();
+        if (list.PeekTag() == Asn1Tag.Integer)
+            list.ReadEncodedValue();
         list.ReadSequence();
         var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span);
-        while (list.HasData && list.PeekTag() != Asn1Tag.Sequence) list.ReadEncodedValue();
-        if (!list.HasData) return;
-        for (var entries = list.ReadSequence(); entries.HasData;) _revoked.Add(KeyOf(issuer, entries.ReadSequence().ReadIntegerBytes().Span));
+        while (list.HasData && list.PeekTag() != Asn1Tag.Sequence)
+            list.ReadEncodedValue();
+        if (!list.HasData)
+            return;
+        for (var entries = list.ReadSequence(); entries.HasData; )
+            _revoked.Add(KeyOf(issuer, entries.ReadSequence().ReadIntegerBytes().Span));
     }
 }

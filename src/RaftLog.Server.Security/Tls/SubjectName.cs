@@ -5,8 +5,8 @@ using System.Text;
 namespace RaftLog.Server.Security.Tls;
 
 /// <summary>
-/// Formats a certificate subject as Kafka does (RFC 2253): <c>CN=alice,OU=eng,O=Acme,C=US</c>. ACLs refer to this text, so it must match Kafka's
-/// exactly.
+/// Formats a certificate subject as Kafka does (RFC 2253): <c>CN=alice,OU=eng,O=Acme,C=US</c>. ACLs refer to this text,
+/// so it must match Kafka's exactly.
 /// </summary>
 internal static class SubjectName
 {
@@ -27,7 +27,10 @@ internal static class SubjectName
 
     /// <summary>Formats a distinguished name, most specific part first.</summary>
     internal static string Of(X500DistinguishedName name) =>
-        string.Join(',', name.EnumerateRelativeDistinguishedNames(reversed: true).Select(static part => TextOf(part.RawData)));
+        string.Join(
+            ',',
+            name.EnumerateRelativeDistinguishedNames(reversed: true).Select(static part => TextOf(part.RawData))
+        );
 
     private static string TextOf(ReadOnlyMemory<byte> part)
     {
@@ -36,7 +39,8 @@ internal static class SubjectName
         while (attributes.HasData)
         {
             var attribute = attributes.ReadSequence();
-            if (text.Length > 0) text.Append('+');
+            if (text.Length > 0)
+                text.Append('+');
             Append(text, attribute.ReadObjectIdentifier(), attribute.ReadEncodedValue());
         }
 
@@ -47,21 +51,29 @@ internal static class SubjectName
     {
         var keyword = Keywords.GetValueOrDefault(type);
         text.Append(keyword ?? type).Append('=');
-        if (keyword is not null && ValueOf(encoded) is { } value) Escape(text, value);
-        else text.Append('#').Append(Convert.ToHexStringLower(encoded.Span));
+        if (keyword is not null && ValueOf(encoded) is { } value)
+            Escape(text, value);
+        else
+            text.Append('#').Append(Convert.ToHexStringLower(encoded.Span));
     }
 
     /// <summary>
-    /// Decodes a string value; returns null for other types. Like Java, treats every string type as UTF-8, because different text would be a
-    /// different principal.
+    /// Decodes a string value; returns null for other types. Like Java, treats every string type as UTF-8, because
+    /// different text would be a different principal.
     /// </summary>
     private static string? ValueOf(ReadOnlyMemory<byte> encoded)
     {
         var reader = new AsnReader(encoded, AsnEncodingRules.BER);
         var tag = reader.PeekTag();
-        var isText = tag.TagClass == TagClass.Universal && (UniversalTagNumber)tag.TagValue
-            is UniversalTagNumber.UTF8String or UniversalTagNumber.PrintableString or UniversalTagNumber.IA5String
-            or UniversalTagNumber.BMPString or UniversalTagNumber.T61String or UniversalTagNumber.GeneralString;
+        var isText =
+            tag.TagClass == TagClass.Universal
+            && (UniversalTagNumber)tag.TagValue
+                is UniversalTagNumber.UTF8String
+                    or UniversalTagNumber.PrintableString
+                    or UniversalTagNumber.IA5String
+                    or UniversalTagNumber.BMPString
+                    or UniversalTagNumber.T61String
+                    or UniversalTagNumber.GeneralString;
         return isText ? Encoding.UTF8.GetString(reader.PeekContentBytes().Span) : null;
     }
 
@@ -71,9 +83,12 @@ internal static class SubjectName
         var last = value.TrimEnd(' ', '\r').Length - 1;
         for (var i = 0; i < value.Length; i++)
         {
-            if (Special.Contains(value[i]) || i < first || i > last) text.Append('\\');
-            if (value[i] == '\0') text.Append(@"\00");
-            else text.Append(value[i]);
+            if (Special.Contains(value[i]) || i < first || i > last)
+                text.Append('\\');
+            if (value[i] == '\0')
+                text.Append(@"\00");
+            else
+                text.Append(value[i]);
         }
     }
 }

@@ -24,8 +24,8 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal string? RevokedFile { get; init; }
 
     /// <summary>
-    /// True for a certificate presented to clients, whose trust stores are unknown. False for one presented to brokers, which trust the configured
-    /// CAs.
+    /// True for a certificate presented to clients, whose trust stores are unknown. False for one presented to brokers,
+    /// which trust the configured CAs.
     /// </summary>
     internal bool IsForClients { get; init; }
 
@@ -37,10 +37,18 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal byte[] Digest()
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        ReadOnlySpan<(string, string?)> all = [("certificate", certificate), ("key", key), ("passwordFile", PasswordFile), ("ca", ca), ("revoked", RevokedFile)];
+        ReadOnlySpan<(string, string?)> all =
+        [
+            ("certificate", certificate),
+            ("key", key),
+            ("passwordFile", PasswordFile),
+            ("ca", ca),
+            ("revoked", RevokedFile),
+        ];
         foreach (var (name, path) in all)
         {
-            if (path is not null) digest.AppendData(ReadOrThrow(name, path, File.ReadAllBytes));
+            if (path is not null)
+                digest.AppendData(ReadOrThrow(name, path, File.ReadAllBytes));
         }
 
         return digest.GetHashAndReset();
@@ -51,8 +59,8 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal TlsCredentials Read(DateTimeOffset now) => Read(now, areDatesChecked: true);
 
     /// <summary>
-    /// Like <see cref="Read(DateTimeOffset)"/>, but ignores the validity dates of a client-facing certificate. The broker's other listeners, replicas
-    /// and votes do not depend on it.
+    /// Like <see cref="Read(DateTimeOffset)"/>, but ignores the validity dates of a client-facing certificate. The
+    /// broker's other listeners, replicas and votes do not depend on it.
     /// </summary>
     /// <exception cref="TlsFileException">A file is unreadable or invalid.</exception>
     internal TlsCredentials ReadAtStart(DateTimeOffset now) => Read(now, areDatesChecked: !IsForClients);
@@ -60,29 +68,49 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     private TlsCredentials Read(DateTimeOffset now, bool areDatesChecked)
     {
         var revoked = RevokedFile is null ? null : ReadOrThrow("revoked", RevokedFile, RevocationList.Read);
-        var authorities = ca is null ? null : new TrustedAuthorities(ca, ReadOrThrow("ca", ca, CertificateReader.ReadPem), revoked);
+        var authorities = ca is null
+            ? null
+            : new TrustedAuthorities(ca, ReadOrThrow("ca", ca, CertificateReader.ReadPem), revoked);
         var (leaf, chain) = ReadLocalCertificate();
-        var (problem, firstToExpire) = IsForClients || authorities is null
-            ? (LocalCertificateValidator.ProblemForClients(leaf, areDatesChecked ? now : null), leaf)
-            : LocalCertificateValidator.Check(leaf, chain, authorities, now);
-        if (problem is not null) throw Unusable("certificate", certificate, problem);
+        var (problem, firstToExpire) =
+            IsForClients || authorities is null
+                ? (LocalCertificateValidator.ProblemForClients(leaf, areDatesChecked ? now : null), leaf)
+                : LocalCertificateValidator.Check(leaf, chain, authorities, now);
+        if (problem is not null)
+            throw Unusable("certificate", certificate, problem);
         leaf = CertificateLoader.WithStoredKey(leaf);
         var trust = IsForClients ? authorities?.ToAdvertise() : null;
-        return new TlsCredentials(SslStreamCertificateContext.Create(leaf, chain, offline: true, trust), authorities, firstToExpire);
+        return new TlsCredentials(
+            SslStreamCertificateContext.Create(leaf, chain, offline: true, trust),
+            authorities,
+            firstToExpire
+        );
     }
 
     private (X509Certificate2 Own, X509Certificate2Collection Chain) ReadLocalCertificate()
     {
-        var password = PasswordFile is null ? null : ReadOrThrow("passwordFile", PasswordFile, static path => File.ReadAllText(path).Trim());
+        var password = PasswordFile is null
+            ? null
+            : ReadOrThrow("passwordFile", PasswordFile, static path => File.ReadAllText(path).Trim());
         if (ReadOrThrow("certificate", certificate, CertificateReader.IsPkcs12))
         {
-            if (key is not null) throw Unusable("key", key, $"{certificate} is a PKCS#12 file and already contains the key; remove this setting");
+            if (key is not null)
+                throw Unusable(
+                    "key",
+                    key,
+                    $"{certificate} is a PKCS#12 file and already contains the key; remove this setting"
+                );
             return ReadOrThrow("certificate", certificate, path => CertificateReader.ReadPkcs12(path, password));
         }
 
         var chain = ReadOrThrow("certificate", certificate, CertificateReader.ReadPem);
         chain.RemoveAt(0);
-        return (ReadOrThrow(key is null ? "certificate" : "key", key ?? certificate, path => CertificateReader.ReadPemWithKey(certificate, path, password)), chain);
+        return (
+            ReadOrThrow(key is null ? "certificate" : "key", key ?? certificate, path =>
+                CertificateReader.ReadPemWithKey(certificate, path, password)
+            ),
+            chain
+        );
     }
 
     private T ReadOrThrow<T>(string name, string path, Func<string, T> read)

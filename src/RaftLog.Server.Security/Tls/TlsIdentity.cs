@@ -4,12 +4,13 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.Security.Tls;
 
 /// <summary>
-/// The broker's certificate and trusted CAs for one kind of connection. Reloads changed files and warns before a certificate expires. Thread-safe.
+/// The broker's certificate and trusted CAs for one kind of connection. Reloads changed files and warns before a
+/// certificate expires. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The files are read periodically, and by <see cref="Current"/> for infrequent connections. Contents are compared, because modification times are
-/// unreliable when a symlink's target is swapped, as in Kubernetes. If the new files are unusable, for example halfway through a renewal, the
-/// previous certificates stay in use.
+/// The files are read periodically, and by <see cref="Current"/> for infrequent connections. Contents are compared,
+/// because modification times are unreliable when a symlink's target is swapped, as in Kubernetes. If the new files are
+/// unusable, for example halfway through a renewal, the previous certificates stay in use.
 /// </remarks>
 internal sealed class TlsIdentity : IDisposable
 {
@@ -31,7 +32,9 @@ internal sealed class TlsIdentity : IDisposable
 
     /// <summary>Reads the files.</summary>
     /// <param name="files">The certificate files.</param>
-    /// <param name="reportExpiry">Receives the section name and the earliest expiry, at startup and after each renewal.</param>
+    /// <param name="reportExpiry">
+    /// Receives the section name and the earliest expiry, at startup and after each renewal.
+    /// </param>
     /// <param name="time">The clock for certificate validity checks.</param>
     /// <param name="logger">Logs certificate renewals and expiry.</param>
     /// <exception cref="BrokerStartException">A file is unreadable, or peers would not accept its contents.</exception>
@@ -56,7 +59,9 @@ internal sealed class TlsIdentity : IDisposable
     public void Dispose() => _timer?.Dispose();
 
     /// <summary>Starts checking the files periodically, even without new connections.</summary>
-    internal void Watch(TimeSpan interval) => _timer ??= _time.CreateTimer(static self => ((TlsIdentity)self!).Check(), this, interval, interval); // the state is this
+    // the state is this
+    internal void Watch(TimeSpan interval) =>
+        _timer ??= _time.CreateTimer(static self => ((TlsIdentity)self!).Check(), this, interval, interval);
 
     /// <summary>The last successfully loaded credentials. Does no I/O.</summary>
     internal TlsCredentials Latest => Volatile.Read(ref _credentials);
@@ -69,12 +74,14 @@ internal sealed class TlsIdentity : IDisposable
             try
             {
                 var digest = _files.Digest();
-                if (!digest.AsSpan().SequenceEqual(_digest)) Reload(digest);
+                if (!digest.AsSpan().SequenceEqual(_digest))
+                    Reload(digest);
                 _problem = null;
             }
             catch (TlsFileException e)
             {
-                if (_problem != e.Message) TlsLog.CertificateNotRenewed(_logger, _files.Audience, e.Message);
+                if (_problem != e.Message)
+                    TlsLog.CertificateNotRenewed(_logger, _files.Audience, e.Message);
                 _problem = e.Message;
             }
 
@@ -88,7 +95,12 @@ internal sealed class TlsIdentity : IDisposable
         Volatile.Write(ref _credentials, renewed);
         _digest = digest;
         _reportExpiry(_files.Section, renewed.Expiry);
-        TlsLog.CertificateRenewed(_logger, _files.Audience, renewed.Local.TargetCertificate.Subject, renewed.Local.TargetCertificate.NotAfter);
+        TlsLog.CertificateRenewed(
+            _logger,
+            _files.Audience,
+            renewed.Local.TargetCertificate.Subject,
+            renewed.Local.TargetCertificate.NotAfter
+        );
     }
 
     private void Check()
@@ -109,10 +121,27 @@ internal sealed class TlsIdentity : IDisposable
         var now = _time.GetUtcNow();
         var left = credentials.Expiry - now;
         var start = new DateTimeOffset(credentials.Local.TargetCertificate.NotBefore);
-        if ((left > WarningTime && start <= now) || now - _warnedAt < WarningInterval) return;
+        if ((left > WarningTime && start <= now) || now - _warnedAt < WarningInterval)
+            return;
         _warnedAt = now;
-        if (start > now) TlsLog.CertificateTooEarly(_logger, credentials.Local.TargetCertificate.Subject, _files.Section, start.UtcDateTime, now.UtcDateTime, _files.Audience);
-        else if (left > TimeSpan.Zero) TlsLog.CertificateExpires(_logger, credentials.FirstToExpire.Subject, _files.Section, (int)left.TotalDays, _files.Audience);
-        else TlsLog.CertificateExpired(_logger, credentials.FirstToExpire.Subject, _files.Section, _files.Audience);
+        if (start > now)
+            TlsLog.CertificateTooEarly(
+                _logger,
+                credentials.Local.TargetCertificate.Subject,
+                _files.Section,
+                start.UtcDateTime,
+                now.UtcDateTime,
+                _files.Audience
+            );
+        else if (left > TimeSpan.Zero)
+            TlsLog.CertificateExpires(
+                _logger,
+                credentials.FirstToExpire.Subject,
+                _files.Section,
+                (int)left.TotalDays,
+                _files.Audience
+            );
+        else
+            TlsLog.CertificateExpired(_logger, credentials.FirstToExpire.Subject, _files.Section, _files.Audience);
     }
 }

@@ -24,7 +24,10 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>The composition root for request handling: creates, wires and disposes the coordinators, the Kafka handlers and the admin API's services.</summary>
+/// <summary>
+/// The composition root for request handling: creates, wires and disposes the coordinators, the Kafka handlers and the
+/// admin API's services.
+/// </summary>
 /// <param name="requestFaults">Faults to inject into client requests, or null for none.</param>
 /// <param name="isServingClients">Returns true once the listeners serve clients.</param>
 internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool> isServingClients) : IAsyncDisposable
@@ -37,13 +40,16 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private DeadlineWheel? _groupDeadlines;
 
     /// <summary>The services that all Kafka connections share.</summary>
-    internal ConnectionServices Connections => _connections ?? throw new InvalidOperationException("CreateServices must be called first.");
+    internal ConnectionServices Connections =>
+        _connections ?? throw new InvalidOperationException("CreateServices must be called first.");
 
     /// <summary>The supported Kafka APIs; empty before <see cref="CreateServices"/>.</summary>
-    internal IReadOnlyCollection<ApiKey> ApiKeys => _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];
+    internal IReadOnlyCollection<ApiKey> ApiKeys =>
+        _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];
 
     /// <summary>
-    /// Creates the handlers for client and forwarded requests. Clients still wait, but this broker may have to act as controller before it is ready.
+    /// Creates the handlers for client and forwarded requests. Clients still wait, but this broker may have to act as
+    /// controller before it is ready.
     /// </summary>
     internal void CreateServices(BrokerNode node, ClusterMember member, BrokerMetrics metrics, ILoggerFactory loggers)
     {
@@ -62,22 +68,39 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         };
         _groups = new GroupCoordinator(coordinators, new GroupEventLogger(groupLogger, metrics.Groups));
         _transactions = new TransactionService(
-            coordinators with { Logger = loggers.CreateLogger("RaftLog.Server.Transactions") }, _groups, node.PeerCalls, node.Time, metrics.Transactions);
+            coordinators with
+            {
+                Logger = loggers.CreateLogger("RaftLog.Server.Transactions"),
+            },
+            _groups,
+            node.PeerCalls,
+            node.Time,
+            metrics.Transactions
+        );
         _transactions.Register(node.Calls);
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
         var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
         _connections = connections;
-        metrics.Resources.WatchMemory("requests", () => connections.RequestMemory.HeldBytes, connections.Options.RequestMemoryBytesMax);
-        metrics.Resources.WatchMemory("responses", () => connections.UnsentBytes, connections.Options.UnsentBytesHardMax);
+        metrics.Resources.WatchMemory(
+            "requests",
+            () => connections.RequestMemory.HeldBytes,
+            connections.Options.RequestMemoryBytesMax
+        );
+        metrics.Resources.WatchMemory(
+            "responses",
+            () => connections.UnsentBytes,
+            connections.Options.UnsentBytesHardMax
+        );
         _authorizer = handlers.Authorizer;
         _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
         member.Applying += image =>
         {
             var settings = member.Metadata.Configs.BrokerSettings(image);
             connections.Limiter.Change(settings.MaxConnections, settings.MaxConnectionsPerIp);
-            if (connections.Quotas.ApplyMetadata(image)) connections.Connections.UnmuteAll();
+            if (connections.Quotas.ApplyMetadata(image))
+                connections.Connections.UnmuteAll();
         };
     }
 
@@ -90,17 +113,25 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     }
 
     /// <summary>Runs the coordinators' due work, for tests that advance the clock.</summary>
-    internal Task SweepCoordinatorsAsync() => Task.WhenAll(_groups?.SweepAsync() ?? Task.CompletedTask, _transactions?.Coordinator.SweepAsync() ?? Task.CompletedTask);
+    internal Task SweepCoordinatorsAsync() =>
+        Task.WhenAll(
+            _groups?.SweepAsync() ?? Task.CompletedTask,
+            _transactions?.Coordinator.SweepAsync() ?? Task.CompletedTask
+        );
 
     /// <summary>Drops all client connections, for client tests.</summary>
     internal void AbortConnections() => _connections?.Connections.Abort();
 
-    /// <summary>Waits for in-flight Kafka requests until <paramref name="deadline"/>, then flushes the audit log.</summary>
+    /// <summary>
+    /// Waits for in-flight Kafka requests until <paramref name="deadline"/>, then flushes the audit log.
+    /// </summary>
     internal async Task DrainAsync(CancellationToken deadline)
     {
-        if (_connections is { } connections) await connections.Connections.DrainAsync(deadline);
+        if (_connections is { } connections)
+            await connections.Connections.DrainAsync(deadline);
         _connections?.Audit?.Flush();
-        if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
+        if (_connections?.Audit?.Topic is { } topic)
+            await topic.DisposeAsync();
     }
 
     /// <inheritdoc/>
@@ -108,25 +139,45 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     {
         _connections?.Connections.Dispose();
         _connections?.Audit?.Flush();
-        if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
+        if (_connections?.Audit?.Topic is { } topic)
+            await topic.DisposeAsync();
         _transactions?.Dispose();
         _groups?.Dispose();
         _groupDeadlines?.Dispose();
     }
 
     private (ConnectionServices Connections, HandlerServices Handlers) CreateConnections(
-        BrokerNode node, ClusterMember member, GroupCoordinator groups, TransactionService transactions, BrokerMetrics metrics, ILoggerFactory loggers)
+        BrokerNode node,
+        ClusterMember member,
+        GroupCoordinator groups,
+        TransactionService transactions,
+        BrokerMetrics metrics,
+        ILoggerFactory loggers
+    )
     {
         var requests = new RequestMetricsAdapter(metrics);
         var time = node.Time;
         var quotas = new ClientQuotas(time, requests);
         var transfers = new LeadershipTransfers(member.Metadata.SelfId, node.Partitions, node.PeerCalls, time);
-        var elections = new UncleanElections(member.Metadata, node.Host.UncleanRecovery.Describe, node.PeerCalls, time, loggers.CreateLogger("RaftLog.Server.Cluster"));
+        var elections = new UncleanElections(
+            member.Metadata,
+            node.Host.UncleanRecovery.Describe,
+            node.PeerCalls,
+            time,
+            loggers.CreateLogger("RaftLog.Server.Cluster")
+        );
         var internalProducer = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
         var audit = new AuditTrail(loggers, time)
         {
             Topic = node.Options.Security.Audit.Topic is { } topic
-                ? new AuditTopic(topic, member.Metadata, internalProducer, metrics.Audit.Drop, time, loggers.CreateLogger("RaftLog.Server.Security"))
+                ? new AuditTopic(
+                    topic,
+                    member.Metadata,
+                    internalProducer,
+                    metrics.Audit.Drop,
+                    time,
+                    loggers.CreateLogger("RaftLog.Server.Security")
+                )
                 : null,
         };
         var services = new HandlerServices
@@ -150,26 +201,52 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Calendar = node.Calendar,
             Logger = loggers.CreateLogger("RaftLog.Server.Handlers"),
             Fetch = node.Limits.Memory.Apply(new FetchOptions()),
-            DecompressedBytesMax = Math.Min(HandlerServices.DefaultDecompressedBytesMax, node.Limits.Memory.RequestBytes),
+            DecompressedBytesMax = Math.Min(
+                HandlerServices.DefaultDecompressedBytesMax,
+                node.Limits.Memory.RequestBytes
+            ),
         };
-        metrics.KafkaNames?.ReadFrom(new LayoutSource(member.Metadata, services.Leadership, node.Options.Listeners[0].Name));
+        metrics.KafkaNames?.ReadFrom(
+            new LayoutSource(member.Metadata, services.Leadership, node.Options.Listeners[0].Name)
+        );
         var apis = ServedApis.Build(services);
         node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, time).HandleAsync);
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
         node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
         node.Calls.Register(PeerCallKind.AppendOwnRecords, internalProducer.HandleAsync);
         var logger = loggers.CreateLogger("RaftLog.Server.Connections");
-        var connections = new ConnectionServices(OptionsOf(node.Options.Network, node.Limits), apis, requests, node.Payloads, quotas, time, logger)
+        var connections = new ConnectionServices(
+            OptionsOf(node.Options.Network, node.Limits),
+            apis,
+            requests,
+            node.Payloads,
+            quotas,
+            time,
+            logger
+        )
         {
             Faults = requestFaults,
-            Authentication = new AuthenticationServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
+            Authentication = new AuthenticationServices(
+                new UserDirectory(() => member.Metadata.Image, node.Administrator),
+                time,
+                logger
+            )
+            {
+                Audit = audit,
+            },
             Audit = audit,
         };
         return (connections, services);
     }
 
     private static ApiServices CreateAdminApi(
-        BrokerNode node, ClusterMember member, HandlerServices handlers, ApiTable apis, HighWatermarkFetcher highWatermarks, BrokerMetrics metrics)
+        BrokerNode node,
+        ClusterMember member,
+        HandlerServices handlers,
+        ApiTable apis,
+        HighWatermarkFetcher highWatermarks,
+        BrokerMetrics metrics
+    )
     {
         var selfId = member.Metadata.SelfId;
         var callers = new CallerFactory(handlers.Authorizer, handlers.Audit, node.Time);
@@ -183,7 +260,12 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Callers = callers,
             Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
             Reports = new BrokerReports(
-                selfId, new LocalReporter(node, member, callers, sampler, handlers.Groups, highWatermarks, metrics), node.PeerCalls, node.Calls, node.Time),
+                selfId,
+                new LocalReporter(node, member, callers, sampler, handlers.Groups, highWatermarks, metrics),
+                node.PeerCalls,
+                node.Calls,
+                node.Time
+            ),
             Corruption = new CorruptionCalls(selfId, node.Partitions, node.PeerCalls, node.Calls, node.Time),
             HighWatermarks = highWatermarks,
             Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),
@@ -193,10 +275,16 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         };
     }
 
-    private IAuthorizer AuthorizerOf(BrokerNode node, ClusterMetadata cluster, BrokerMetrics metrics, ILoggerFactory loggers)
+    private IAuthorizer AuthorizerOf(
+        BrokerNode node,
+        ClusterMetadata cluster,
+        BrokerMetrics metrics,
+        ILoggerFactory loggers
+    )
     {
         var security = node.Options.Security;
-        if (security.Authorizer == AuthorizerKind.None) return new AllowAll();
+        if (security.Authorizer == AuthorizerKind.None)
+            return new AllowAll();
         var rules = new AclAuthorizer(() => cluster.Image.Acls, AuthorizationChecks.SuperUsersOf(security))
         {
             AllowsEveryoneIfNoAcl = () => security.AllowEveryoneIfNoAcl && isServingClients(),
@@ -204,17 +292,27 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         return security.Authorizer == AuthorizerKind.Acl
             ? rules
             : new ObservingAuthorizer(
-                rules, (operation, resource) => metrics.Access.Missing(operation.ToString(), resource.ToString()), node.Time, loggers.CreateLogger("RaftLog.Server.Security"));
+                rules,
+                (operation, resource) => metrics.Access.Missing(operation.ToString(), resource.ToString()),
+                node.Time,
+                loggers.CreateLogger("RaftLog.Server.Security")
+            );
     }
 
-    private static ConnectionOptions OptionsOf(NetworkOptions network, ResourceLimits limits) => limits.Memory.Apply(new ConnectionOptions
-    {
-        RequestBytesMax = network.RequestBytesMax,
-        RequestMemoryBytesMax = network.RequestMemoryMax,
-        InFlightRequestsMax = network.InFlightRequestsPerConnectionMax,
-        ConnectionsMax = network.ConnectionsMax,
-        ConnectionsPerIpMax = network.ConnectionsPerIpMax,
-        UnauthenticatedConnectionsMax = Math.Min(network.UnauthenticatedConnectionsMax, limits.ClientConnections.Count / 2),
-        IdleTimeout = network.IdleTimeout,
-    });
+    private static ConnectionOptions OptionsOf(NetworkOptions network, ResourceLimits limits) =>
+        limits.Memory.Apply(
+            new ConnectionOptions
+            {
+                RequestBytesMax = network.RequestBytesMax,
+                RequestMemoryBytesMax = network.RequestMemoryMax,
+                InFlightRequestsMax = network.InFlightRequestsPerConnectionMax,
+                ConnectionsMax = network.ConnectionsMax,
+                ConnectionsPerIpMax = network.ConnectionsPerIpMax,
+                UnauthenticatedConnectionsMax = Math.Min(
+                    network.UnauthenticatedConnectionsMax,
+                    limits.ClientConnections.Count / 2
+                ),
+                IdleTimeout = network.IdleTimeout,
+            }
+        );
 }

@@ -10,8 +10,9 @@ using RaftLog.Server.KafkaApi.Connections;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// The Kafka listeners, admin endpoint and peer listener, on one Kestrel server. They are bound before the broker is ready, because the advertised
-/// addresses depend on the ports and cluster bootstrap needs the peer listener. Client connections wait until <see cref="Open"/>.
+/// The Kafka listeners, admin endpoint and peer listener, on one Kestrel server. They are bound before the broker is
+/// ready, because the advertised addresses depend on the ports and cluster bootstrap needs the peer listener. Client
+/// connections wait until <see cref="Open"/>.
 /// </summary>
 internal sealed class Endpoints : IAsyncDisposable
 {
@@ -26,7 +27,8 @@ internal sealed class Endpoints : IAsyncDisposable
         IReadOnlyList<IPEndPoint> kafka,
         IPEndPoint admin,
         ImmutableArray<BrokerEndpoint> advertised,
-        PeerEndpoint? peer)
+        PeerEndpoint? peer
+    )
     {
         (_app, _isOpen, _owned) = (app, isOpen, owned);
         (Kafka, Admin, Advertised, Peer) = (kafka, admin, advertised, peer);
@@ -61,8 +63,8 @@ internal sealed class Endpoints : IAsyncDisposable
     }
 
     /// <summary>
-    /// Closes the listeners, waits up to <paramref name="drain"/> for in-flight requests, then aborts the rest. Peers are disconnected last, because
-    /// in-flight requests need them.
+    /// Closes the listeners, waits up to <paramref name="drain"/> for in-flight requests, then aborts the rest. Peers
+    /// are disconnected last, because in-flight requests need them.
     /// </summary>
     internal async Task DrainAsync(TimeSpan drain, TimeProvider time, Func<Task> disconnectPeers)
     {
@@ -79,7 +81,8 @@ internal sealed class Endpoints : IAsyncDisposable
     {
         _isOpen.TrySetCanceled();
         await _app.DisposeAsync();
-        foreach (var owned in _owned) owned?.Dispose();
+        foreach (var owned in _owned)
+            owned?.Dispose();
         await Composition.DisposeAsync();
     }
 }

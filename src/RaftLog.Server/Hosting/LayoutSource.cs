@@ -4,7 +4,8 @@ using RaftLog.Server.Observability.KafkaNames;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Provides the cluster layout for a metrics scrape, as Metadata would return it on <paramref name="listener"/>. kafka_exporter uses the same source.
+/// Provides the cluster layout for a metrics scrape, as Metadata would return it on <paramref name="listener"/>.
+/// kafka_exporter uses the same source.
 /// </summary>
 internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadership, string listener) : ILayoutSource
 {
@@ -16,7 +17,8 @@ internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadersh
     {
         foreach (var broker in cluster.Image.Brokers.Values)
         {
-            if (!broker.IsFenced && broker.FindEndpoint(listener) is { } endpoint) yield return (broker.Id.Value, endpoint.HostAndPort());
+            if (!broker.IsFenced && broker.FindEndpoint(listener) is { } endpoint)
+                yield return (broker.Id.Value, endpoint.HostAndPort());
         }
     }
 
@@ -30,11 +32,19 @@ internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadersh
             {
                 var view = PartitionView.Of(leadership, image, topic, partition, listener, MetadataVersion);
                 var leader = leadership.IsOffline(image, topic, partition) ? -1 : view.LeaderId;
-                yield return new PartitionLayout(topic.Name, partition.Index, leader, view.Replicas[0], view.Replicas.Count, view.InSync.Count);
+                yield return new PartitionLayout(
+                    topic.Name,
+                    partition.Index,
+                    leader,
+                    view.Replicas[0],
+                    view.Replicas.Count,
+                    view.InSync.Count
+                );
             }
         }
     }
 
     /// <inheritdoc/>
-    public int PartitionCountOf(string topic) => cluster.Image.TryGetTopic(topic, out var found) ? found.Partitions.Length : 0;
+    public int PartitionCountOf(string topic) =>
+        cluster.Image.TryGetTopic(topic, out var found) ? found.Partitions.Length : 0;
 }

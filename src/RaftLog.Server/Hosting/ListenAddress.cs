@@ -15,18 +15,23 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
 
     /// <summary>The Kafka listeners in their order, then the admin endpoint.</summary>
     internal static List<ListenAddress> ForClients(BrokerOptions options) =>
-    [
-        .. options.Listeners.Select((l, i) => Of(options, $"listeners.{i}", l.Address, l.Port)),
-        Of(options, "admin", options.Admin.Address, options.Admin.Port),
-    ];
+        [
+            .. options.Listeners.Select((l, i) => Of(options, $"listeners.{i}", l.Address, l.Port)),
+            Of(options, "admin", options.Admin.Address, options.Admin.Port),
+        ];
 
     /// <summary>Returns the peer listener's address.</summary>
     internal static ListenAddress ForPeers(BrokerOptions options) =>
-        Of(options, "cluster.listener", PeerListener.AddressOf(options)!, PeerListener.PortOf(options)); // validated at startup
+        // validated at startup
+        Of(options, "cluster.listener", PeerListener.AddressOf(options)!, PeerListener.PortOf(options));
 
     /// <summary>Opens the sockets.</summary>
-    /// <param name="logger">Receives a warning if another program holds the port on one of localhost's addresses.</param>
-    /// <exception cref="BrokerStartException">The address cannot be bound. The message gives the cause and the fix.</exception>
+    /// <param name="logger">
+    /// Receives a warning if another program holds the port on one of localhost's addresses.
+    /// </param>
+    /// <exception cref="BrokerStartException">
+    /// The address cannot be bound. The message gives the cause and the fix.
+    /// </exception>
     internal void Open(ILogger logger)
     {
         try
@@ -38,17 +43,30 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
             throw new BrokerStartException(Explain(e), e);
         }
 
-        if (endPoint.AddressInUse is { } taken) ServerLog.ListensOnOneAddress(logger, taken.Port, taken.Address, section, endPoint.Address);
+        if (endPoint.AddressInUse is { } taken)
+            ServerLog.ListensOnOneAddress(logger, taken.Port, taken.Address, section, endPoint.Address);
     }
 
     private static ListenAddress Of(BrokerOptions options, string section, string address, int port)
     {
-        if (!HostAddress.IsLocalhost(address)) return new ListenAddress(section, new ListenEndPoint(HostAddress.ParseIp(address), port));
+        if (!HostAddress.IsLocalhost(address))
+            return new ListenAddress(section, new ListenEndPoint(HostAddress.ParseIp(address), port));
 
         // If another listener explicitly binds ::1 on this port, localhost binds only IPv4.
-        var isIPv6Elsewhere = port != 0 && options.Listeners.Select(static l => (l.Address, l.Port)).Append((options.Admin.Address, options.Admin.Port))
-            .Any(other => other.Port == port && HostAddress.TryParseIp(other.Address, out var ip) && ip.Equals(IPAddress.IPv6Loopback));
-        return new ListenAddress(section, isIPv6Elsewhere ? new ListenEndPoint(IPAddress.Loopback, port) : ListenEndPoint.Localhost(port));
+        var isIPv6Elsewhere =
+            port != 0
+            && options
+                .Listeners.Select(static l => (l.Address, l.Port))
+                .Append((options.Admin.Address, options.Admin.Port))
+                .Any(other =>
+                    other.Port == port
+                    && HostAddress.TryParseIp(other.Address, out var ip)
+                    && ip.Equals(IPAddress.IPv6Loopback)
+                );
+        return new ListenAddress(
+            section,
+            isIPv6Elsewhere ? new ListenEndPoint(IPAddress.Loopback, port) : ListenEndPoint.Localhost(port)
+        );
     }
 
     private string Explain(ListenException failure)

@@ -6,6 +6,8 @@ namespace RaftLog.Server.Hosting;
 /// <summary>Kafka's names of APIs and errors for labels.</summary>
 internal static class Names
 {
-    internal static MetricNames ForMetrics() => new(
-        MessageTable.All.ToDictionary(m => (short)m.Api, m => m.Api.ToString()), static code => ((ErrorCode)code).ProtocolName());
+    internal static MetricNames ForMetrics() =>
+        new(MessageTable.All.ToDictionary(m => (short)m.Api, m => m.Api.ToString()), static code =>
+            ((ErrorCode)code).ProtocolName()
+        );
 }

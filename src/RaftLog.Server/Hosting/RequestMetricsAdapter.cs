@@ -17,17 +17,21 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
     public void ConnectionClosed(string listener, ConnectionCloseReason end)
     {
         metrics.Connections.Closed(listener);
-        if (end is ConnectionCloseReason.ByClient or ConnectionCloseReason.Drained) return;
-        metrics.Connections.Aborted(listener, end switch
-        {
-            ConnectionCloseReason.Protocol => "protocol",
-            ConnectionCloseReason.Idle => "idle",
-            ConnectionCloseReason.RequestFailed => "request_failed",
-            ConnectionCloseReason.LoginFailed => "login",
-            ConnectionCloseReason.StaleMetadata => "stale_metadata",
-            ConnectionCloseReason.StalledReader => "stalled_reader",
-            _ => "internal",
-        });
+        if (end is ConnectionCloseReason.ByClient or ConnectionCloseReason.Drained)
+            return;
+        metrics.Connections.Aborted(
+            listener,
+            end switch
+            {
+                ConnectionCloseReason.Protocol => "protocol",
+                ConnectionCloseReason.Idle => "idle",
+                ConnectionCloseReason.RequestFailed => "request_failed",
+                ConnectionCloseReason.LoginFailed => "login",
+                ConnectionCloseReason.StaleMetadata => "stale_metadata",
+                ConnectionCloseReason.StalledReader => "stalled_reader",
+                _ => "internal",
+            }
+        );
     }
 
     /// <inheritdoc/>

@@ -12,9 +12,23 @@ internal static partial class ServerLog
     [LoggerMessage(4021, LogLevel.Information, "Listening for other brokers on {EndPoint}; advertising {Advertised}")]
     internal static partial void PeerListening(ILogger logger, string endPoint, string advertised);
 
-    [LoggerMessage(4029, LogLevel.Warning, "Port {Port} on {Address} is in use by another process, so {Section} listens on {Own} only. Clients that connect to localhost may reach that process: stop it, or choose another port")]
-    internal static partial void ListensOnOneAddress(ILogger logger, int port, IPAddress address, string section, IPAddress own);
+    [LoggerMessage(
+        4029,
+        LogLevel.Warning,
+        "Port {Port} on {Address} is in use by another process, so {Section} listens on {Own} only. Clients that connect to localhost may reach that process: stop it, or choose another port"
+    )]
+    internal static partial void ListensOnOneAddress(
+        ILogger logger,
+        int port,
+        IPAddress address,
+        string section,
+        IPAddress own
+    );
 
-    [LoggerMessage(4062, LogLevel.Warning, "Listener {Listener} advertises {Host}, which its certificate does not match: hostname verification will fail in most clients. Set listeners.{Index}.advertised to a name in the certificate, or issue one for {Host}")]
+    [LoggerMessage(
+        4062,
+        LogLevel.Warning,
+        "Listener {Listener} advertises {Host}, which its certificate does not match: hostname verification will fail in most clients. Set listeners.{Index}.advertised to a name in the certificate, or issue one for {Host}"
+    )]
     internal static partial void CertificateForOthers(ILogger logger, string listener, string host, int index);
 }

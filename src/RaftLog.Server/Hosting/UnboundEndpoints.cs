@@ -26,12 +26,14 @@ using RaftLog.Server.Security.Tls;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// The web server for <see cref="Endpoints"/>, built but not yet bound. Building it takes about as long as opening the data directory and is
-/// independent of that, so startup does both in parallel.
+/// The web server for <see cref="Endpoints"/>, built but not yet bound. Building it takes about as long as opening the
+/// data directory and is independent of that, so startup does both in parallel.
 /// </summary>
 internal sealed class UnboundEndpoints : IAsyncDisposable
 {
-    private readonly TaskCompletionSource<ConnectionServices> _isOpen = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ConnectionServices> _isOpen = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly List<ListenOptions> _kafka = [];
     private readonly BrokerOptions _options;
     private readonly ILoggerFactory _loggers;
@@ -59,22 +61,53 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     /// <param name="loggers">The logger factory, also used by Kestrel.</param>
     /// <exception cref="BrokerStartException">The certificate of a listener cannot be used.</exception>
     internal UnboundEndpoints(
-        BrokerOptions options, ResourceLimits limits, bool listensToPeers, BrokerMetrics metrics, IBrokerHealth health, TimeProvider time, ILoggerFactory loggers)
+        BrokerOptions options,
+        ResourceLimits limits,
+        bool listensToPeers,
+        BrokerMetrics metrics,
+        IBrokerHealth health,
+        TimeProvider time,
+        ILoggerFactory loggers
+    )
     {
         (_options, _loggers) = (options, loggers);
         _adminConnections = new ConnectionLimiter(options.Network.ConnectionsMax, options.Network.ConnectionsPerIpMax);
-        _waitingConnections = new ConnectionLimiter(options.Network.ConnectionsMax, options.Network.ConnectionsPerIpMax);
+        _waitingConnections = new ConnectionLimiter(
+            options.Network.ConnectionsMax,
+            options.Network.ConnectionsPerIpMax
+        );
         _addresses = ListenAddress.ForClients(options);
-        if (listensToPeers) _addresses.Add(_peerAddress = ListenAddress.ForPeers(options));
+        if (listensToPeers)
+            _addresses.Add(_peerAddress = ListenAddress.ForPeers(options));
         var logger = loggers.CreateLogger("RaftLog.Server");
         var clients = limits.ClientConnections.CreateSlots("clients", metrics.Resources, logger);
-        foreach (var address in _addresses.Take(options.Listeners.Count)) address.EndPoint.Slots = clients;
-        _addresses[options.Listeners.Count].EndPoint.Slots = limits.AdminConnections.CreateSlots("admin", metrics.Resources, logger);
+        foreach (var address in _addresses.Take(options.Listeners.Count))
+            address.EndPoint.Slots = clients;
+        _addresses[options.Listeners.Count].EndPoint.Slots = limits.AdminConnections.CreateSlots(
+            "admin",
+            metrics.Resources,
+            logger
+        );
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
         _sasl = [.. options.Listeners.Select((listener, i) => SaslListenerSettings.Of(listener, i, time, logger))];
-        foreach (var listener in options.Listeners) _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
-        if (options.Admin.Tls.Certificate is not null) _tls.Add(_adminTls = ListenerTls.Open(options.Admin.Tls, AdminChecks.Tls, metrics.Certificates.Expire, time, logger));
-        _access = new AdminAccess(options.Admin.TokenFile is { } file ? new ScraperToken(file, time, logger) : null, _adminTls, time, logger);
+        foreach (var listener in options.Listeners)
+            _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
+        if (options.Admin.Tls.Certificate is not null)
+            _tls.Add(
+                _adminTls = ListenerTls.Open(
+                    options.Admin.Tls,
+                    AdminChecks.Tls,
+                    metrics.Certificates.Expire,
+                    time,
+                    logger
+                )
+            );
+        _access = new AdminAccess(
+            options.Admin.TokenFile is { } file ? new ScraperToken(file, time, logger) : null,
+            _adminTls,
+            time,
+            logger
+        );
         _api = new ApiEndpoint(new ApiAccessControl(options, _access), logger);
         var files = new EmbeddedFiles(options.Admin.Console, EmbeddedFiles.OfAssembly);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "RaftLog" });
@@ -86,13 +119,16 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var blocks = _app.Services.GetRequiredService<SocketBlockPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
         _app.Use(next => context => _api.InvokeAsync(context, next)); // the admin API does its own access control
-        if (AdminChecks.EndpointRequiresAuthentication(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));
+        if (AdminChecks.EndpointRequiresAuthentication(options.Admin))
+            _app.Use(next => context => _access.InvokeAsync(context, next));
         _app.Use(next => context => files.InvokeAsync(context, next));
         var hosts = new HostCheck(options);
-        if (!AdminChecks.EndpointRequiresAuthentication(options.Admin) && !options.Admin.Insecure) _app.Use(next => context => hosts.InvokeAsync(context, next));
+        if (!AdminChecks.EndpointRequiresAuthentication(options.Admin) && !options.Admin.Insecure)
+            _app.Use(next => context => hosts.InvokeAsync(context, next));
         _app.UseRouting();
         _app.MapAdminEndpoints(metrics, health);
-        foreach (var listener in options.Listeners) metrics.Connections.Listening(listener.Name);
+        foreach (var listener in options.Listeners)
+            metrics.Connections.Listening(listener.Name);
     }
 
     /// <summary>Faults to inject into client requests, or null for none.</summary>
@@ -108,29 +144,42 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
 
         // Bind before starting Kestrel, which would log a failure's stack trace ahead of our actionable message.
         var logger = _loggers.CreateLogger("RaftLog.Server");
-        foreach (var address in _addresses) address.Open(logger);
+        foreach (var address in _addresses)
+            address.Open(logger);
         await _app.StartAsync(cancellationToken);
         _isBound = true;
         var bound = _kafka.ConvertAll(static l => l.IPEndPoint!);
         var advertised = _options.Listeners.Select((listener, i) => AdvertisedOf(listener, bound[i])).ToList();
         for (var i = 0; i < advertised.Count; i++)
         {
-            if (_tls[i]?.MatchesHostname(advertised[i].Host) == false) ServerLog.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
+            if (_tls[i]?.MatchesHostname(advertised[i].Host) == false)
+                ServerLog.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
         }
 
-        var peer = network is null ? (PeerEndpoint?)null : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
-        if (_peers is not null) ServerLog.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
+        var peer = network is null
+            ? (PeerEndpoint?)null
+            : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
+        if (_peers is not null)
+            ServerLog.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
         var composition = new BrokerComposition(RequestFaults, () => _isOpen.Task.IsCompletedSuccessfully);
-        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { Composition = composition, AdminAccess = _access, Api = _api };
+        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer)
+        {
+            Composition = composition,
+            AdminAccess = _access,
+            Api = _api,
+        };
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (_isBound) return;
+        if (_isBound)
+            return;
         await _app.DisposeAsync();
-        foreach (var address in _addresses) address.EndPoint.Dispose();
-        foreach (var owned in Owned()) owned?.Dispose();
+        foreach (var address in _addresses)
+            address.EndPoint.Dispose();
+        foreach (var owned in Owned())
+            owned?.Dispose();
     }
 
     /// <summary>The file watchers, which live as long as the sockets.</summary>
@@ -140,17 +189,22 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private static BrokerEndpoint AdvertisedOf(ListenerOptions listener, IPEndPoint bound)
     {
         var isLocalhost = listener.Advertised is null && HostAddress.IsLocalhost(listener.Address);
-        var (host, port) = isLocalhost ? (bound.Address.ToString(), bound.Port) : listener.AdvertisedEndpoint(bound.Port);
+        var (host, port) = isLocalhost
+            ? (bound.Address.ToString(), bound.Port)
+            : listener.AdvertisedEndpoint(bound.Port);
         return new BrokerEndpoint(listener.Name, host, port, listener.Security.KafkaName());
     }
 
-    /// <summary>Configures Kestrel's endpoints. Runs before the server starts, when the peer network is not yet set.</summary>
+    /// <summary>
+    /// Configures Kestrel's endpoints. Runs before the server starts, when the peer network is not yet set.
+    /// </summary>
     private void Listen(KestrelServerOptions kestrel)
     {
         kestrel.AddServerHeader = false;
         kestrel.ConfigureEndpointDefaults(static listen =>
         {
-            if (listen.EndPoint is ListenEndPoint { Slots: { } slots }) listen.Use(slots.ReleaseAfter);
+            if (listen.EndPoint is ListenEndPoint { Slots: { } slots })
+                listen.Use(slots.ReleaseAfter);
         });
         foreach (var (listener, address, tls) in _options.Listeners.Zip(_addresses, _tls))
         {
@@ -170,10 +224,18 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         {
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(next => connection => AdmitAsync(connection, next));
-            if (_adminTls is not null) listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = handshake => ValueTask.FromResult(AdminTlsOptions(_adminTls, handshake.Connection)) });
+            if (_adminTls is not null)
+                listen.UseHttps(
+                    new TlsHandshakeCallbackOptions
+                    {
+                        OnConnection = handshake =>
+                            ValueTask.FromResult(AdminTlsOptions(_adminTls, handshake.Connection)),
+                    }
+                );
             _admin = listen;
         });
-        if (_peerAddress is null) return;
+        if (_peerAddress is null)
+            return;
         kestrel.Listen(_peerAddress.EndPoint, listen =>
         {
             listen.Run(connection => _network!.OnConnectedAsync(connection)); // set before binding
@@ -182,15 +244,19 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     }
 
     /// <summary>
-    /// Applies the connection limits to the admin endpoint. It has a separate count, so operators can still connect when the Kafka listeners are
-    /// full.
+    /// Applies the connection limits to the admin endpoint. It has a separate count, so operators can still connect
+    /// when the Kafka listeners are full.
     /// </summary>
     private async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var address = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
         if (_adminConnections.Enter(address) is var (limit, allowed))
         {
-            AdminApiLog.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, new($"network.{limit} is {allowed}."));
+            AdminApiLog.AdminHandshakeFailed(
+                _loggers.CreateLogger("RaftLog.Server"),
+                connection.RemoteEndPoint,
+                new($"network.{limit} is {allowed}.")
+            );
             connection.Abort();
             return;
         }
@@ -206,29 +272,43 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns the admin endpoint's handshake options. A connection with a revoked certificate is aborted at Kestrel's next heartbeat; the reason is
-    /// logged when the client reconnects.
+    /// Returns the admin endpoint's handshake options. A connection with a revoked certificate is aborted at Kestrel's
+    /// next heartbeat; the reason is logged when the client reconnects.
     /// </summary>
-    private SslServerAuthenticationOptions AdminTlsOptions(ListenerTls tls, ConnectionContext connection) => tls.CreateServerOptions(
-        why => _access.CertificateRejected(connection.RemoteEndPoint, why),
-        certificate => connection.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
-            _ =>
-            {
-                if (certificate.Problem() is not null) connection.Abort();
-            },
-            connection));
+    private SslServerAuthenticationOptions AdminTlsOptions(ListenerTls tls, ConnectionContext connection) =>
+        tls.CreateServerOptions(
+            why => _access.CertificateRejected(connection.RemoteEndPoint, why),
+            certificate =>
+                connection
+                    .Features.GetRequiredFeature<IConnectionHeartbeatFeature>()
+                    .OnHeartbeat(
+                        _ =>
+                        {
+                            if (certificate.Problem() is not null)
+                                connection.Abort();
+                        },
+                        connection
+                    )
+        );
 
     /// <summary>
-    /// Waits until the broker serves clients. Returns null if the connection is over a limit or closes first, which is common while a broker waits
-    /// for its cluster.
+    /// Waits until the broker serves clients. Returns null if the connection is over a limit or closes first, which is
+    /// common while a broker waits for its cluster.
     /// </summary>
     private async Task<ConnectionServices?> OpenedAsync(ConnectionContext connection, string listener)
     {
-        if (_isOpen.Task.IsCompletedSuccessfully) return await _isOpen.Task;
+        if (_isOpen.Task.IsCompletedSuccessfully)
+            return await _isOpen.Task;
         var address = connection.RemoteEndPoint as IPEndPoint ?? new(IPAddress.None, 0);
         if (_waitingConnections.Enter(address.Address) is var (limit, allowed))
         {
-            ConnectionLog.ConnectionRefused(_loggers.CreateLogger("RaftLog.Server.Connections"), address, listener, limit, allowed);
+            ConnectionLog.ConnectionRefused(
+                _loggers.CreateLogger("RaftLog.Server.Connections"),
+                address,
+                listener,
+                limit,
+                allowed
+            );
             connection.Abort();
             return null;
         }
@@ -247,7 +327,9 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         }
     }
 
-    /// <summary>Leaves signal handling to the host process. The default lifetime would swallow signals until shutdown completes.</summary>
+    /// <summary>
+    /// Leaves signal handling to the host process. The default lifetime would swallow signals until shutdown completes.
+    /// </summary>
     private sealed class NoLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

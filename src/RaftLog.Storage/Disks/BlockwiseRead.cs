@@ -1,8 +1,8 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// Retries a failed read block by block, so that one bad disk block does not fail the whole read. An unreadable block is returned as zeros, which
-/// fail validation like any other corruption.
+/// Retries a failed read block by block, so that one bad disk block does not fail the whole read. An unreadable block
+/// is returned as zeros, which fail validation like any other corruption.
 /// </summary>
 internal static class BlockwiseRead
 {
@@ -23,7 +23,12 @@ internal static class BlockwiseRead
         }
         catch (DiskException exception) when (exception.Failure == DiskFailure.Io)
         {
-            return ReadBlocks(file, buffer[..(int)Math.Clamp(file.Length - position, 0, buffer.Length)], position, out isComplete);
+            return ReadBlocks(
+                file,
+                buffer[..(int)Math.Clamp(file.Length - position, 0, buffer.Length)],
+                position,
+                out isComplete
+            );
         }
     }
 
@@ -39,7 +44,8 @@ internal static class BlockwiseRead
             {
                 var length = file.Read(block, at);
                 total += length;
-                if (length < block.Length) break;
+                if (length < block.Length)
+                    break;
             }
             catch (DiskException exception) when (exception.Failure == DiskFailure.Io)
             {

@@ -2,19 +2,27 @@ using System.Text;
 
 namespace RaftLog.Storage.Disks;
 
-/// <summary>Reads Linux's count of dirty pages. Above a threshold, Linux throttles every thread that writes to a file, on any disk.</summary>
-/// <param name="path">The kernel's counter file, which tests replace. If it is missing, no pressure is reported.</param>
+/// <summary>
+/// Reads Linux's count of dirty pages. Above a threshold, Linux throttles every thread that writes to a file, on any
+/// disk.
+/// </summary>
+/// <param name="path">
+/// The kernel's counter file, which tests replace. If it is missing, no pressure is reported.
+/// </param>
 internal sealed class DirtyPages(string path = "/proc/vmstat")
 {
     private const int BytesMax = 16 * 1024;
 
     /// <summary>
-    /// True once the background writeback threshold is reached. Linux throttles writers only halfway between that threshold and the dirty limit, so
-    /// polling several times a second gives enough warning. Never waits for a disk.
+    /// True once the background writeback threshold is reached. Linux throttles writers only halfway between that
+    /// threshold and the dirty limit, so polling several times a second gives enough warning. Never waits for a disk.
     /// </summary>
     public bool IsAboveThreshold() => TryRead(path, out var waiting, out var limit) && waiting >= limit;
 
-    /// <summary>Reads the number of dirty and writeback pages, and the background threshold. Returns false if the counters are unavailable.</summary>
+    /// <summary>
+    /// Reads the number of dirty and writeback pages, and the background threshold. Returns false if the counters are
+    /// unavailable.
+    /// </summary>
     internal static bool TryRead(string path, out long waiting, out long limit)
     {
         (waiting, limit) = (0, 0);
@@ -39,7 +47,8 @@ internal sealed class DirtyPages(string path = "/proc/vmstat")
         line[0] = (byte)'\n';
         Encoding.ASCII.GetBytes(name, line[1..]);
         var at = counters.IndexOf(line);
-        if (at < 0) return 0;
+        if (at < 0)
+            return 0;
         var number = counters[(at + line.Length)..];
         var end = number.IndexOf((byte)'\n');
         return long.TryParse(end < 0 ? number : number[..end], out var value) ? value : 0;

@@ -1,11 +1,14 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>Helpers for <see cref="IDisk"/> paths, which are relative, use '/' as the separator, and cannot escape the root.</summary>
+/// <summary>
+/// Helpers for <see cref="IDisk"/> paths, which are relative, use '/' as the separator, and cannot escape the root.
+/// </summary>
 public static class DiskPath
 {
     /// <summary>Returns <paramref name="path"/> when it names a file or folder below the root.</summary>
     /// <exception cref="DiskException">
-    /// <see cref="DiskFailure.Access"/>: empty, rooted, or a part that is empty, '.', '..' or holds '\', ':' or a control character.
+    /// <see cref="DiskFailure.Access"/>: empty, rooted, or a part that is empty, '.', '..' or holds '\', ':' or a
+    /// control character.
     /// </exception>
     public static string Check(string path)
     {
@@ -15,8 +18,10 @@ public static class DiskPath
         {
             var slash = path.IndexOf('/', start);
             var part = path.AsSpan(start, (slash < 0 ? path.Length : slash) - start);
-            if (part.IsEmpty || part is "." or ".." || HasForbiddenCharacter(part)) throw InvalidPath(path);
-            if (slash < 0) return path;
+            if (part.IsEmpty || part is "." or ".." || HasForbiddenCharacter(part))
+                throw InvalidPath(path);
+            if (slash < 0)
+                return path;
             start = slash + 1;
         }
     }
@@ -46,7 +51,8 @@ public static class DiskPath
         foreach (var c in part)
         {
             // A backslash or a drive's colon would mean something else on Windows.
-            if (c is '\\' or ':' || char.IsControl(c)) return true;
+            if (c is '\\' or ':' || char.IsControl(c))
+                return true;
         }
 
         return false;

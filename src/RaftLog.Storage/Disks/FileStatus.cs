@@ -1,6 +1,8 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>Reads file metadata with Linux's statx. The struct layout is the same on all architectures, in native byte order.</summary>
+/// <summary>
+/// Reads file metadata with Linux's statx. The struct layout is the same on all architectures, in native byte order.
+/// </summary>
 internal static class FileStatus
 {
     private const int StatusBytes = 256;
@@ -12,14 +14,16 @@ internal static class FileStatus
     private const long NanosecondsPerSecond = 1_000_000_000;
 
     /// <summary>
-    /// Returns null if the file system does not record birth times, libc or the kernel lacks statx, or a container blocks the call.
+    /// Returns null if the file system does not record birth times, libc or the kernel lacks statx, or a container
+    /// blocks the call.
     /// </summary>
     public static FileIdentity? Identify(string path)
     {
         Span<byte> status = stackalloc byte[StatusBytes];
         try
         {
-            if (PosixCalls.Statx(CurrentDirectory, path, flags: 0, InodeAndBirth, status) != 0) return null;
+            if (PosixCalls.Statx(CurrentDirectory, path, flags: 0, InodeAndBirth, status) != 0)
+                return null;
         }
         catch (EntryPointNotFoundException)
         {
@@ -27,8 +31,11 @@ internal static class FileStatus
         }
 
         // stx_mask reports which fields were filled in.
-        if ((BitConverter.ToUInt32(status) & InodeAndBirth) != InodeAndBirth) return null;
-        var bornAt = (BitConverter.ToInt64(status[BirthSecondsOffset..]) * NanosecondsPerSecond) + BitConverter.ToUInt32(status[BirthNanosecondsOffset..]);
+        if ((BitConverter.ToUInt32(status) & InodeAndBirth) != InodeAndBirth)
+            return null;
+        var bornAt =
+            (BitConverter.ToInt64(status[BirthSecondsOffset..]) * NanosecondsPerSecond)
+            + BitConverter.ToUInt32(status[BirthNanosecondsOffset..]);
         return new FileIdentity(BitConverter.ToUInt64(status[InodeOffset..]), bornAt);
     }
 }

@@ -1,26 +1,34 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// The abstraction for all disk access. Paths are relative to the disk's root and use '/' as the separator. Calls block, so they are not made from a
-/// group's pump.
+/// The abstraction for all disk access. Paths are relative to the disk's root and use '/' as the separator. Calls
+/// block, so they are not made from a group's pump.
 /// </summary>
 /// <remarks>
-/// Guarantees only what POSIX guarantees after a power failure. Data is durable after <see cref="IDiskFile.SyncData"/>. A create, rename or delete is
-/// durable after <see cref="SyncDirectory"/> on the parent folder. Every failure is a <see cref="DiskException"/>.
+/// Guarantees only what POSIX guarantees after a power failure. Data is durable after <see cref="IDiskFile.SyncData"/>.
+/// A create, rename or delete is durable after <see cref="SyncDirectory"/> on the parent folder. Every failure is a
+/// <see cref="DiskException"/>.
 /// </remarks>
 public interface IDisk
 {
     /// <summary>Opens or creates a file, according to <paramref name="mode"/>.</summary>
-    /// <exception cref="DiskException">The file is missing, already exists or is not accessible, or the disk is full.</exception>
+    /// <exception cref="DiskException">
+    /// The file is missing, already exists or is not accessible, or the disk is full.
+    /// </exception>
     IDiskFile Open(string path, DiskOpenMode mode);
 
     /// <summary>True when a file of this name exists.</summary>
     bool FileExists(string path);
 
-    /// <summary>The names (not paths) of the files in <paramref name="directory"/>, in ordinal order; empty when it does not exist.</summary>
+    /// <summary>
+    /// The names (not paths) of the files in <paramref name="directory"/>, in ordinal order; empty when it does not
+    /// exist.
+    /// </summary>
     IReadOnlyList<string> ListFiles(string directory);
 
-    /// <summary>The names of the folders in <paramref name="directory"/>, in ordinal order; empty when it does not exist.</summary>
+    /// <summary>
+    /// The names of the folders in <paramref name="directory"/>, in ordinal order; empty when it does not exist.
+    /// </summary>
     IReadOnlyList<string> ListDirectories(string directory);
 
     /// <summary>Creates a folder and its parents; nothing happens when it exists.</summary>
@@ -39,8 +47,9 @@ public interface IDisk
     void SyncDirectory(string directory);
 
     /// <summary>
-    /// Takes an exclusive lock on the file <paramref name="path"/>, which is created if missing and never deleted. The lock excludes other processes,
-    /// and other callers in this process. It is released by <see cref="IDisposable.Dispose"/> or on process exit.
+    /// Takes an exclusive lock on the file <paramref name="path"/>, which is created if missing and never deleted. The
+    /// lock excludes other processes, and other callers in this process. It is released by
+    /// <see cref="IDisposable.Dispose"/> or on process exit.
     /// </summary>
     /// <returns>The lock; null if it is already held.</returns>
     /// <exception cref="DiskException">The file could not be created or locked for another reason.</exception>
@@ -54,8 +63,8 @@ public interface IDisk
     FileIdentity? Identify(string path) => null;
 
     /// <summary>
-    /// True if <see cref="Rename"/> may replace a file non-atomically, by removing the target first. A crash between the two steps leaves the source
-    /// file in place and no target file.
+    /// True if <see cref="Rename"/> may replace a file non-atomically, by removing the target first. A crash between
+    /// the two steps leaves the source file in place and no target file.
     /// </summary>
     bool ReplacesInTwoSteps => false;
 }

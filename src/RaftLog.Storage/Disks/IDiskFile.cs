@@ -1,8 +1,8 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// An open file. Reads may run concurrently with each other, and with one write to a different byte range. The caller must serialise writes,
-/// truncation and syncs.
+/// An open file. Reads may run concurrently with each other, and with one write to a different byte range. The caller
+/// must serialise writes, truncation and syncs.
 /// </summary>
 public interface IDiskFile : IDisposable
 {
@@ -13,7 +13,9 @@ public interface IDiskFile : IDisposable
     int Read(Span<byte> buffer, long position);
 
     /// <summary>Writes all of <paramref name="bytes"/>, growing the file as needed.</summary>
-    /// <exception cref="DiskException">With <see cref="DiskFailure.Full"/> a prefix may have been written; writing again is safe.</exception>
+    /// <exception cref="DiskException">
+    /// With <see cref="DiskFailure.Full"/> a prefix may have been written; writing again is safe.
+    /// </exception>
     void Write(ReadOnlySpan<byte> bytes, long position);
 
     /// <summary>Writes the pieces consecutively, with one vectored write where supported.</summary>
@@ -22,12 +24,14 @@ public interface IDiskFile : IDisposable
     /// <summary>Truncates the file, or extends it with zeros.</summary>
     void SetLength(long length);
 
-    /// <summary>Extends the file to <paramref name="length"/>, and allocates disk blocks for all of it where the system can.</summary>
+    /// <summary>
+    /// Extends the file to <paramref name="length"/>, and allocates disk blocks for all of it where the system can.
+    /// </summary>
     void Allocate(long length) => SetLength(length);
 
     /// <summary>
-    /// Makes the data and the length durable (fdatasync). A failure must not be retried: the kernel may have marked the pages clean, so a later
-    /// success proves nothing. The caller must fail the replica.
+    /// Makes the data and the length durable (fdatasync). A failure must not be retried: the kernel may have marked the
+    /// pages clean, so a later success proves nothing. The caller must fail the replica.
     /// </summary>
     void SyncData();
 }

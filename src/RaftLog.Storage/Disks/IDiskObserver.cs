@@ -1,7 +1,8 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// Receives I/O timings from a <see cref="MeasuredDisk"/>, for metrics. Called on the thread that did the I/O; must not block or throw.
+/// Receives I/O timings from a <see cref="MeasuredDisk"/>, for metrics. Called on the thread that did the I/O; must not
+/// block or throw.
 /// </summary>
 public interface IDiskObserver
 {

@@ -1,7 +1,8 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// A disk wrapper that reports the duration of each file write and fsync. Failures are left to the callers, which have more context.
+/// A disk wrapper that reports the duration of each file write and fsync. Failures are left to the callers, which have
+/// more context.
 /// </summary>
 /// <param name="disk">The disk.</param>
 /// <param name="observer">Receives the durations.</param>
@@ -9,7 +10,8 @@ namespace RaftLog.Storage.Disks;
 public sealed class MeasuredDisk(IDisk disk, IDiskObserver observer, TimeProvider time) : IDisk
 {
     /// <inheritdoc/>
-    public IDiskFile Open(string path, DiskOpenMode mode) => new MeasuredFile(disk.Open(path, mode), path, observer, time);
+    public IDiskFile Open(string path, DiskOpenMode mode) =>
+        new MeasuredFile(disk.Open(path, mode), path, observer, time);
 
     /// <inheritdoc/>
     public bool FileExists(string path) => disk.FileExists(path);
@@ -47,7 +49,8 @@ public sealed class MeasuredDisk(IDisk disk, IDiskObserver observer, TimeProvide
     /// <inheritdoc/>
     public bool ReplacesInTwoSteps => disk.ReplacesInTwoSteps;
 
-    private sealed class MeasuredFile(IDiskFile file, string path, IDiskObserver observer, TimeProvider time) : IDiskFile
+    private sealed class MeasuredFile(IDiskFile file, string path, IDiskObserver observer, TimeProvider time)
+        : IDiskFile
     {
         public long Length => file.Length;
 

@@ -9,7 +9,8 @@ internal sealed class MemoryBudget(long capacityBytes)
 
     public bool TryTake(long bytes)
     {
-        if (Interlocked.Add(ref _used, bytes) <= capacityBytes) return true;
+        if (Interlocked.Add(ref _used, bytes) <= capacityBytes)
+            return true;
         Interlocked.Add(ref _used, -bytes);
         return false;
     }

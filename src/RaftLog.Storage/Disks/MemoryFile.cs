@@ -1,14 +1,16 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>The bytes of one file of a <see cref="MemoryDisk"/>, in blocks, so that growth never copies. Thread-safe.</summary>
+/// <summary>
+/// The bytes of one file of a <see cref="MemoryDisk"/>, in blocks, so that growth never copies. Thread-safe.
+/// </summary>
 /// <remarks>
-/// Reference-counted: one reference for the directory entry and one for each open handle. Releasing the last reference returns the blocks to the
-/// budget. A block that was never written is null and reads as zeros.
+/// Reference-counted: one reference for the directory entry and one for each open handle. Releasing the last reference
+/// returns the blocks to the budget. A block that was never written is null and reads as zeros.
 /// </remarks>
 /// <param name="budget">The budget that the blocks count against.</param>
 /// <param name="keepsSynced">
-/// True to keep the last synced state restorable, by copying a block when its synced part first changes. Appends into preallocated space also cause a
-/// copy. The copies do not count against the budget.
+/// True to keep the last synced state restorable, by copying a block when its synced part first changes. Appends into
+/// preallocated space also cause a copy. The copies do not count against the budget.
 /// </param>
 internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 {
@@ -28,8 +30,10 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 
     public void ReleaseReference()
     {
-        if (Interlocked.Decrement(ref _references) > 0) return;
-        lock (_gate) DropBlocksFrom(0);
+        if (Interlocked.Decrement(ref _references) > 0)
+            return;
+        lock (_gate)
+            DropBlocksFrom(0);
     }
 
     /// <summary>Makes the current contents survive <see cref="CutPower"/>.</summary>
@@ -38,7 +42,8 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
         lock (_gate)
         {
             RequirePower(path);
-            if (!keepsSynced) return;
+            if (!keepsSynced)
+                return;
             _syncedLength = _length;
             _syncedBlocks.Clear();
         }
@@ -52,12 +57,17 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
         {
             foreach (var (block, bytes) in _syncedBlocks)
             {
-                while (_blocks.Count <= block) _blocks.Add(null);
+                while (_blocks.Count <= block)
+                    _blocks.Add(null);
                 _blocks[block] = bytes;
             }
 
             survivors.Take(_blocks.Count(static b => b is not null) * (long)BlockBytes);
-            var file = new MemoryFile(survivors, keepsSynced) { _blocks = _blocks, _length = _blocks.Count * (long)BlockBytes };
+            var file = new MemoryFile(survivors, keepsSynced)
+            {
+                _blocks = _blocks,
+                _length = _blocks.Count * (long)BlockBytes,
+            };
             (_blocks, _isOff) = ([], true);
             file.SetLength(_syncedLength, "");
             file.Sync("");
@@ -72,12 +82,14 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
         {
             RequirePower(path);
             var count = (int)Math.Clamp(_length - position, 0, buffer.Length);
-            for (var done = 0; done < count;)
+            for (var done = 0; done < count; )
             {
                 var (block, within) = Locate(position + done);
                 var piece = buffer[done..Math.Min(count, done + BlockBytes - within)];
-                if (_blocks[block] is { } bytes) bytes.AsSpan(within, piece.Length).CopyTo(piece);
-                else piece.Clear();
+                if (_blocks[block] is { } bytes)
+                    bytes.AsSpan(within, piece.Length).CopyTo(piece);
+                else
+                    piece.Clear();
                 done += piece.Length;
             }
 
@@ -91,10 +103,11 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
         lock (_gate)
         {
             RequirePower(path);
-            for (var done = 0; done < bytes.Length;)
+            for (var done = 0; done < bytes.Length; )
             {
                 var (block, within) = Locate(position + done);
-                if (position + done < _syncedLength) KeepSynced(block);
+                if (position + done < _syncedLength)
+                    KeepSynced(block);
                 var piece = bytes.Slice(done, Math.Min(bytes.Length - done, BlockBytes - within));
                 piece.CopyTo(BlockForWriting(block, path).AsSpan(within));
                 done += piece.Length;
@@ -111,12 +124,15 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
             RequirePower(path);
             var (block, within) = Locate(length);
             var firstUnused = within == 0 ? block : block + 1;
-            for (var changed = block; length < _syncedLength && changed * (long)BlockBytes < _syncedLength; changed++) KeepSynced(changed);
+            for (var changed = block; length < _syncedLength && changed * (long)BlockBytes < _syncedLength; changed++)
+                KeepSynced(changed);
             DropBlocksFrom(firstUnused);
 
             // Truncated bytes must read as zeros if the file grows again.
-            if (length < _length && within > 0 && _blocks[block] is { } last) last.AsSpan(within).Clear();
-            while (_blocks.Count < firstUnused) _blocks.Add(null);
+            if (length < _length && within > 0 && _blocks[block] is { } last)
+                last.AsSpan(within).Clear();
+            while (_blocks.Count < firstUnused)
+                _blocks.Add(null);
             Interlocked.Exchange(ref _length, length);
         }
     }
@@ -126,20 +142,25 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 
     private void RequirePower(string path)
     {
-        if (_isOff) throw new DiskException(DiskFailure.Io, path, "the memory disk is powered off");
+        if (_isOff)
+            throw new DiskException(DiskFailure.Io, path, "the memory disk is powered off");
     }
 
     /// <summary>Saves a copy of a synced block before its first change.</summary>
     private void KeepSynced(int block)
     {
-        if (!_syncedBlocks.ContainsKey(block)) _syncedBlocks.Add(block, (byte[]?)_blocks.ElementAtOrDefault(block)?.Clone());
+        if (!_syncedBlocks.ContainsKey(block))
+            _syncedBlocks.Add(block, (byte[]?)_blocks.ElementAtOrDefault(block)?.Clone());
     }
 
     private byte[] BlockForWriting(int block, string path)
     {
-        while (_blocks.Count <= block) _blocks.Add(null);
-        if (_blocks[block] is { } existing) return existing;
-        if (!budget.TryTake(BlockBytes)) throw new DiskException(DiskFailure.Full, path, "the memory disk is full");
+        while (_blocks.Count <= block)
+            _blocks.Add(null);
+        if (_blocks[block] is { } existing)
+            return existing;
+        if (!budget.TryTake(BlockBytes))
+            throw new DiskException(DiskFailure.Full, path, "the memory disk is full");
         var fresh = new byte[BlockBytes];
         _blocks[block] = fresh;
         return fresh;
@@ -147,10 +168,12 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 
     private void DropBlocksFrom(int firstUnused)
     {
-        if (firstUnused >= _blocks.Count) return;
+        if (firstUnused >= _blocks.Count)
+            return;
         for (var i = firstUnused; i < _blocks.Count; i++)
         {
-            if (_blocks[i] is not null) budget.Return(BlockBytes);
+            if (_blocks[i] is not null)
+                budget.Return(BlockBytes);
         }
 
         _blocks.RemoveRange(firstUnused, _blocks.Count - firstUnused);

@@ -50,13 +50,15 @@ internal sealed class MemoryFileHandle(MemoryFile file, string path, bool writab
 
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0) file.ReleaseReference();
+        if (Interlocked.Exchange(ref _disposed, 1) == 0)
+            file.ReleaseReference();
     }
 
     private void RequireWritable()
     {
         ThrowIfDisposed();
-        if (!writable) throw new DiskException(DiskFailure.Access, path, "opened for reading only");
+        if (!writable)
+            throw new DiskException(DiskFailure.Access, path, "opened for reading only");
     }
 
     private void ThrowIfDisposed() => ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);

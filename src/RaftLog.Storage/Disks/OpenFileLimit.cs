@@ -7,12 +7,18 @@ public static partial class OpenFileLimit
 {
     private const int LinuxResource = 7;
 
-    /// <summary>Raises the soft limit to the hard limit. The .NET runtime and the JVM do so at their start, but a native executable does not.</summary>
+    /// <summary>
+    /// Raises the soft limit to the hard limit. The .NET runtime and the JVM do so at their start, but a native
+    /// executable does not.
+    /// </summary>
     /// <returns>The resulting limit; null if the system is not 64-bit Linux or the limit cannot be read.</returns>
     public static ulong? Raise()
     {
-        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess || GetLimit(LinuxResource, out var limit) != 0) return null;
-        return limit.Soft < limit.Hard && SetLimit(LinuxResource, limit with { Soft = limit.Hard }) == 0 ? limit.Hard : limit.Soft;
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess || GetLimit(LinuxResource, out var limit) != 0)
+            return null;
+        return limit.Soft < limit.Hard && SetLimit(LinuxResource, limit with { Soft = limit.Hard }) == 0
+            ? limit.Hard
+            : limit.Soft;
     }
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]

@@ -4,7 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// System calls that .NET does not expose: fdatasync, directory fsync, syncfs, flock, statx, and a rename that never falls back to a copy.
+/// System calls that .NET does not expose: fdatasync, directory fsync, syncfs, flock, statx, and a rename that never
+/// falls back to a copy.
 /// </summary>
 internal static partial class PosixCalls
 {
@@ -16,8 +17,8 @@ internal static partial class PosixCalls
     private const int OpenCloseOnExecMac = 0x1000000;
 
     /// <summary>
-    /// O_RDONLY with O_CLOEXEC. O_DIRECTORY is omitted because its value differs between architectures, and opening a regular file by mistake only
-    /// syncs that file.
+    /// O_RDONLY with O_CLOEXEC. O_DIRECTORY is omitted because its value differs between architectures, and opening a
+    /// regular file by mistake only syncs that file.
     /// </summary>
     public static int OpenDirectoryFlags => OperatingSystem.IsMacOS() ? OpenCloseOnExecMac : OpenCloseOnExecLinux;
 
@@ -31,10 +32,12 @@ internal static partial class PosixCalls
     public static int SyncFs(SafeFileHandle file) => RetryOnEintr(file, SyncFsOnce);
 
     /// <summary>flock.</summary>
-    public static int FLock(SafeFileHandle file, int operation) => RetryOnEintr((file, operation), static call => FLockOnce(call.file, call.operation));
+    public static int FLock(SafeFileHandle file, int operation) =>
+        RetryOnEintr((file, operation), static call => FLockOnce(call.file, call.operation));
 
     /// <summary>open.</summary>
-    public static int Open(string path, int flags) => RetryOnEintr((path, flags), static call => OpenOnce(call.path, call.flags));
+    public static int Open(string path, int flags) =>
+        RetryOnEintr((path, flags), static call => OpenOnce(call.path, call.flags));
 
     /// <summary>statx, which never fails with EINTR.</summary>
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
@@ -48,13 +51,16 @@ internal static partial class PosixCalls
     [LibraryImport("libc", EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Rename(string from, string to);
 
-    /// <summary>Retries a system call on EINTR, which is not a real failure. It occurs on network and user-space file systems.</summary>
+    /// <summary>
+    /// Retries a system call on EINTR, which is not a real failure. It occurs on network and user-space file systems.
+    /// </summary>
     internal static int RetryOnEintr<T>(T argument, Func<T, int> call)
     {
         while (true)
         {
             var result = call(argument);
-            if (result != -1 || Marshal.GetLastPInvokeError() != Interrupted) return result;
+            if (result != -1 || Marshal.GetLastPInvokeError() != Interrupted)
+                return result;
         }
     }
 

@@ -3,10 +3,12 @@ using Microsoft.Win32.SafeHandles;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// A disk backed by real files under one root folder. Designed for POSIX, but also runs on Windows (<see cref="WindowsFiles"/>), where folders cannot
-/// be synced and NTFS journals directory changes instead.
+/// A disk backed by real files under one root folder. Designed for POSIX, but also runs on Windows
+/// (<see cref="WindowsFiles"/>), where folders cannot be synced and NTFS journals directory changes instead.
 /// </summary>
-/// <remarks>Thread-safe. Files are opened without sharing checks: <see cref="TryLock"/> keeps other processes out.</remarks>
+/// <remarks>
+/// Thread-safe. Files are opened without sharing checks: <see cref="TryLock"/> keeps other processes out.
+/// </remarks>
 public sealed class PosixDisk : IDisk
 {
     /// <summary>Allows concurrent handles, and deleting a segment while a reader still has it open.</summary>
@@ -38,7 +40,10 @@ public sealed class PosixDisk : IDisk
             _ => throw new ArgumentOutOfRangeException(nameof(mode)),
         };
         SafeFileHandle OpenHandle() => File.OpenHandle(full, fileMode, access, Sharing);
-        return new PosixDiskFile(WrapErrors(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle()), full);
+        return new PosixDiskFile(
+            WrapErrors(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle()),
+            full
+        );
     }
 
     /// <inheritdoc/>
@@ -57,10 +62,16 @@ public sealed class PosixDisk : IDisk
         WrapErrors(full, () => CreatePrivateDirectory(full));
     }
 
-    /// <summary>Uses mode 0700, because the data includes records and SCRAM keys. An existing directory keeps its mode.</summary>
-    private static DirectoryInfo CreatePrivateDirectory(string path) => OperatingSystem.IsWindows()
-        ? Directory.CreateDirectory(path)
-        : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    /// <summary>
+    /// Uses mode 0700, because the data includes records and SCRAM keys. An existing directory keeps its mode.
+    /// </summary>
+    private static DirectoryInfo CreatePrivateDirectory(string path) =>
+        OperatingSystem.IsWindows()
+            ? Directory.CreateDirectory(path)
+            : Directory.CreateDirectory(
+                path,
+                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+            );
 
     /// <inheritdoc/>
     public void Rename(string from, string to)
@@ -77,7 +88,8 @@ public sealed class PosixDisk : IDisk
         }
 
         // Avoid File.Move, which falls back to a non-atomic copy across file systems.
-        if (PosixCalls.Rename(source, target) != 0) throw DiskErrors.FromLastError(source, $"rename to {target}");
+        if (PosixCalls.Rename(source, target) != 0)
+            throw DiskErrors.FromLastError(source, $"rename to {target}");
     }
 
     /// <inheritdoc/>
@@ -86,8 +98,10 @@ public sealed class PosixDisk : IDisk
         var full = FullPath(path);
         try
         {
-            if (OperatingSystem.IsWindows()) WindowsFiles.Delete(full);
-            else File.Delete(full);
+            if (OperatingSystem.IsWindows())
+                WindowsFiles.Delete(full);
+            else
+                File.Delete(full);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -123,23 +137,28 @@ public sealed class PosixDisk : IDisk
         var full = FullDirectory(directory);
 
         // Windows refuses to flush a folder's handle without backup privileges, and NTFS logs its metadata itself.
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         using var handle = OpenDirectory(full);
-        if (!OperatingSystem.IsLinux()) PosixDiskFile.SyncByDotNet(handle, full);
-        else if (PosixCalls.FSync(handle) != 0) throw DiskErrors.FromLastError(full, "fsync");
+        if (!OperatingSystem.IsLinux())
+            PosixDiskFile.SyncByDotNet(handle, full);
+        else if (PosixCalls.FSync(handle) != 0)
+            throw DiskErrors.FromLastError(full, "fsync");
     }
 
     /// <summary>
-    /// Flushes the root's whole file system (syncfs). This is cheaper than many fdatasyncs if the data directory has a dedicated file system. After a
-    /// failure, sync each file to find which one is affected.
+    /// Flushes the root's whole file system (syncfs). This is cheaper than many fdatasyncs if the data directory has a
+    /// dedicated file system. After a failure, sync each file to find which one is affected.
     /// </summary>
     /// <returns>False where the system has no such call; nothing was flushed then.</returns>
     /// <exception cref="DiskException">Something on the file system could not be written.</exception>
     public bool TrySyncFileSystem()
     {
-        if (!OperatingSystem.IsLinux()) return false;
+        if (!OperatingSystem.IsLinux())
+            return false;
         using var handle = OpenDirectory(_root);
-        if (PosixCalls.SyncFs(handle) != 0) throw DiskErrors.FromLastError(_root, "syncfs");
+        if (PosixCalls.SyncFs(handle) != 0)
+            throw DiskErrors.FromLastError(_root, "syncfs");
         return true;
     }
 
@@ -148,10 +167,13 @@ public sealed class PosixDisk : IDisk
     {
         var full = FullPath(path);
         var handle = OpenUnshared(full);
-        if (handle is null || OperatingSystem.IsWindows()) return handle;
+        if (handle is null || OperatingSystem.IsWindows())
+            return handle;
 
-        // .NET uses flock for unshared files, but continues silently if locking is unsupported or disabled. An explicit call reports errors.
-        if (PosixCalls.FLock(handle, PosixCalls.LockExclusive | PosixCalls.LockNonBlocking) == 0) return handle;
+        // .NET uses flock for unshared files, but continues silently if locking is unsupported or disabled. An explicit
+        // call reports errors.
+        if (PosixCalls.FLock(handle, PosixCalls.LockExclusive | PosixCalls.LockNonBlocking) == 0)
+            return handle;
         var isHeld = DiskErrors.IsLastErrorWouldBlock();
         var failure = DiskErrors.FromLastError(full, "flock");
         handle.Dispose();
@@ -160,18 +182,23 @@ public sealed class PosixDisk : IDisk
 
     /// <inheritdoc/>
     public DiskSpace GetSpace() => WrapErrors(_root, () =>
-    {
-        // On Unix any path will do: DriveInfo asks statvfs about the path itself.
-        var drive = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(_root)! : _root);
-        return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
-    });
+        {
+            // On Unix any path will do: DriveInfo asks statvfs about the path itself.
+            var drive = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(_root)! : _root);
+            return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
+        });
 
     /// <inheritdoc/>
-    /// <remarks>Linux only. Uses statx, because programs can change the creation time that .NET reports on Linux.</remarks>
-    public FileIdentity? Identify(string path) => OperatingSystem.IsLinux() ? FileStatus.Identify(FullPath(path)) : null;
+    /// <remarks>
+    /// Linux only. Uses statx, because programs can change the creation time that .NET reports on Linux.
+    /// </remarks>
+    public FileIdentity? Identify(string path) =>
+        OperatingSystem.IsLinux() ? FileStatus.Identify(FullPath(path)) : null;
 
     /// <inheritdoc/>
-    /// <remarks>True on Windows, where the file system or an open handle to the target can prevent an atomic replace.</remarks>
+    /// <remarks>
+    /// True on Windows, where the file system or an open handle to the target can prevent an atomic replace.
+    /// </remarks>
     public bool ReplacesInTwoSteps => OperatingSystem.IsWindows();
 
     private static SafeFileHandle? OpenUnshared(string full)
@@ -193,7 +220,8 @@ public sealed class PosixDisk : IDisk
     private static SafeFileHandle OpenDirectory(string full)
     {
         var descriptor = PosixCalls.Open(full, PosixCalls.OpenDirectoryFlags);
-        if (descriptor < 0) throw DiskErrors.FromLastError(full, "open");
+        if (descriptor < 0)
+            throw DiskErrors.FromLastError(full, "open");
         return new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
@@ -203,7 +231,8 @@ public sealed class PosixDisk : IDisk
         try
         {
             var names = enumerate(full);
-            for (var i = 0; i < names.Length; i++) names[i] = Path.GetFileName(names[i]);
+            for (var i = 0; i < names.Length; i++)
+                names[i] = Path.GetFileName(names[i]);
             Array.Sort(names, StringComparer.Ordinal);
             return names;
         }

@@ -28,7 +28,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
             while (total < buffer.Length)
             {
                 var read = RandomAccess.Read(handle, buffer[total..], position + total);
-                if (read == 0) break;
+                if (read == 0)
+                    break;
                 total += read;
             }
 
@@ -55,7 +56,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
 
     public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
     {
-        if (pieces.Count == 0) return;
+        if (pieces.Count == 0)
+            return;
         try
         {
             // This overload also retries short writes, and splits lists longer than IOV_MAX.
@@ -82,15 +84,18 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
     public void Allocate(long length)
     {
         // NTFS allocates the blocks of an extended file.
-        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess) SetLength(length);
-        else if (PosixCalls.FAllocate(handle, 0, length) is not 0 and var error) throw DiskErrors.FromError(error, path, "posix_fallocate");
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+            SetLength(length);
+        else if (PosixCalls.FAllocate(handle, 0, length) is not 0 and var error)
+            throw DiskErrors.FromError(error, path, "posix_fallocate");
     }
 
     public void SyncData()
     {
         if (OperatingSystem.IsLinux())
         {
-            if (PosixCalls.FDataSync(handle) != 0) throw SyncFailed(path, DiskErrors.FromLastError(path, "fdatasync"));
+            if (PosixCalls.FDataSync(handle) != 0)
+                throw SyncFailed(path, DiskErrors.FromLastError(path, "fdatasync"));
             return;
         }
 
@@ -100,8 +105,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
     public void Dispose() => handle.Dispose();
 
     /// <summary>
-    /// Syncs a file or a folder where there is no fdatasync: by F_FULLFSYNC on macOS, whose fsync leaves the bytes in the drive's cache, and by
-    /// FlushFileBuffers on Windows.
+    /// Syncs a file or a folder where there is no fdatasync: by F_FULLFSYNC on macOS, whose fsync leaves the bytes in
+    /// the drive's cache, and by FlushFileBuffers on Windows.
     /// </summary>
     internal static void SyncByDotNet(SafeFileHandle handle, string path)
     {
@@ -116,8 +121,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
     }
 
     /// <summary>
-    /// Classifies every fsync error as non-retriable, because the disk's contents are unknown afterwards. With delayed allocation, even ENOSPC can
-    /// surface here, and it loses data just as EIO does.
+    /// Classifies every fsync error as non-retriable, because the disk's contents are unknown afterwards. With delayed
+    /// allocation, even ENOSPC can surface here, and it loses data just as EIO does.
     /// </summary>
     private static DiskException SyncFailed(string path, DiskException cause) =>
         new(DiskFailure.Io, path, $"fsync failed, unsynced data may be lost: {cause.Message}", cause);

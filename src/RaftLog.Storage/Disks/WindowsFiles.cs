@@ -1,15 +1,18 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// Works around operations that Windows, unlike POSIX, rejects or defers while a file is open. The handle may belong to RaftLog, a virus scanner or
-/// an indexer. There is no notification when the handle closes, so such operations are retried until a timeout.
+/// Works around operations that Windows, unlike POSIX, rejects or defers while a file is open. The handle may belong to
+/// RaftLog, a virus scanner or an indexer. There is no notification when the handle closes, so such operations are
+/// retried until a timeout.
 /// </summary>
 internal static class WindowsFiles
 {
     private const int AccessDenied = 5;
     private const int SharingViolation = 32;
 
-    /// <summary>Equals <c>SegmentNames.TemporarySuffix</c>, so that log recovery deletes such files after a crash.</summary>
+    /// <summary>
+    /// Equals <c>SegmentNames.TemporarySuffix</c>, so that log recovery deletes such files after a crash.
+    /// </summary>
     private const string AsideSuffix = ".tmp";
 
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(2);
@@ -26,7 +29,8 @@ internal static class WindowsFiles
             return;
         }
 
-        if (TryReplace(source, target)) return;
+        if (TryReplace(source, target))
+            return;
         try
         {
             Retry(SharingViolation, () => File.Move(source, target, overwrite: true));
@@ -39,8 +43,8 @@ internal static class WindowsFiles
     }
 
     /// <summary>
-    /// Moves the target aside, then renames the source. A crash between the two steps leaves no target file. The file's owner must then complete the
-    /// rename at the next startup (<see cref="IDisk.ReplacesInTwoSteps"/>).
+    /// Moves the target aside, then renames the source. A crash between the two steps leaves no target file. The file's
+    /// owner must then complete the rename at the next startup (<see cref="IDisk.ReplacesInTwoSteps"/>).
     /// </summary>
     internal static void ReplaceInTwoSteps(string source, string target)
     {
@@ -60,23 +64,25 @@ internal static class WindowsFiles
 
     /// <summary>Deletes a file if it exists. The name is reusable on return, even if the file is still open.</summary>
     /// <remarks>
-    /// Since Windows 10, NTFS frees the name immediately. Elsewhere the name stays in use until the last handle closes, and a file opened under that
-    /// name in the meantime is deleted too. The file is therefore renamed first.
+    /// Since Windows 10, NTFS frees the name immediately. Elsewhere the name stays in use until the last handle closes,
+    /// and a file opened under that name in the meantime is deleted too. The file is therefore renamed first.
     /// </remarks>
     public static void Delete(string path)
     {
-        if (!File.Exists(path)) return;
+        if (!File.Exists(path))
+            return;
         var aside = IsAside(path) ? path : MoveAside(path);
         RunBestEffort(() => File.Delete(aside));
     }
 
     /// <summary>
-    /// True if the path names a file that was moved aside. Such a file remains if it could not be deleted. It is garbage once the replace or delete
-    /// has completed.
+    /// True if the path names a file that was moved aside. Such a file remains if it could not be deleted. It is
+    /// garbage once the replace or delete has completed.
     /// </summary>
     public static bool IsAside(string path)
     {
-        if (!path.EndsWith(AsideSuffix, StringComparison.Ordinal)) return false;
+        if (!path.EndsWith(AsideSuffix, StringComparison.Ordinal))
+            return false;
         var numbered = path.AsSpan(0, path.Length - AsideSuffix.Length);
         var number = numbered[(numbered.LastIndexOf('.') + 1)..];
         return number.Length > 0 && number.Length < numbered.Length - 1 && !number.ContainsAnyExceptInRange('0', '9');
@@ -104,14 +110,17 @@ internal static class WindowsFiles
         var deadline = Environment.TickCount64 + (long)RetryTimeout.TotalMilliseconds;
         while (!WindowsCalls.TryReplace(source, target, out var error))
         {
-            if (error is not (AccessDenied or SharingViolation) || Environment.TickCount64 >= deadline) return false;
+            if (error is not (AccessDenied or SharingViolation) || Environment.TickCount64 >= deadline)
+                return false;
             Thread.Sleep(RetryBackoff);
         }
 
         return true;
     }
 
-    /// <summary>Runs a best-effort cleanup. Errors are ignored, because the caller's outcome is already decided.</summary>
+    /// <summary>
+    /// Runs a best-effort cleanup. Errors are ignored, because the caller's outcome is already decided.
+    /// </summary>
     private static void RunBestEffort(Action action)
     {
         try
@@ -134,12 +143,17 @@ internal static class WindowsFiles
                 action();
                 return;
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException && IsRetriable(e.HResult, retriableError) && Environment.TickCount64 < deadline)
+            catch (Exception e)
+                when (e is IOException or UnauthorizedAccessException
+                    && IsRetriable(e.HResult, retriableError)
+                    && Environment.TickCount64 < deadline
+                )
             {
                 Thread.Sleep(RetryBackoff);
             }
         }
     }
 
-    private static bool IsRetriable(int hresult, int retriableError) => (hresult & 0xFFFF) is var error && (error == SharingViolation || error == retriableError);
+    private static bool IsRetriable(int hresult, int retriableError) =>
+        (hresult & 0xFFFF) is var error && (error == SharingViolation || error == retriableError);
 }

@@ -10,10 +10,13 @@ internal sealed class BackgroundSync(LogWriter writer, Lock flushGate) : IFlusha
     public bool Flush()
     {
         SyncPoint? point;
-        lock (flushGate) point = writer.BeginSync();
-        if (point is null) return false;
+        lock (flushGate)
+            point = writer.BeginSync();
+        if (point is null)
+            return false;
         writer.SyncInBackground(point);
-        lock (flushGate) writer.EndSync(point);
+        lock (flushGate)
+            writer.EndSync(point);
         return writer.BackgroundSyncIsDue;
     }
 }

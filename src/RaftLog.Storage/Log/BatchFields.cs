@@ -5,8 +5,8 @@ using RaftLog.Records;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Reads the record batch v2 fields that the log needs (big-endian, KIP-98). The batch's CRC does not cover bytes 0 to 20, so they are cross-checked
-/// against the entry header instead.
+/// Reads the record batch v2 fields that the log needs (big-endian, KIP-98). The batch's CRC does not cover bytes 0 to
+/// 20, so they are cross-checked against the entry header instead.
 /// </summary>
 internal static class BatchFields
 {
@@ -30,26 +30,36 @@ internal static class BatchFields
     /// <summary>True if compaction has removed all records, and kept the header to preserve producer state.</summary>
     public static bool IsEmpty(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt32BigEndian(batch[57..]) == 0;
 
-    /// <summary>Compares the fields outside the batch's CRC, and the record span, with the entry header. Returns the mismatch, or null.</summary>
+    /// <summary>
+    /// Compares the fields outside the batch's CRC, and the record span, with the entry header. Returns the mismatch,
+    /// or null.
+    /// </summary>
     public static string? FindMismatch(in EntryHeader header, ReadOnlySpan<byte> batch)
     {
-        if (batch.Length < HeaderLength) return "the batch is shorter than a batch header";
-        if (BaseOffset(batch) != header.BaseOffset.Value) return "the batch's base offset differs from the header";
+        if (batch.Length < HeaderLength)
+            return "the batch is shorter than a batch header";
+        if (BaseOffset(batch) != header.BaseOffset.Value)
+            return "the batch's base offset differs from the header";
         if (BinaryPrimitives.ReadInt32BigEndian(batch[8..]) != batch.Length - LengthOverhead)
             return "the batch's length differs from the header";
         if (BinaryPrimitives.ReadInt32BigEndian(batch[12..]) != header.Term.Value)
             return "the batch's leader epoch differs from the term";
-        if (batch[16] != Magic2) return "the batch's magic is not 2";
-        if (Crc(batch) != header.PayloadCrc) return "the batch's CRC field differs from the header";
+        if (batch[16] != Magic2)
+            return "the batch's magic is not 2";
+        if (Crc(batch) != header.PayloadCrc)
+            return "the batch's CRC field differs from the header";
         if (BinaryPrimitives.ReadInt32BigEndian(batch[23..]) + 1L != header.RecordSpan)
             return "the batch's last offset delta differs from the header";
         return null;
     }
 
-    /// <summary>True if a data entry's batch matches the entry's base offset, term and record span. Asserted before writing.</summary>
+    /// <summary>
+    /// True if a data entry's batch matches the entry's base offset, term and record span. Asserted before writing.
+    /// </summary>
     public static bool MatchesEntry(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        if (payload.Length < HeaderLength) return false;
+        if (payload.Length < HeaderLength)
+            return false;
         var header = new EntryHeader
         {
             BaseOffset = entry.BaseOffset,

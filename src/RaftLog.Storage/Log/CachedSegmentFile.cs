@@ -5,8 +5,8 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>A segment file whose descriptor the <see cref="SegmentHandleCache"/> may close between two calls.</summary>
 /// <remarks>
-/// The kernel can forget a writeback error once no descriptor is open. So a dirty file is synced before it is closed, and a failure of that fsync is thrown
-/// by every later <see cref="SyncData"/>.
+/// The kernel can forget a writeback error once no descriptor is open. So a dirty file is synced before it is closed,
+/// and a failure of that fsync is thrown by every later <see cref="SyncData"/>.
 /// </remarks>
 internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, string path, bool isWritable) : IDiskFile
 {
@@ -46,7 +46,8 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     {
         lock (_gate)
         {
-            if (cache.Register(this)) _users++;
+            if (cache.Register(this))
+                _users++;
             try
             {
                 _file = disk.Open(path, mode);
@@ -94,10 +95,18 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (_syncFailure is { } failure) throw new DiskException(DiskFailure.Io, path, $"fsync before closing the file failed: {failure.Message}", failure);
+            if (_syncFailure is { } failure)
+                throw new DiskException(
+                    DiskFailure.Io,
+                    path,
+                    $"fsync before closing the file failed: {failure.Message}",
+                    failure
+                );
 
-            // Eviction has already synced the file. Reopening could fail with EMFILE, which the caller would mistake for a failed fsync.
-            if (_file is null && isWritable) return;
+            // Eviction has already synced the file. Reopening could fail with EMFILE, which the caller would mistake
+            // for a failed fsync.
+            if (_file is null && isWritable)
+                return;
             file = AddUser();
         }
 
@@ -112,7 +121,8 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     {
         lock (_gate)
         {
-            if (!_isDisposed) AddUser();
+            if (!_isDisposed)
+                AddUser();
         }
     }
 
@@ -121,11 +131,13 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     {
         lock (_gate)
         {
-            if (IsInUse || _file is not { } file) return false;
+            if (IsInUse || _file is not { } file)
+                return false;
             _file = null;
             try
             {
-                if (IsDirty) FailedSync.Sync(disk, path, file);
+                if (IsDirty)
+                    FailedSync.Sync(disk, path, file);
             }
             catch (DiskException failure)
             {
@@ -143,7 +155,8 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     {
         lock (_gate)
         {
-            if (_isDisposed) return;
+            if (_isDisposed)
+                return;
             _isDisposed = true;
             _file?.Dispose();
             _file = null;
@@ -171,7 +184,8 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
             throw;
         }
 
-        if (wasEvicted) cache.EvictExcess();
+        if (wasEvicted)
+            cache.EvictExcess();
         return new Lease(this, file, writes);
     }
 
@@ -190,7 +204,8 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
         public void Dispose()
         {
             // Counted at the end, so that an fsync that overlaps the write does not cover it.
-            if (writes) Interlocked.Increment(ref owner._writes);
+            if (writes)
+                Interlocked.Increment(ref owner._writes);
             Interlocked.Decrement(ref owner._users);
         }
     }

@@ -22,20 +22,24 @@ public enum CorruptionKind : byte
     BadSnapshot,
 
     /// <summary>
-    /// An I/O error prevents reading the end of the last segment, or a segment header. The range may hold acknowledged entries and the error may be
-    /// transient, so the log is neither truncated nor used.
+    /// An I/O error prevents reading the end of the last segment, or a segment header. The range may hold acknowledged
+    /// entries and the error may be transient, so the log is neither truncated nor used.
     /// </summary>
     UnreadableEnd,
 
-    /// <summary>The leader has lost entries that this witness has recorded, or that this replica's compaction relied on.</summary>
+    /// <summary>
+    /// The leader has lost entries that this witness has recorded, or that this replica's compaction relied on.
+    /// </summary>
     Diverged,
 
     /// <summary>
-    /// The other replicas were compacted while this replica was outside the group or in a backup. It may hold records whose tombstones have been
-    /// removed.
+    /// The other replicas were compacted while this replica was outside the group or in a backup. It may hold records
+    /// whose tombstones have been removed.
     /// </summary>
     MissedCompaction,
 
-    /// <summary>The oldest segments are gone although no trim removed them, and another replica still has them.</summary>
+    /// <summary>
+    /// The oldest segments are gone although no trim removed them, and another replica still has them.
+    /// </summary>
     MissingStart,
 }

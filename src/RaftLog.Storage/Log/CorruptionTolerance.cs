@@ -10,12 +10,14 @@ public enum CorruptionTolerance : byte
     KeepTail,
 
     /// <summary>
-    /// Also a lost tail, which is truncated. For a replica that can refetch the tail from another replica, and is suspect until then.
+    /// Also a lost tail, which is truncated. For a replica that can refetch the tail from another replica, and is
+    /// suspect until then.
     /// </summary>
     DiscardTail,
 
     /// <summary>
-    /// Also a lost tail, which is skipped so that no index or offset is reused. For a replica that has no peer to refetch the tail from.
+    /// Also a lost tail, which is skipped so that no index or offset is reused. For a replica that has no peer to
+    /// refetch the tail from.
     /// </summary>
     ContinueAfterLostTail,
 }

@@ -2,7 +2,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Consecutive entries that one replica sends to another for a repair, in the layout of a segment file with a chain seed of 0.</summary>
+/// <summary>
+/// Consecutive entries that one replica sends to another for a repair, in the layout of a segment file with a chain
+/// seed of 0.
+/// </summary>
 public sealed class EntryBlock
 {
     private EntryBlock(List<(LogEntry Entry, ReadOnlyMemory<byte> Payload)> entries) => Entries = entries;
@@ -28,19 +31,33 @@ public sealed class EntryBlock
         return block;
     }
 
-    /// <summary>Copies and validates a block. Returns null if it is empty, fails a CRC, or has entries that do not follow each other.</summary>
+    /// <summary>
+    /// Copies and validates a block. Returns null if it is empty, fails a CRC, or has entries that do not follow each
+    /// other.
+    /// </summary>
     public static EntryBlock? TryDecode(ReadOnlySpan<byte> bytes)
     {
         var entries = new List<(LogEntry, ReadOnlyMemory<byte>)>();
         EntryHeader? previous = null;
-        for (ReadOnlyMemory<byte> rest = bytes.ToArray(); !rest.IsEmpty;)
+        for (ReadOnlyMemory<byte> rest = bytes.ToArray(); !rest.IsEmpty; )
         {
-            if (rest.Length < EntryHeader.Length || !EntryHeader.IsChainedTo(rest.Span, previous?.HeaderCrc ?? 0)) return null;
+            if (rest.Length < EntryHeader.Length || !EntryHeader.IsChainedTo(rest.Span, previous?.HeaderCrc ?? 0))
+                return null;
             var header = EntryHeader.Read(rest.Span);
-            if (!IsWellFormed(header) || header.EntryLength > rest.Length) return null;
-            if (previous is { } before && (header.Index != before.NextIndex || header.BaseOffset != before.EndOffset || header.Term < before.Term)) return null;
+            if (!IsWellFormed(header) || header.EntryLength > rest.Length)
+                return null;
+            if (
+                previous is { } before
+                && (
+                    header.Index != before.NextIndex
+                    || header.BaseOffset != before.EndOffset
+                    || header.Term < before.Term
+                )
+            )
+                return null;
             var payload = rest.Slice(EntryHeader.Length, header.PayloadLength);
-            if (header.PayloadProblem(payload.Span) is not null) return null;
+            if (header.PayloadProblem(payload.Span) is not null)
+                return null;
             entries.Add((header.ToEntry(null), payload));
             (previous, rest) = (header, rest[(int)header.EntryLength..]);
         }
@@ -49,6 +66,13 @@ public sealed class EntryBlock
     }
 
     private static bool IsWellFormed(in EntryHeader header) =>
-        header is { Version: EntryHeader.CurrentVersion, Kind: >= EntryKind.Data and <= EntryKind.Gap, PayloadLength: >= 0, IndexSpan: >= 1, RecordSpan: >= 0 }
+        header
+            is {
+                Version: EntryHeader.CurrentVersion,
+                Kind: >= EntryKind.Data and <= EntryKind.Gap,
+                PayloadLength: >= 0,
+                IndexSpan: >= 1,
+                RecordSpan: >= 0
+            }
         && (header.Kind == EntryKind.Gap ? header.PayloadLength == 0 : header.IndexSpan == 1);
 }

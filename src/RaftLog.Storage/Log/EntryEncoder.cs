@@ -5,11 +5,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Encodes entries for one vectored write. Headers and small payloads are copied into a slab, and large payloads are referenced. Below 16 KiB, a copy
-/// is cheaper than an extra iovec.
+/// Encodes entries for one vectored write. Headers and small payloads are copied into a slab, and large payloads are
+/// referenced. Below 16 KiB, a copy is cheaper than an extra iovec.
 /// </summary>
 /// <remarks>
-/// The arrays are rented and sized to the data, so thousands of logs share the few arrays that each flusher thread caches. Not thread-safe.
+/// The arrays are rented and sized to the data, so thousands of logs share the few arrays that each flusher thread
+/// caches. Not thread-safe.
 /// </remarks>
 internal sealed class EntryEncoder : IDisposable
 {
@@ -72,7 +73,9 @@ internal sealed class EntryEncoder : IDisposable
         return count;
     }
 
-    /// <summary>Adds zeros after the entries to preallocate file space; at most <see cref="PaddingBytesMax"/>.</summary>
+    /// <summary>
+    /// Adds zeros after the entries to preallocate file space; at most <see cref="PaddingBytesMax"/>.
+    /// </summary>
     public void AddPadding(int bytes) => _layout.Add(Zeros.AsMemory(0, bytes));
 
     /// <summary>Removes the zeros that <c>AddPadding</c> added.</summary>
@@ -81,8 +84,10 @@ internal sealed class EntryEncoder : IDisposable
     public void Dispose()
     {
         Clear();
-        if (_slab.Length > 0) ArrayPool<byte>.Shared.Return(_slab);
-        if (_rows.Length > 0) ArrayPool<Row>.Shared.Return(_rows);
+        if (_slab.Length > 0)
+            ArrayPool<byte>.Shared.Return(_slab);
+        if (_rows.Length > 0)
+            ArrayPool<Row>.Shared.Return(_rows);
         (_slab, _rows) = ([], []);
         _layout.Dispose();
     }
@@ -100,7 +105,8 @@ internal sealed class EntryEncoder : IDisposable
         {
             var entry = entries[first + count];
             var copied = CopiedBytes(entry);
-            if (slabBytes + copied > SlabBytesMax) break;
+            if (slabBytes + copied > SlabBytesMax)
+                break;
             slabBytes += copied;
             bytes += EntryHeader.Length + entry.PayloadLength;
         }
@@ -118,13 +124,15 @@ internal sealed class EntryEncoder : IDisposable
     {
         if (_slab.Length < slabBytes)
         {
-            if (_slab.Length > 0) ArrayPool<byte>.Shared.Return(_slab);
+            if (_slab.Length > 0)
+                ArrayPool<byte>.Shared.Return(_slab);
             _slab = ArrayPool<byte>.Shared.Rent(slabBytes);
         }
 
         if (_rows.Length < rows)
         {
-            if (_rows.Length > 0) ArrayPool<Row>.Shared.Return(_rows);
+            if (_rows.Length > 0)
+                ArrayPool<Row>.Shared.Return(_rows);
             _rows = ArrayPool<Row>.Shared.Rent(rows);
         }
 
@@ -134,7 +142,8 @@ internal sealed class EntryEncoder : IDisposable
 
     private void AddPayload(in LogEntry entry)
     {
-        if (entry.Payload is null) return;
+        if (entry.Payload is null)
+            return;
         if (entry.PayloadLength < CopyBelowBytes)
         {
             entry.PayloadSpan.CopyTo(_slab.AsSpan(_used));
@@ -148,7 +157,8 @@ internal sealed class EntryEncoder : IDisposable
 
     private void EndPiece()
     {
-        if (_used > _pieceStart) _layout.Add(_slab.AsMemory(_pieceStart, _used - _pieceStart));
+        if (_used > _pieceStart)
+            _layout.Add(_slab.AsMemory(_pieceStart, _used - _pieceStart));
         _pieceStart = _used;
     }
 
@@ -167,7 +177,8 @@ internal sealed class EntryEncoder : IDisposable
 
         public void Dispose()
         {
-            if (_pieces.Length > 0) ArrayPool<ReadOnlyMemory<byte>>.Shared.Return(_pieces);
+            if (_pieces.Length > 0)
+                ArrayPool<ReadOnlyMemory<byte>>.Shared.Return(_pieces);
             _pieces = [];
         }
 
@@ -184,7 +195,8 @@ internal sealed class EntryEncoder : IDisposable
 
         internal void EnsureCapacity(int pieces)
         {
-            if (_pieces.Length >= pieces) return;
+            if (_pieces.Length >= pieces)
+                return;
             Dispose();
             _pieces = ArrayPool<ReadOnlyMemory<byte>>.Shared.Rent(pieces);
         }

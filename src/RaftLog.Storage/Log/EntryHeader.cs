@@ -4,7 +4,9 @@ using RaftLog.Records;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>The 64 bytes in front of every payload on disk (docs/internals/log-format.md, Entries), little-endian:</summary>
+/// <summary>
+/// The 64 bytes in front of every payload on disk (docs/internals/log-format.md, Entries), little-endian:
+/// </summary>
 /// <remarks>
 /// <code>
 ///  0        4        8  9  10  12       16               24               32
@@ -18,9 +20,10 @@ namespace RaftLog.Storage.Log;
 ///  |                |                |                | span   |        |
 ///  +----------------+----------------+----------------+--------+--------+
 /// </code>
-/// The header CRC covers bytes 4 to 63. It is seeded with the previous header's CRC, or with the segment's seed for the first entry, so a stale entry
-/// cannot continue the chain. The check at byte 10 is a 16-bit fold of an unchained CRC-32C, seeded by the segment. It identifies an entry whose
-/// predecessor is unreadable, which recovery needs to distinguish a torn write from corruption.
+/// The header CRC covers bytes 4 to 63. It is seeded with the previous header's CRC, or with the segment's seed for the
+/// first entry, so a stale entry cannot continue the chain. The check at byte 10 is a 16-bit fold of an unchained
+/// CRC-32C, seeded by the segment. It identifies an entry whose predecessor is unreadable, which recovery needs to
+/// distinguish a torn write from corruption.
 /// </remarks>
 internal readonly struct EntryHeader
 {
@@ -62,12 +65,21 @@ internal readonly struct EntryHeader
 
     public long EntryLength => (long)Length + PayloadLength;
 
-    /// <summary>Writes the header of <paramref name="entry"/>. Returns the header's CRC, which seeds the next header's CRC.</summary>
+    /// <summary>
+    /// Writes the header of <paramref name="entry"/>. Returns the header's CRC, which seeds the next header's CRC.
+    /// </summary>
     public static uint Write(Span<byte> to, in LogEntry entry, LogIndex syncedIndex, uint chain, uint segmentSeed) =>
         Write(to, entry, entry.PayloadSpan, syncedIndex, chain, segmentSeed);
 
     /// <summary>Writes the header of an entry whose payload is passed separately.</summary>
-    public static uint Write(Span<byte> to, in LogEntry entry, ReadOnlySpan<byte> payload, LogIndex syncedIndex, uint chain, uint segmentSeed)
+    public static uint Write(
+        Span<byte> to,
+        in LogEntry entry,
+        ReadOnlySpan<byte> payload,
+        LogIndex syncedIndex,
+        uint chain,
+        uint segmentSeed
+    )
     {
         var payloadCrc = entry.Kind == EntryKind.Data ? BatchFields.Crc(payload) : Crc32C.Compute(payload);
         BinaryPrimitives.WriteUInt32LittleEndian(to[4..], payloadCrc);
@@ -88,23 +100,25 @@ internal readonly struct EntryHeader
     }
 
     /// <summary>
-    /// Reads the fields, which are untrusted until <see cref="IsChainedTo"/> or <see cref="PassesUnchainedCheck"/> has validated them.
+    /// Reads the fields, which are untrusted until <see cref="IsChainedTo"/> or <see cref="PassesUnchainedCheck"/> has
+    /// validated them.
     /// </summary>
-    public static EntryHeader Read(ReadOnlySpan<byte> from) => new()
-    {
-        HeaderCrc = BinaryPrimitives.ReadUInt32LittleEndian(from),
-        PayloadCrc = BinaryPrimitives.ReadUInt32LittleEndian(from[4..]),
-        Version = from[8],
-        Kind = (EntryKind)from[9],
-        PayloadLength = BinaryPrimitives.ReadInt32LittleEndian(from[12..]),
-        Index = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[16..])),
-        BaseOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(from[24..])),
-        AppendTimeMs = BinaryPrimitives.ReadInt64LittleEndian(from[32..]),
-        SyncedIndex = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[40..])),
-        RecordSpan = BinaryPrimitives.ReadInt64LittleEndian(from[48..]),
-        IndexSpan = BinaryPrimitives.ReadInt32LittleEndian(from[56..]),
-        Term = new Term(BinaryPrimitives.ReadInt32LittleEndian(from[TermPosition..])),
-    };
+    public static EntryHeader Read(ReadOnlySpan<byte> from) =>
+        new()
+        {
+            HeaderCrc = BinaryPrimitives.ReadUInt32LittleEndian(from),
+            PayloadCrc = BinaryPrimitives.ReadUInt32LittleEndian(from[4..]),
+            Version = from[8],
+            Kind = (EntryKind)from[9],
+            PayloadLength = BinaryPrimitives.ReadInt32LittleEndian(from[12..]),
+            Index = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[16..])),
+            BaseOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(from[24..])),
+            AppendTimeMs = BinaryPrimitives.ReadInt64LittleEndian(from[32..]),
+            SyncedIndex = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[40..])),
+            RecordSpan = BinaryPrimitives.ReadInt64LittleEndian(from[48..]),
+            IndexSpan = BinaryPrimitives.ReadInt32LittleEndian(from[56..]),
+            Term = new Term(BinaryPrimitives.ReadInt32LittleEndian(from[TermPosition..])),
+        };
 
     /// <summary>True if the bytes are a valid header whose predecessor's CRC is <paramref name="chain"/>.</summary>
     public static bool IsChainedTo(ReadOnlySpan<byte> header, uint chain) =>
@@ -121,22 +135,24 @@ internal readonly struct EntryHeader
     {
         if (Kind != EntryKind.Data)
             return checkCrc && Crc32C.Compute(payload) != PayloadCrc ? "payload CRC mismatch" : null;
-        if (BatchFields.FindMismatch(this, payload) is { } problem) return problem;
+        if (BatchFields.FindMismatch(this, payload) is { } problem)
+            return problem;
         return checkCrc && !BatchFields.CrcMatches(payload) ? "batch CRC mismatch" : null;
     }
 
     /// <summary>The entry this header describes, with <paramref name="payload"/> as its bytes.</summary>
-    public LogEntry ToEntry(Payload? payload) => new()
-    {
-        Kind = Kind,
-        Index = Index,
-        Term = Term,
-        BaseOffset = BaseOffset,
-        IndexSpan = IndexSpan,
-        RecordSpan = RecordSpan,
-        AppendTimeMs = AppendTimeMs,
-        Payload = payload,
-    };
+    public LogEntry ToEntry(Payload? payload) =>
+        new()
+        {
+            Kind = Kind,
+            Index = Index,
+            Term = Term,
+            BaseOffset = BaseOffset,
+            IndexSpan = IndexSpan,
+            RecordSpan = RecordSpan,
+            AppendTimeMs = AppendTimeMs,
+            Payload = payload,
+        };
 
     private static ushort UnchainedCheck(ReadOnlySpan<byte> header, uint segmentSeed)
     {

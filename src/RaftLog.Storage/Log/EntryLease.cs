@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Consecutive entries, with a reference to each payload. <see cref="Dispose"/> releases the references; the lease may then be reused. Not
-/// thread-safe.
+/// Consecutive entries, with a reference to each payload. <see cref="Dispose"/> releases the references; the lease may
+/// then be reused. Not thread-safe.
 /// </summary>
 public sealed class EntryLease : IDisposable
 {
@@ -19,7 +19,8 @@ public sealed class EntryLease : IDisposable
     /// <summary>Releases every payload and clears the entries.</summary>
     public void Dispose()
     {
-        foreach (var entry in _entries) entry.Payload?.Release();
+        foreach (var entry in _entries)
+            entry.Payload?.Release();
         _entries.Clear();
         PayloadBytes = 0;
     }

@@ -3,7 +3,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>The result of an OffsetForLeaderEpoch lookup (KIP-101, KIP-279).</summary>
-/// <param name="Term">The requested epoch, or the largest known epoch below it; <see cref="Term.None"/> if unknown.</param>
+/// <param name="Term">
+/// The requested epoch, or the largest known epoch below it; <see cref="Term.None"/> if unknown.
+/// </param>
 /// <param name="EndOffset">Exclusive end of that epoch; -1 when unknown.</param>
 public readonly record struct EpochEnd(Term Term, Offset EndOffset)
 {

@@ -6,8 +6,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Searches for entries after a corrupt entry. The CRC chain is broken there, so an entry is recognised by its version, kind, plausible index and
-/// offset, 16-bit unchained check (seeded by this segment) and payload CRC.
+/// Searches for entries after a corrupt entry. The CRC chain is broken there, so an entry is recognised by its version,
+/// kind, plausible index and offset, 16-bit unchained check (seeded by this segment) and payload CRC.
 /// </summary>
 /// <param name="file">The segment.</param>
 /// <param name="bad">The corrupt entry's position, and its expected index and offset.</param>
@@ -38,9 +38,15 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
             for (; _next <= _bufferLength - EntryHeader.Length; _next++)
             {
                 var bytes = _buffer.AsSpan(_next, _bufferLength - _next);
-                if (bytes[8] != EntryHeader.CurrentVersion || !IsHeader(bytes, syncedMin) || !PayloadMatches(bytes)) continue;
+                if (bytes[8] != EntryHeader.CurrentVersion || !IsHeader(bytes, syncedMin) || !PayloadMatches(bytes))
+                    continue;
                 var header = EntryHeader.Read(bytes);
-                Found = new SparseRow(header.Index, header.BaseOffset, _bufferStart + _next, Crc32C.SeedOf(header.HeaderCrc, bytes[4..EntryHeader.Length]));
+                Found = new SparseRow(
+                    header.Index,
+                    header.BaseOffset,
+                    _bufferStart + _next,
+                    Crc32C.SeedOf(header.HeaderCrc, bytes[4..EntryHeader.Length])
+                );
                 Term = header.Term;
                 _next++;
                 return true;
@@ -50,14 +56,25 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
         return false;
     }
 
-    /// <summary>Refills the buffer when less than a header remains. The remaining bytes are read again, because they may start a header.</summary>
+    /// <summary>
+    /// Refills the buffer when less than a header remains. The remaining bytes are read again, because they may start a
+    /// header.
+    /// </summary>
     private bool TryFill()
     {
-        if (_bufferLength >= 0 && _next <= _bufferLength - EntryHeader.Length) return true;
-        if (_bufferLength >= 0) _bufferStart += _next;
+        if (_bufferLength >= 0 && _next <= _bufferLength - EntryHeader.Length)
+            return true;
+        if (_bufferLength >= 0)
+            _bufferStart += _next;
         _next = 0;
-        if (end - _bufferStart < EntryHeader.Length) return false;
-        _bufferLength = BlockwiseRead.Read(file, _buffer.AsSpan(0, (int)Math.Min(_buffer.Length, end - _bufferStart)), _bufferStart, out _);
+        if (end - _bufferStart < EntryHeader.Length)
+            return false;
+        _bufferLength = BlockwiseRead.Read(
+            file,
+            _buffer.AsSpan(0, (int)Math.Min(_buffer.Length, end - _bufferStart)),
+            _bufferStart,
+            out _
+        );
         return _bufferLength >= EntryHeader.Length;
     }
 
@@ -66,7 +83,8 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
         // Cheapest test first: it rejects almost everything that is not a later header.
         var synced = BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]);
         var index = BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]);
-        if (synced < syncedMin.Value || synced >= index || index <= bad.Index.Value) return false;
+        if (synced < syncedMin.Value || synced >= index || index <= bad.Index.Value)
+            return false;
         var header = EntryHeader.Read(bytes);
         return header.Kind is >= EntryKind.Data and <= EntryKind.Gap
             && header.BaseOffset >= bad.Offset
@@ -81,6 +99,7 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
     {
         var header = EntryHeader.Read(bytes);
         var payload = new byte[header.PayloadLength];
-        return BlockwiseRead.Read(file, payload, _bufferStart + _next + EntryHeader.Length, out _) == payload.Length && header.PayloadProblem(payload) is null;
+        return BlockwiseRead.Read(file, payload, _bufferStart + _next + EntryHeader.Length, out _) == payload.Length
+            && header.PayloadProblem(payload) is null;
     }
 }

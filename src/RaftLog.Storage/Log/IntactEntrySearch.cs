@@ -5,47 +5,63 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>Finds the next intact entry after a corrupt header, whose length field cannot be trusted.</summary>
 /// <remarks>
-/// Clients control record contents, which may look like entries. So if a later position in the segment is known, a candidate entry is accepted only
-/// if its CRC chain leads to that position.
+/// Clients control record contents, which may look like entries. So if a later position in the segment is known, a
+/// candidate entry is accepted only if its CRC chain leads to that position.
 /// </remarks>
 internal static class IntactEntrySearch
 {
-    /// <summary>Returns the position of the first intact entry after <paramref name="bad"/>; null if there is none.</summary>
+    /// <summary>
+    /// Returns the position of the first intact entry after <paramref name="bad"/>; null if there is none.
+    /// </summary>
     /// <param name="file">The segment.</param>
     /// <param name="pool">The buffer pool.</param>
     /// <param name="bad">The corrupt entry's position, and its expected index and offset.</param>
     /// <param name="segmentSeed">The segment's seed.</param>
     /// <param name="end">The file position at which the entries end.</param>
     /// <param name="known">
-    /// A later position: an index row, or the segment's end with the next segment's first index and offset; null if unknown.
+    /// A later position: an index row, or the segment's end with the next segment's first index and offset; null if
+    /// unknown.
     /// </param>
-    public static SparseRow? Find(IDiskFile file, PayloadPool pool, in SparseRow bad, uint segmentSeed, long end, SparseRow? known)
+    public static SparseRow? Find(
+        IDiskFile file,
+        PayloadPool pool,
+        in SparseRow bad,
+        uint segmentSeed,
+        long end,
+        SparseRow? known
+    )
     {
-        if (FindByLength(file, bad, end) is { } next) return next;
+        if (FindByLength(file, bad, end) is { } next)
+            return next;
         var search = new HeaderSearch(file, bad, segmentSeed, bad.Position + 1, known?.Position ?? end);
         while (search.MoveNext(syncedMin: LogIndex.Zero))
         {
-            if (known is not { } place || LeadsTo(file, pool, search.Found, place)) return search.Found;
+            if (known is not { } place || LeadsTo(file, pool, search.Found, place))
+                return search.Found;
         }
 
         return known?.Position < end ? known : null;
     }
 
     /// <summary>
-    /// The fast path for a few flipped bits, which usually leave the length intact. The length is confirmed if the header at that distance is chained
-    /// to the corrupt header's stored or recomputed CRC.
+    /// The fast path for a few flipped bits, which usually leave the length intact. The length is confirmed if the
+    /// header at that distance is chained to the corrupt header's stored or recomputed CRC.
     /// </summary>
     private static SparseRow? FindByLength(IDiskFile file, in SparseRow bad, long end)
     {
         Span<byte> header = stackalloc byte[EntryHeader.Length];
-        if (BlockwiseRead.Read(file, header, bad.Position, out _) < header.Length) return null;
+        if (BlockwiseRead.Read(file, header, bad.Position, out _) < header.Length)
+            return null;
         var read = EntryHeader.Read(header);
         var position = bad.Position + read.EntryLength;
-        if (read.PayloadLength < 0 || position > end - EntryHeader.Length) return null;
+        if (read.PayloadLength < 0 || position > end - EntryHeader.Length)
+            return null;
         var crc = Records.Crc32C.Append(bad.Chain, header[4..]);
-        if (BlockwiseRead.Read(file, header, position, out _) < header.Length) return null;
+        if (BlockwiseRead.Read(file, header, position, out _) < header.Length)
+            return null;
         var isSeededWithStored = EntryHeader.IsChainedTo(header, read.HeaderCrc);
-        if (!isSeededWithStored && !EntryHeader.IsChainedTo(header, crc)) return null;
+        if (!isSeededWithStored && !EntryHeader.IsChainedTo(header, crc))
+            return null;
         var next = EntryHeader.Read(header);
         return next.Index > bad.Index && next.BaseOffset >= bad.Offset
             ? new SparseRow(next.Index, next.BaseOffset, position, isSeededWithStored ? read.HeaderCrc : crc)
@@ -58,11 +74,14 @@ internal static class IntactEntrySearch
         {
             using var reader = new SegmentReader(file, pool, SegmentScan.ScanBytes, from, Term.Zero, place.Position);
             var step = ReadStep.Entry;
-            while (step == ReadStep.Entry) step = reader.Next();
-            if (step == ReadStep.End) return reader.NextIndex == place.Index && reader.NextOffset == place.Offset;
+            while (step == ReadStep.Entry)
+                step = reader.Next();
+            if (step == ReadStep.End)
+                return reader.NextIndex == place.Index && reader.NextOffset == place.Offset;
 
             // Skip a further corrupt entry before the known position.
-            if (FindByLength(file, reader.Following, place.Position) is not { } next) return false;
+            if (FindByLength(file, reader.Following, place.Position) is not { } next)
+                return false;
             from = next;
         }
     }

@@ -5,11 +5,17 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Scans a log's last segment and truncates a torn tail. A bad entry that had been synced is corruption, which either fails recovery or is skipped
-/// (docs/internals/log-format.md, Torn tail or corruption).
+/// Scans a log's last segment and truncates a torn tail. A bad entry that had been synced is corruption, which either
+/// fails recovery or is skipped (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal sealed class LastSegmentRecovery(
-    SegmentFiles files, Segment segment, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool, CorruptionTolerance tolerance)
+    SegmentFiles files,
+    Segment segment,
+    LogOptions options,
+    LogCheckpoint? checkpoint,
+    PayloadPool pool,
+    CorruptionTolerance tolerance
+)
 {
     // The point up to which the log is known to have been synced.
     private LogCheckpoint? _synced = checkpoint;
@@ -17,7 +23,9 @@ internal sealed class LastSegmentRecovery(
     // The term starts from an index file that covers more bytes than the segment has.
     private EpochTable _terms = EpochTable.Empty;
 
-    /// <summary>True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.</summary>
+    /// <summary>
+    /// True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.
+    /// </summary>
     public bool HasFailed { get; init; }
 
     /// <summary>The summary of the segment's entries.</summary>
@@ -46,7 +54,8 @@ internal sealed class LastSegmentRecovery(
         var path = files.LogPath(segment);
         var length = segment.WrittenBytes;
         Content = SegmentScan.LoadIndexFiles(files, segment) ?? Content;
-        if (Content.Bytes > length && !TryDiscardIndex(length)) return false;
+        if (Content.Bytes > length && !TryDiscardIndex(length))
+            return false;
         var isKnownSynced = Content.Bytes == length && _synced?.SyncedIndex >= Content.LastIndex;
         while (true)
         {
@@ -55,44 +64,74 @@ internal sealed class LastSegmentRecovery(
             {
                 if (outcome == ReadStep.Bad && !IsTorn(file, reader, length))
                 {
-                    if (!TrySkipCorruptRange(file, reader, length)) return false;
-                    if (LostEnd is null && !HasDiscardedTail) continue;
+                    if (!TrySkipCorruptRange(file, reader, length))
+                        return false;
+                    if (LostEnd is null && !HasDiscardedTail)
+                        continue;
                 }
 
                 break;
             }
         }
 
-        if (tolerance != CorruptionTolerance.None && _synced?.SyncedIndex > Content.LastIndex && !TryAcceptLostTail("the entries end here")) return false;
+        if (
+            tolerance != CorruptionTolerance.None
+            && _synced?.SyncedIndex > Content.LastIndex
+            && !TryAcceptLostTail("the entries end here")
+        )
+            return false;
 
         // If the log continues after a lost tail, keep the corrupt bytes: they may still be useful for data recovery.
         var end = LostEnd is null ? Content.Bytes : length;
-        if (HasDiscardedTail) DeleteIndexFiles();
-        if (length > end) file.SetLength(end);
+        if (HasDiscardedTail)
+            DeleteIndexFiles();
+        if (length > end)
+            file.SetLength(end);
 
-        // After a process crash, readable data may exist only in the page cache. Sync it, because it counts as durable from here on.
+        // After a process crash, readable data may exist only in the page cache. Sync it, because it counts as durable
+        // from here on.
         var hasSyncFailed = HasFailed || FailedSync.IsMarked(Disk, path);
-        if (hasSyncFailed) FailedSync.WriteAgain(file, end);
-        if (!isKnownSynced || hasSyncFailed) FailedSync.Sync(Disk, path, file);
-        if (hasSyncFailed) FailedSync.Clear(Disk, path);
+        if (hasSyncFailed)
+            FailedSync.WriteAgain(file, end);
+        if (!isKnownSynced || hasSyncFailed)
+            FailedSync.Sync(Disk, path, file);
+        if (hasSyncFailed)
+            FailedSync.Clear(Disk, path);
         segment.Index = Content.Index;
         segment.WrittenBytes = segment.LogicalBytes = segment.FileBytes = end;
-        (segment.MaxTimestampMs, segment.LastAppendTimeMs, segment.LastUntimedMs) = (Content.MaxTimestampMs, Content.LastAppendTimeMs, Content.LastUntimedMs);
+        (segment.MaxTimestampMs, segment.LastAppendTimeMs, segment.LastUntimedMs) = (
+            Content.MaxTimestampMs,
+            Content.LastAppendTimeMs,
+            Content.LastUntimedMs
+        );
         segment.FirstTimestampMs = SegmentScan.FirstTimestamp(file, segment, Content.Bytes);
         return true;
     }
 
-    /// <summary>Handles an index file that covers more bytes than the segment has. Only its end position and its terms are used.</summary>
+    /// <summary>
+    /// Handles an index file that covers more bytes than the segment has. Only its end position and its terms are used.
+    /// </summary>
     private bool TryDiscardIndex(long length)
     {
         if (tolerance == CorruptionTolerance.None)
         {
             return FailCorrupt(
-                CorruptionKind.Missing, length, segment.FirstIndex, $"{Content.Bytes} bytes had been fsynced, but the file has only {length}");
+                CorruptionKind.Missing,
+                length,
+                segment.FirstIndex,
+                $"{Content.Bytes} bytes had been fsynced, but the file has only {length}"
+            );
         }
 
         if (!(_synced?.SyncedIndex >= Content.LastIndex))
-            _synced = new LogCheckpoint(Content.LastIndex, segment.FirstIndex, Content.Bytes, Content.Chain, Content.EndOffset, Content.LastTerm);
+            _synced = new LogCheckpoint(
+                Content.LastIndex,
+                segment.FirstIndex,
+                Content.Bytes,
+                Content.Chain,
+                Content.EndOffset,
+                Content.LastTerm
+            );
         _terms = Content.Epochs;
         Content = new SegmentContent(segment);
         return true;
@@ -102,41 +141,69 @@ internal sealed class LastSegmentRecovery(
     private bool IsTorn(IDiskFile file, SegmentReader reader, long length)
     {
         var bad = Content.End; // the scan stopped after the last intact entry
-        if (reader.IsUnsupported) return FailCorrupt(CorruptionKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
+        if (reader.IsUnsupported)
+            return FailCorrupt(CorruptionKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
         if (_synced is { } synced && synced.SyncedIndex >= bad.Index)
-            return FailCorrupt(CorruptionKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the recovery checkpoint shows that the entry had been fsynced");
+            return FailCorrupt(
+                CorruptionKind.BadEntry,
+                bad.Position,
+                bad.Index,
+                reader.Problem + "; the recovery checkpoint shows that the entry had been fsynced"
+            );
 
         // Unused preallocated space.
         var isBlank = TornTailScan.IsBlank(file, bad.Position, length);
-        var proof = isBlank ? null : TornTailScan.FindFsyncEvidence(file, bad, Content.LastTerm, segment.ChainSeed, length);
+        var proof = isBlank
+            ? null
+            : TornTailScan.FindFsyncEvidence(file, bad, Content.LastTerm, segment.ChainSeed, length);
 
         // Unreadable blocks also appear as zeros, so zeros prove nothing after an I/O error.
-        if (proof is null && reader.HasUnreadable) return IsUnreadable(bad);
-        if (isBlank) return true;
+        if (proof is null && reader.HasUnreadable)
+            return IsUnreadable(bad);
+        if (isBlank)
+            return true;
         BytesTruncated = length - bad.Position;
-        if (proof is null) return true;
+        if (proof is null)
+            return true;
         return FailCorrupt(
-            CorruptionKind.BadEntry, bad.Position, bad.Index,
-            $"{reader.Problem}; the entry at byte {proof} shows that the corrupt entry had been fsynced");
+            CorruptionKind.BadEntry,
+            bad.Position,
+            bad.Index,
+            $"{reader.Problem}; the entry at byte {proof} shows that the corrupt entry had been fsynced"
+        );
     }
 
-    /// <summary>Skips a corrupt entry, or handles a lost tail if no intact entry follows. Returns false if that is not tolerated.</summary>
+    /// <summary>
+    /// Skips a corrupt entry, or handles a lost tail if no intact entry follows. Returns false if that is not
+    /// tolerated.
+    /// </summary>
     private bool TrySkipCorruptRange(IDiskFile file, SegmentReader reader, long length)
     {
-        if (tolerance == CorruptionTolerance.None || reader.IsUnsupported || Corruption is { Kind: CorruptionKind.UnreadableEnd }) return false;
+        if (
+            tolerance == CorruptionTolerance.None
+            || reader.IsUnsupported
+            || Corruption is { Kind: CorruptionKind.UnreadableEnd }
+        )
+            return false;
         var bad = Content.End;
-        var nextIntact = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
+        var nextIntact = reader.HasEntry
+            ? reader.Following
+            : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
 
         // The I/O error may be transient. The unreadable entries' offsets must not be reassigned in the meantime.
-        if (nextIntact is null && reader.HasUnreadable && tolerance == CorruptionTolerance.ContinueAfterLostTail) return IsUnreadable(bad);
-        if (nextIntact is not { } next) return TryAcceptLostTail(reader.Problem);
-        SkippedRanges.Add(Corruption! with // set by IsTorn
-        {
-            NextIndex = next.Index,
-            Offset = bad.Offset,
-            EndOffset = next.Offset,
-            MayHideConfiguration = CorruptRangeFinder.MayHideConfiguration(reader, file, bad, next),
-        });
+        if (nextIntact is null && reader.HasUnreadable && tolerance == CorruptionTolerance.ContinueAfterLostTail)
+            return IsUnreadable(bad);
+        if (nextIntact is not { } next)
+            return TryAcceptLostTail(reader.Problem);
+        SkippedRanges.Add(
+            Corruption! with // set by IsTorn
+            {
+                NextIndex = next.Index,
+                Offset = bad.Offset,
+                EndOffset = next.Offset,
+                MayHideConfiguration = CorruptRangeFinder.MayHideConfiguration(reader, file, bad, next),
+            }
+        );
         (Corruption, BytesTruncated) = (null, 0);
         SkippedTerms.Recover(Content, reader, file, next, _terms);
         Content.SkipTo(next, isFound: !reader.HasEntry);
@@ -145,9 +212,16 @@ internal sealed class LastSegmentRecovery(
 
     private bool TryAcceptLostTail(string problem)
     {
-        if (LostEnd is not null || HasDiscardedTail) return true;
+        if (LostEnd is not null || HasDiscardedTail)
+            return true;
         var end = Content.End;
-        var corruption = new LogCorruption(CorruptionKind.Missing, files.LogPath(segment), end.Position, end.Index, problem);
+        var corruption = new LogCorruption(
+            CorruptionKind.Missing,
+            files.LogPath(segment),
+            end.Position,
+            end.Index,
+            problem
+        );
         if (_synced is not { } synced || synced.SyncedIndex < end.Index)
         {
             Corruption = corruption;
@@ -162,7 +236,8 @@ internal sealed class LastSegmentRecovery(
             EndOffset = synced.EndOffset,
             MayHideConfiguration = true,
         };
-        if (tolerance is not (CorruptionTolerance.ContinueAfterLostTail or CorruptionTolerance.DiscardTail)) return false;
+        if (tolerance is not (CorruptionTolerance.ContinueAfterLostTail or CorruptionTolerance.DiscardTail))
+            return false;
         if (tolerance == CorruptionTolerance.ContinueAfterLostTail)
         {
             SkippedRanges.Add(Corruption);
@@ -177,7 +252,10 @@ internal sealed class LastSegmentRecovery(
         return true;
     }
 
-    /// <summary>Durably deletes the index files before the truncation, because they claim that the truncated entries were synced.</summary>
+    /// <summary>
+    /// Durably deletes the index files before the truncation, because they claim that the truncated entries were
+    /// synced.
+    /// </summary>
     private void DeleteIndexFiles()
     {
         Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix));

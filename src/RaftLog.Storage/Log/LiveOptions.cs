@@ -1,6 +1,8 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>Holds a log's current options, which are replaced atomically when the topic's configuration changes. Thread-safe.</summary>
+/// <summary>
+/// Holds a log's current options, which are replaced atomically when the topic's configuration changes. Thread-safe.
+/// </summary>
 internal sealed class LiveOptions(LogOptions initial)
 {
     private LogOptions _current = initial;

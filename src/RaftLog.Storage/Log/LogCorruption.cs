@@ -16,7 +16,10 @@ public sealed record LogCorruption(CorruptionKind Kind, string Path, long Positi
     /// <summary>The first offset whose record cannot be read.</summary>
     public Offset Offset { get; init; }
 
-    /// <summary>The offset after the last unreadable record. Equals <see cref="Offset"/> if no record is affected or the extent is unknown.</summary>
+    /// <summary>
+    /// The offset after the last unreadable record. Equals <see cref="Offset"/> if no record is affected or the extent
+    /// is unknown.
+    /// </summary>
     public Offset EndOffset { get; init; }
 
     /// <summary>True if the corrupt range may contain a Raft configuration change.</summary>

@@ -4,16 +4,23 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// One log's state in the fsync scheduler (<see cref="FsyncScheduler"/>). Tracks whether the log is low-volume ("modest"), and splits large writes into
-/// slices. Owned by the log's writer.
+/// One log's state in the fsync scheduler (<see cref="FsyncScheduler"/>). Tracks whether the log is low-volume
+/// ("modest"), and splits large writes into slices. Owned by the log's writer.
 /// </summary>
-/// <remarks>A slice may end within an entry, and syncing a slice acknowledges nothing. A crash between slices leaves an ordinary torn tail.</remarks>
+/// <remarks>
+/// A slice may end within an entry, and syncing a slice acknowledges nothing. A crash between slices leaves an ordinary
+/// torn tail.
+/// </remarks>
 /// <param name="scheduler">The scheduler; null if fair fsync scheduling is off.</param>
-/// <param name="options">The log's options. A <c>quorum-memory</c> log bypasses the scheduler, because no request waits for its fsyncs.</param>
+/// <param name="options">
+/// The log's options. A <c>quorum-memory</c> log bypasses the scheduler, because no request waits for its fsyncs.
+/// </param>
 /// <param name="sync">Syncs the active file.</param>
 internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions options, Action sync)
 {
-    /// <summary>A log is low-volume if no fsync within <c>LowVolumeAfter</c> has covered more than this many bytes.</summary>
+    /// <summary>
+    /// A log is low-volume if no fsync within <c>LowVolumeAfter</c> has covered more than this many bytes.
+    /// </summary>
     private const int LowVolumeBytesMax = 64 << 10;
     private static readonly TimeSpan LowVolumeAfter = TimeSpan.FromSeconds(1);
 
@@ -27,7 +34,8 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
     public bool IsSliceNearlyFull => _unsyncedBytes > SliceBytes / 2;
 
     /// <summary>
-    /// True if the log recently had a large fsync. This distinguishes a backlog from one large batch among small batches. Also read between flushes.
+    /// True if the log recently had a large fsync. This distinguishes a backlog from one large batch among small
+    /// batches. Also read between flushes.
     /// </summary>
     public bool IsHighVolume => Scheduler?.Now < _lowVolumeFrom;
 
@@ -35,7 +43,10 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
 
     private long SliceBytes => Scheduler?.SliceBytes ?? long.MaxValue;
 
-    /// <summary>Writes the pieces consecutively. A large write is split into equal slices, and all but the last slice are synced.</summary>
+    /// <summary>
+    /// Writes the pieces consecutively. A large write is split into equal slices, and all but the last slice are
+    /// synced.
+    /// </summary>
     public void Write(IDiskFile file, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, long entryBytes)
     {
         var slices = (long)Math.Round((double)entryBytes / SliceBytes);
@@ -45,8 +56,10 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
             return;
         }
 
-        if (pieces.Count == 1) file.Write(pieces[0].Span, position);
-        else file.Write(pieces, position);
+        if (pieces.Count == 1)
+            file.Write(pieces[0].Span, position);
+        else
+            file.Write(pieces, position);
         _unsyncedBytes += entryBytes;
     }
 
@@ -61,23 +74,34 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
             return;
         }
 
-        if (isSlice) shared.WaitForLowVolumeSyncs();
+        if (isSlice)
+            shared.WaitForLowVolumeSyncs();
         var began = shared.Now;
-        if (bytes > LowVolumeBytesMax) _lowVolumeFrom = began + LowVolumeAfter;
+        if (bytes > LowVolumeBytesMax)
+            _lowVolumeFrom = began + LowVolumeAfter;
         var isLowVolume = began >= _lowVolumeFrom && options.Current.HasFsyncPriority;
-        if (isLowVolume) shared.BeginLowVolumeSync();
+        if (isLowVolume)
+            shared.BeginLowVolumeSync();
         try
         {
             sync();
         }
         finally
         {
-            if (isLowVolume) shared.EndLowVolumeSync(began);
-            else if (isSlice) shared.RecordSliceDuration(shared.Now - began);
+            if (isLowVolume)
+                shared.EndLowVolumeSync(began);
+            else if (isSlice)
+                shared.RecordSliceDuration(shared.Now - began);
         }
     }
 
-    private void WriteSlices(IDiskFile file, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, long slices, int sliceBytes)
+    private void WriteSlices(
+        IDiskFile file,
+        IReadOnlyList<ReadOnlyMemory<byte>> pieces,
+        long position,
+        long slices,
+        int sliceBytes
+    )
     {
         List<ReadOnlyMemory<byte>> slice = [];
         var bytes = 0;

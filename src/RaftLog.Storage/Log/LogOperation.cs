@@ -9,9 +9,7 @@ internal abstract class LogOperation
     public abstract LogIndex LastIndexAfter { get; }
 
     /// <summary>Releases the resources of an operation that will not run.</summary>
-    public virtual void Discard()
-    {
-    }
+    public virtual void Discard() { }
 }
 
 /// <summary>Entries to write, with a reference to each payload.</summary>
@@ -40,11 +38,14 @@ internal sealed class AppendOperation(int capacity) : LogOperation
     /// <summary>Releases the first <paramref name="count"/> entries, which have been written.</summary>
     public void RemoveFirst(int count)
     {
-        for (var i = 0; i < count; i++) Release(_entries[i]);
+        for (var i = 0; i < count; i++)
+            Release(_entries[i]);
         _entries.RemoveRange(0, count);
     }
 
-    /// <summary>Releases the entries at and after <paramref name="index"/>, which were truncated before being written.</summary>
+    /// <summary>
+    /// Releases the entries at and after <paramref name="index"/>, which were truncated before being written.
+    /// </summary>
     public void RemoveFrom(LogIndex index)
     {
         while (_entries.Count > 0 && _entries[^1].Index >= index)

@@ -4,8 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Reads the segment files on any thread, concurrently with the pump and the flusher. A read uses a view of the log taken at its start. If a
-/// truncation, reset, trim or swap invalidates that view, the read restarts.
+/// Reads the segment files on any thread, concurrently with the pump and the flusher. A read uses a view of the log
+/// taken at its start. If a truncation, reset, trim or swap invalidates that view, the read restarts.
 /// </summary>
 internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
 {
@@ -16,7 +16,10 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     private readonly SegmentLookup _lookup = new(state, files, options, pool);
     private readonly CorruptRangeFinder _rangeFinder = new(files, pool);
 
-    /// <summary>The position at which the last scan stopped. Cached because a large segment's index rows are more than one scan step apart.</summary>
+    /// <summary>
+    /// The position at which the last scan stopped. Cached because a large segment's index rows are more than one scan
+    /// step apart.
+    /// </summary>
     private (long Rewrites, SparseRow Row) _scanned;
 
     /// <summary>Called for each entry and each corrupt range.</summary>
@@ -35,40 +38,54 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         while (true)
         {
             var view = TakeView();
-            if (from < view.FirstOffset) return LogReadStatus.BelowStart;
+            if (from < view.FirstOffset)
+                return LogReadStatus.BelowStart;
             var remainingBytes = (long)bytesMax;
             var wantOne = atLeastOne;
             var empty = new EmptyRange(from, endExclusive);
             var finished = TryWalk(
-                view, segment => _lookup.Floor(segment, from), LogState.FindSegment(view.Segments, from), BufferFor(bytesMax), (reader, corruption) =>
-            {
-                if (corruption is not null)
+                view,
+                segment => _lookup.Floor(segment, from),
+                LogState.FindSegment(view.Segments, from),
+                BufferFor(bytesMax),
+                (reader, corruption) =>
                 {
-                    if (corruption.EndOffset <= from || !corruption.HidesRecords) return true;
-                    if (corruption.Offset >= endExclusive || into.Batches.Count > 0) return false;
-                    throw new LogCorruptException(corruption);
-                }
+                    if (corruption is not null)
+                    {
+                        if (corruption.EndOffset <= from || !corruption.HidesRecords)
+                            return true;
+                        if (corruption.Offset >= endExclusive || into.Batches.Count > 0)
+                            return false;
+                        throw new LogCorruptException(corruption);
+                    }
 
-                var header = reader.Header;
-                if (header.EndOffset <= from || header.RecordSpan == 0) return true;
-                if (header.Kind == EntryKind.Gap) empty.Skip(header.BaseOffset, header.EndOffset, header.Term);
-                if (header.EndOffset > endExclusive) return false;
-                if (header.Kind != EntryKind.Data) return true;
-                empty.Clear();
-                if (header.PayloadLength > remainingBytes && !wantOne) return false;
-                Load(reader, options.Current.VerifyBatchCrcOnRead);
-                if (BatchFields.IsEmpty(reader.PayloadSpan))
-                {
-                    empty.Skip(header.BaseOffset, header.EndOffset, header.Term);
-                    return true;
-                }
+                    var header = reader.Header;
+                    if (header.EndOffset <= from || header.RecordSpan == 0)
+                        return true;
+                    if (header.Kind == EntryKind.Gap)
+                        empty.Skip(header.BaseOffset, header.EndOffset, header.Term);
+                    if (header.EndOffset > endExclusive)
+                        return false;
+                    if (header.Kind != EntryKind.Data)
+                        return true;
+                    empty.Clear();
+                    if (header.PayloadLength > remainingBytes && !wantOne)
+                        return false;
+                    Load(reader, options.Current.VerifyBatchCrcOnRead);
+                    if (BatchFields.IsEmpty(reader.PayloadSpan))
+                    {
+                        empty.Skip(header.BaseOffset, header.EndOffset, header.Term);
+                        return true;
+                    }
 
-                into.Add(reader.PayloadMemory, reader.Buffer, header.BaseOffset, header.EndOffset);
-                remainingBytes -= header.PayloadLength;
-                wantOne = false;
-                return remainingBytes > 0;
-            });
-            if (finished) return empty.CompleteRead(into, bytesMax, atLeastOne);
+                    into.Add(reader.PayloadMemory, reader.Buffer, header.BaseOffset, header.EndOffset);
+                    remainingBytes -= header.PayloadLength;
+                    wantOne = false;
+                    return remainingBytes > 0;
+                }
+            );
+            if (finished)
+                return empty.CompleteRead(into, bytesMax, atLeastOne);
             into.Dispose();
         }
     }
@@ -80,32 +97,45 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         while (true)
         {
             var view = TakeView();
-            if (from < view.FirstIndex) return LogReadStatus.BelowStart;
+            if (from < view.FirstIndex)
+                return LogReadStatus.BelowStart;
             var remainingBytes = bytesMax;
             var finished = TryWalk(
-                view, segment => _lookup.Floor(segment, from), LogState.FindSegment(view.Segments, from), BufferFor(bytesMax), (reader, corruption) =>
-            {
-                if (corruption is not null)
+                view,
+                segment => _lookup.Floor(segment, from),
+                LogState.FindSegment(view.Segments, from),
+                BufferFor(bytesMax),
+                (reader, corruption) =>
                 {
-                    if (corruption.NextIndex <= from) return true;
-                    if (corruption.Index > last || into.Entries.Count > 0) return false;
-                    throw new LogCorruptException(corruption);
-                }
+                    if (corruption is not null)
+                    {
+                        if (corruption.NextIndex <= from)
+                            return true;
+                        if (corruption.Index > last || into.Entries.Count > 0)
+                            return false;
+                        throw new LogCorruptException(corruption);
+                    }
 
-                var header = reader.Header;
-                if (header.LastIndex < from) return true;
-                if (header.Index > last || (header.PayloadLength > remainingBytes && into.Entries.Count > 0)) return false;
-                Load(reader, checkCrc: true);
-                into.AddOwned(header.ToEntry(header.PayloadLength == 0 ? null : pool.Copy(reader.PayloadSpan)));
-                remainingBytes -= header.PayloadLength;
-                return remainingBytes > 0;
-            });
-            if (finished) return into.Entries.Count > 0 ? LogReadStatus.Hit : LogReadStatus.Empty;
+                    var header = reader.Header;
+                    if (header.LastIndex < from)
+                        return true;
+                    if (header.Index > last || (header.PayloadLength > remainingBytes && into.Entries.Count > 0))
+                        return false;
+                    Load(reader, checkCrc: true);
+                    into.AddOwned(header.ToEntry(header.PayloadLength == 0 ? null : pool.Copy(reader.PayloadSpan)));
+                    remainingBytes -= header.PayloadLength;
+                    return remainingBytes > 0;
+                }
+            );
+            if (finished)
+                return into.Entries.Count > 0 ? LogReadStatus.Hit : LogReadStatus.Empty;
             into.Dispose();
         }
     }
 
-    /// <summary>Visits the entries on disk, starting at <paramref name="from"/>. Returns the index after the last visited entry.</summary>
+    /// <summary>
+    /// Visits the entries on disk, starting at <paramref name="from"/>. Returns the index after the last visited entry.
+    /// </summary>
     /// <param name="from">The first index wanted.</param>
     /// <param name="last">The last index wanted.</param>
     /// <param name="visitor">Called for each entry.</param>
@@ -117,31 +147,48 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         {
             var view = TakeView();
             var finished = TryWalk(
-                view, segment => _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), LargestReadBytes, (reader, corruption) =>
-            {
-                if (corruption is not null)
+                view,
+                segment => _lookup.Floor(segment, next),
+                LogState.FindSegment(view.Segments, next),
+                LargestReadBytes,
+                (reader, corruption) =>
                 {
-                    if (corruption.NextIndex <= next) return true;
-                    if (corruption.Index > last) return false;
-                    if (onCorruption is null) throw new LogCorruptException(corruption);
-                    onCorruption(corruption);
-                    next = corruption.NextIndex;
+                    if (corruption is not null)
+                    {
+                        if (corruption.NextIndex <= next)
+                            return true;
+                        if (corruption.Index > last)
+                            return false;
+                        if (onCorruption is null)
+                            throw new LogCorruptException(corruption);
+                        onCorruption(corruption);
+                        next = corruption.NextIndex;
+                        return true;
+                    }
+
+                    if (reader.Header.LastIndex < next)
+                        return true;
+                    if (reader.Header.Index > last)
+                        return false;
+                    Load(reader, checkCrc: true);
+                    visitor(reader.Header.ToEntry(null), reader.PayloadSpan);
+                    next = reader.Header.NextIndex;
                     return true;
                 }
-
-                if (reader.Header.LastIndex < next) return true;
-                if (reader.Header.Index > last) return false;
-                Load(reader, checkCrc: true);
-                visitor(reader.Header.ToEntry(null), reader.PayloadSpan);
-                next = reader.Header.NextIndex;
-                return true;
-            });
-            if (finished) return next;
+            );
+            if (finished)
+                return next;
         }
     }
 
     /// <summary>See <see cref="LogRewriter.Scan"/>; for one thread at a time.</summary>
-    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogCorruption, bool>? skips = null)
+    public LogIndex Scan(
+        LogIndex from,
+        LogIndex end,
+        long bytesMax,
+        EntryScanner scanner,
+        Func<LogCorruption, bool>? skips = null
+    )
     {
         var (next, bytes, hasStopped) = (from, 0L, false);
         while (true)
@@ -149,32 +196,47 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             var view = TakeView();
             var resumes = _scanned.Rewrites == view.Rewrites && _scanned.Row.Index == next && next >= view.FirstIndex;
             var finished = TryWalk(
-                view, segment => resumes ? _scanned.Row : _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), ScanReadBytes, (reader, corruption) =>
-            {
-                if (corruption?.NextIndex > next && corruption.Index < end)
+                view,
+                segment => resumes ? _scanned.Row : _lookup.Floor(segment, next),
+                LogState.FindSegment(view.Segments, next),
+                ScanReadBytes,
+                (reader, corruption) =>
                 {
-                    hasStopped = !(skips ?? throw new LogCorruptException(corruption))(corruption);
-                    if (!hasStopped) next = corruption.NextIndex;
-                    return !hasStopped;
-                }
+                    if (corruption?.NextIndex > next && corruption.Index < end)
+                    {
+                        hasStopped = !(skips ?? throw new LogCorruptException(corruption))(corruption);
+                        if (!hasStopped)
+                            next = corruption.NextIndex;
+                        return !hasStopped;
+                    }
 
-                if (corruption is not null) return corruption.Index < end;
-                if (reader.Header.LastIndex < next) return true;
-                if (reader.Header.Index >= end) return false;
-                Load(reader, checkCrc: true);
-                _scanned = (view.Rewrites, reader.Row);
-                hasStopped = (bytes > 0 && bytes >= bytesMax) || !scanner(reader.Header.ToEntry(null), reader.PayloadSpan);
-                if (hasStopped) return false;
-                bytes += reader.Header.EntryLength;
-                next = reader.Header.NextIndex;
-                return true;
-            });
-            if (hasStopped) return next;
-            if (finished) return end;
+                    if (corruption is not null)
+                        return corruption.Index < end;
+                    if (reader.Header.LastIndex < next)
+                        return true;
+                    if (reader.Header.Index >= end)
+                        return false;
+                    Load(reader, checkCrc: true);
+                    _scanned = (view.Rewrites, reader.Row);
+                    hasStopped =
+                        (bytes > 0 && bytes >= bytesMax) || !scanner(reader.Header.ToEntry(null), reader.PayloadSpan);
+                    if (hasStopped)
+                        return false;
+                    bytes += reader.Header.EntryLength;
+                    next = reader.Header.NextIndex;
+                    return true;
+                }
+            );
+            if (hasStopped)
+                return next;
+            if (finished)
+                return end;
         }
     }
 
-    /// <summary>The first batch on disk with a record at or after <paramref name="timestampMs"/>; null when there is none.</summary>
+    /// <summary>
+    /// The first batch on disk with a record at or after <paramref name="timestampMs"/>; null when there is none.
+    /// </summary>
     public TimestampCandidate? FindTimestamp(long timestampMs, Offset endExclusive)
     {
         while (true)
@@ -182,22 +244,35 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             var view = TakeView();
             TimestampCandidate? found = null;
             var first = 0;
-            while (first < view.Segments.Length && view.MaxTimestamps[first] < timestampMs) first++;
-            if (first == view.Segments.Length) return null;
-            var finished = TryWalk(view, segment => _lookup.FloorTime(segment, timestampMs), first, SmallestReadBytes, (reader, corruption) =>
-            {
-                // A timestamp lookup skips corruption and returns the next readable batch.
-                if (corruption is not null) return true;
-                var header = reader.Header;
-                if (header.Kind != EntryKind.Data) return true;
-                if (header.EndOffset > endExclusive) return false;
-                Load(reader, checkCrc: false);
-                var max = BatchFields.MaxTimestamp(reader.PayloadSpan);
-                if (max < timestampMs || BatchFields.IsEmpty(reader.PayloadSpan)) return true;
-                found = new TimestampCandidate(header.BaseOffset, max);
-                return false;
-            });
-            if (finished) return found;
+            while (first < view.Segments.Length && view.MaxTimestamps[first] < timestampMs)
+                first++;
+            if (first == view.Segments.Length)
+                return null;
+            var finished = TryWalk(
+                view,
+                segment => _lookup.FloorTime(segment, timestampMs),
+                first,
+                SmallestReadBytes,
+                (reader, corruption) =>
+                {
+                    // A timestamp lookup skips corruption and returns the next readable batch.
+                    if (corruption is not null)
+                        return true;
+                    var header = reader.Header;
+                    if (header.Kind != EntryKind.Data)
+                        return true;
+                    if (header.EndOffset > endExclusive)
+                        return false;
+                    Load(reader, checkCrc: false);
+                    var max = BatchFields.MaxTimestamp(reader.PayloadSpan);
+                    if (max < timestampMs || BatchFields.IsEmpty(reader.PayloadSpan))
+                        return true;
+                    found = new TimestampCandidate(header.BaseOffset, max);
+                    return false;
+                }
+            );
+            if (finished)
+                return found;
         }
     }
 
@@ -207,7 +282,9 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         var path = files.PathOf(firstIndex, SegmentNames.SnapshotSuffix);
         try
         {
-            var snapshot = WholeFile.TryRead(files.Disk, path) is { } bytes ? LogSnapshot.TryDecode(bytes, group, out _) : null;
+            var snapshot = WholeFile.TryRead(files.Disk, path) is { } bytes
+                ? LogSnapshot.TryDecode(bytes, group, out _)
+                : null;
             return snapshot?.LastIndex == firstIndex - 1 ? snapshot : null;
         }
         catch (DiskException exception)
@@ -216,41 +293,58 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    private static int BufferFor(long bytesMax) => (int)Math.Clamp(bytesMax + SmallestReadBytes, SmallestReadBytes, LargestReadBytes);
+    private static int BufferFor(long bytesMax) =>
+        (int)Math.Clamp(bytesMax + SmallestReadBytes, SmallestReadBytes, LargestReadBytes);
 
     private static void Load(SegmentReader reader, bool checkCrc)
     {
-        if (!reader.LoadPayload(checkCrc)) throw new BadEntryFoundException();
+        if (!reader.LoadPayload(checkCrc))
+            throw new BadEntryFoundException();
     }
 
     private View TakeView()
     {
         lock (state.Gate)
         {
-            if (!ReadsCorruptLog && state.Corruption is { } corruption) throw new LogCorruptException(corruption);
+            if (!ReadsCorruptLog && state.Corruption is { } corruption)
+                throw new LogCorruptException(corruption);
             return new View(
-                state.Segments, Array.ConvertAll(state.Segments, segment => segment.MaxTimestampMs),
-                state.FirstIndex, state.FirstOffset, state.DiskEnd, state.Rewrites);
+                state.Segments,
+                Array.ConvertAll(state.Segments, segment => segment.MaxTimestampMs),
+                state.FirstIndex,
+                state.FirstOffset,
+                state.DiskEnd,
+                state.Rewrites
+            );
         }
     }
 
-    /// <summary>Visits entries in order, starting at a position in one segment and continuing through later segments.</summary>
-    /// <returns>False if the log changed or an index was wrong. The caller must discard the results and retry.</returns>
+    /// <summary>
+    /// Visits entries in order, starting at a position in one segment and continuing through later segments.
+    /// </summary>
+    /// <returns>
+    /// False if the log changed or an index was wrong. The caller must discard the results and retry.
+    /// </returns>
     private bool TryWalk(in View view, Func<Segment, SparseRow> place, int firstSegment, int bufferBytes, Visit visit)
     {
         for (var i = firstSegment; i < view.Segments.Length; i++)
         {
             var segment = view.Segments[i];
-            if (segment.FirstIndex >= view.DiskEnd) break;
+            if (segment.FirstIndex >= view.DiskEnd)
+                break;
             var (file, start) = Enter(view, segment, i == firstSegment ? place : static first => first.Start);
-            if (file is null) return false;
+            if (file is null)
+                return false;
             using (file)
             {
                 switch (WalkSegment(view, segment, file.File, start, bufferBytes, visit))
                 {
-                    case WalkOutcome.End: continue;
-                    case WalkOutcome.Stopped: return !HasChanged(view);
-                    case WalkOutcome.Invalidated: return false;
+                    case WalkOutcome.End:
+                        continue;
+                    case WalkOutcome.Stopped:
+                        return !HasChanged(view);
+                    case WalkOutcome.Invalidated:
+                        return false;
                 }
             }
         }
@@ -258,7 +352,9 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         return !HasChanged(view);
     }
 
-    /// <summary>Opens a segment and finds the start position. The file is null if the segment was removed during the read.</summary>
+    /// <summary>
+    /// Opens a segment and finds the start position. The file is null if the segment was removed during the read.
+    /// </summary>
     private (SharedFile? File, SparseRow Start) Enter(in View view, Segment segment, Func<Segment, SparseRow> place)
     {
         try
@@ -268,33 +364,52 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
         catch (Exception exception) when (exception is DiskException or LogCorruptException)
         {
-            if (HasChanged(view)) return (null, default);
-            if (exception is LogCorruptException) throw;
+            if (HasChanged(view))
+                return (null, default);
+            if (exception is LogCorruptException)
+                throw;
             throw new StorageFailedException(files.LogPath(segment), "a segment cannot be opened", exception);
         }
     }
 
     /// <summary>Visits one segment's entries and corrupt ranges, starting at the given position.</summary>
-    private WalkOutcome WalkSegment(in View view, Segment segment, IDiskFile file, SparseRow start, int bufferBytes, Visit visit)
+    private WalkOutcome WalkSegment(
+        in View view,
+        Segment segment,
+        IDiskFile file,
+        SparseRow start,
+        int bufferBytes,
+        Visit visit
+    )
     {
         var isHint = start != segment.Start;
         while (true)
         {
             using var reader = new SegmentReader(file, pool, bufferBytes, start, Term.Zero, segment.WrittenBytes);
-            if (!VisitIntact(view, segment, reader, visit)) return WalkOutcome.Stopped;
+            if (!VisitIntact(view, segment, reader, visit))
+                return WalkOutcome.Stopped;
             var (end, known) = EndOf(segment, reader);
-            if (end is not { } next || HasChanged(view)) return WalkOutcome.Invalidated;
-            if (reader.Problem.Length == 0 && reader.NextIndex >= next.Index) return WalkOutcome.End;
-            if (isHint && reader.Position == start.Position && _lookup.RebuildUnlessInMemory(segment, file)) return WalkOutcome.Invalidated;
+            if (end is not { } next || HasChanged(view))
+                return WalkOutcome.Invalidated;
+            if (reader.Problem.Length == 0 && reader.NextIndex >= next.Index)
+                return WalkOutcome.End;
+            if (isHint && reader.Position == start.Position && _lookup.RebuildUnlessInMemory(segment, file))
+                return WalkOutcome.Invalidated;
             var (corruption, nextIntact) = _rangeFinder.Examine(segment, file, reader, known, next);
-            if (HasChanged(view)) return WalkOutcome.Invalidated;
-            if (!visit(reader, corruption)) return WalkOutcome.Stopped;
-            if (nextIntact is not { } place) return WalkOutcome.End;
+            if (HasChanged(view))
+                return WalkOutcome.Invalidated;
+            if (!visit(reader, corruption))
+                return WalkOutcome.Stopped;
+            if (nextIntact is not { } place)
+                return WalkOutcome.End;
             (start, isHint) = (place, false);
         }
     }
 
-    /// <summary>Visits entries up to the segment's end or a corrupt entry. Returns false if the visitor stops or the written data ends.</summary>
+    /// <summary>
+    /// Visits entries up to the segment's end or a corrupt entry. Returns false if the visitor stops or the written
+    /// data ends.
+    /// </summary>
     private bool VisitIntact(in View view, Segment segment, SegmentReader reader, Visit visit)
     {
         try
@@ -303,9 +418,19 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             {
                 var step = reader.Next();
                 if (reader.IsUnsupported)
-                    throw new LogCorruptException(new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
-                if (step != ReadStep.Entry) return true;
-                if (!visit(reader, null)) return false;
+                    throw new LogCorruptException(
+                        new LogCorruption(
+                            CorruptionKind.UnsupportedFormat,
+                            files.LogPath(segment),
+                            reader.Position,
+                            reader.NextIndex,
+                            reader.Problem
+                        )
+                    );
+                if (step != ReadStep.Entry)
+                    return true;
+                if (!visit(reader, null))
+                    return false;
             }
 
             return false;
@@ -320,23 +445,38 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>Returns the segment's end and, after a corrupt header, the next index row beyond the reader's position.</summary>
+    /// <summary>
+    /// Returns the segment's end and, after a corrupt header, the next index row beyond the reader's position.
+    /// </summary>
     private (SparseRow? End, SparseRow? Known) EndOf(Segment segment, SegmentReader reader)
     {
         SparseRow? end;
-        lock (state.Gate) end = state.EndOf(segment);
-        return (end, end is not null && reader.Problem.Length > 0 && !reader.HasEntry ? _lookup.Ceiling(segment, reader.NextIndex) : null);
+        lock (state.Gate)
+            end = state.EndOf(segment);
+        return (
+            end,
+            end is not null && reader.Problem.Length > 0 && !reader.HasEntry
+                ? _lookup.Ceiling(segment, reader.NextIndex)
+                : null
+        );
     }
 
     /// <summary>True if the view is stale because data was replaced or trimmed.</summary>
     private bool HasChanged(in View view)
     {
-        lock (state.Gate) return state.Rewrites != view.Rewrites || state.FirstIndex != view.FirstIndex;
+        lock (state.Gate)
+            return state.Rewrites != view.Rewrites || state.FirstIndex != view.FirstIndex;
     }
 
     /// <summary>The log as it was when a read began.</summary>
     private readonly record struct View(
-        Segment[] Segments, long[] MaxTimestamps, LogIndex FirstIndex, Offset FirstOffset, LogIndex DiskEnd, long Rewrites);
+        Segment[] Segments,
+        long[] MaxTimestamps,
+        LogIndex FirstIndex,
+        Offset FirstOffset,
+        LogIndex DiskEnd,
+        long Rewrites
+    );
 
     private enum WalkOutcome : byte
     {

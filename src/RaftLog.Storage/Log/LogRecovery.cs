@@ -7,14 +7,26 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Recovers a log's folder after a clean shutdown, a crash or a power failure. Completes or undoes interrupted operations, validates sealed segments
-/// without reading their entries where possible, and scans the tail of the last segment (docs/internals/log-format.md, Order of changes).
+/// Recovers a log's folder after a clean shutdown, a crash or a power failure. Completes or undoes interrupted
+/// operations, validates sealed segments without reading their entries where possible, and scans the tail of the last
+/// segment (docs/internals/log-format.md, Order of changes).
 /// </summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "The result takes ownership of the open file, or Run closes it.")]
+[SuppressMessage(
+    "Reliability",
+    "CA1001",
+    Justification = "The result takes ownership of the open file, or Run closes it."
+)]
 internal sealed class LogRecovery(
-    SegmentFiles files, RaftGroupId group, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool)
+    SegmentFiles files,
+    RaftGroupId group,
+    LogOptions options,
+    LogCheckpoint? checkpoint,
+    PayloadPool pool
+)
 {
-    /// <summary>The number of entries to search for an append time. A log may start with one untimed entry for each leader term.</summary>
+    /// <summary>
+    /// The number of entries to search for an append time. A log may start with one untimed entry for each leader term.
+    /// </summary>
     private const int UntimedEntriesMax = 16;
 
     private readonly List<Segment> _segments = [];
@@ -30,7 +42,9 @@ internal sealed class LogRecovery(
     private bool _hasDiscardedTail;
     private long _bytesTruncated;
 
-    /// <summary>True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.</summary>
+    /// <summary>
+    /// True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.
+    /// </summary>
     public bool HasFailed { get; init; }
 
     /// <summary>The corruption that recovery skips instead of rejecting the log.</summary>
@@ -40,8 +54,15 @@ internal sealed class LogRecovery(
 
     /// <summary>The recovered state of a log. The content is null if the log was never written.</summary>
     public readonly record struct Result(
-        List<Segment> Segments, SegmentContent? Content, SharedFile? Active, EpochTable Epochs, List<ConfigurationEntry> Configurations,
-        LogSnapshot? LatestSnapshot, LogCorruption? Corruption, long BytesTruncated)
+        List<Segment> Segments,
+        SegmentContent? Content,
+        SharedFile? Active,
+        EpochTable Epochs,
+        List<ConfigurationEntry> Configurations,
+        LogSnapshot? LatestSnapshot,
+        LogCorruption? Corruption,
+        long BytesTruncated
+    )
     {
         /// <summary>The skipped corrupt ranges.</summary>
         public required IReadOnlyList<LogCorruption> SkippedRanges { get; init; }
@@ -59,7 +80,16 @@ internal sealed class LogRecovery(
     {
         try
         {
-            if (FinishReset() && ListSegments() && ReadHeaders() && FinishTrim() && CheckContinuity() && ReadSnapshots() && ScanToEnd()) VerifyCheckpoint();
+            if (
+                FinishReset()
+                && ListSegments()
+                && ReadHeaders()
+                && FinishTrim()
+                && CheckContinuity()
+                && ReadSnapshots()
+                && ScanToEnd()
+            )
+                VerifyCheckpoint();
         }
         catch (DiskException exception)
         {
@@ -77,7 +107,16 @@ internal sealed class LogRecovery(
             _active = null;
         }
 
-        return new Result(_segments, _content, _active, _epochs, _configurations, _latestSnapshot, _corruption, _bytesTruncated)
+        return new Result(
+            _segments,
+            _content,
+            _active,
+            _epochs,
+            _configurations,
+            _latestSnapshot,
+            _corruption,
+            _bytesTruncated
+        )
         {
             SkippedRanges = _skippedRanges,
             HasDiscardedTail = _hasDiscardedTail,
@@ -91,14 +130,18 @@ internal sealed class LogRecovery(
         return false;
     }
 
-    /// <summary>True if an unreadable range may hold a configuration entry, and no later configuration was read.</summary>
+    /// <summary>
+    /// True if an unreadable range may hold a configuration entry, and no later configuration was read.
+    /// </summary>
     private bool MayLackConfiguration()
     {
-        if (_corruption is { Kind: CorruptionKind.UnreadableEnd }) return true;
+        if (_corruption is { Kind: CorruptionKind.UnreadableEnd })
+            return true;
         var end = _unreadEnd;
         foreach (var corruption in _skippedRanges)
         {
-            if (corruption.MayHideConfiguration) end = LogIndex.Max(end, corruption.NextIndex);
+            if (corruption.MayHideConfiguration)
+                end = LogIndex.Max(end, corruption.NextIndex);
         }
 
         return end > LogIndex.Zero && (_configurations.Count == 0 || _configurations[^1].Index < end);
@@ -122,7 +165,8 @@ internal sealed class LogRecovery(
     {
         foreach (var name in Disk.ListFiles(files.Directory))
         {
-            if (!SegmentNames.TryParse(name, SegmentNames.ResetSuffix, out var first)) continue;
+            if (!SegmentNames.TryParse(name, SegmentNames.ResetSuffix, out var first))
+                continue;
             var path = $"{files.Directory}/{name}";
             if (ReadSnapshot(path, first, out var problem) is not { } snapshot)
                 return FailCorrupt(CorruptionKind.BadSnapshot, path, 0, first, problem);
@@ -133,30 +177,49 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    /// <summary>Lists the segments. First completes any interrupted swap, which determines the valid segments.</summary>
+    /// <summary>
+    /// Lists the segments. First completes any interrupted swap, which determines the valid segments.
+    /// </summary>
     private bool ListSegments()
     {
         _corruption = SegmentSwap.Recover(files, group);
         var sideFiles = new List<string>();
         foreach (var name in Disk.ListFiles(files.Directory))
         {
-            if (SegmentNames.TryParse(name, SegmentNames.LogSuffix, out var first)) _segments.Add(NewSegment(first));
-            else sideFiles.Add(name);
+            if (SegmentNames.TryParse(name, SegmentNames.LogSuffix, out var first))
+                _segments.Add(NewSegment(first));
+            else
+                sideFiles.Add(name);
         }
 
-        if (_corruption is not null) return false;
-        if (_segments.Count > 0) return true;
+        if (_corruption is not null)
+            return false;
+        if (_segments.Count > 0)
+            return true;
         var leftOver = sideFiles.Find(static name =>
             !name.EndsWith(SegmentNames.TemporarySuffix, StringComparison.Ordinal)
             && !name.EndsWith(SegmentNames.StateSuffix, StringComparison.Ordinal)
-            && !name.EndsWith(FailedSync.Suffix, StringComparison.Ordinal));
-        if (leftOver is null) return checkpoint is not { SyncedIndex.Value: > 0 } || FailLogMissing();
+            && !name.EndsWith(FailedSync.Suffix, StringComparison.Ordinal)
+        );
+        if (leftOver is null)
+            return checkpoint is not { SyncedIndex.Value: > 0 } || FailLogMissing();
         return FailCorrupt(
-            CorruptionKind.Missing, $"{files.Directory}/{leftOver}", 0, LogIndex.Zero, "all segment files are missing, but other files of the log remain");
+            CorruptionKind.Missing,
+            $"{files.Directory}/{leftOver}",
+            0,
+            LogIndex.Zero,
+            "all segment files are missing, but other files of the log remain"
+        );
     }
 
     private bool FailLogMissing() =>
-        FailCorrupt(CorruptionKind.Missing, files.Directory, 0, new LogIndex(1), "the folder is empty, but the log had fsynced entries");
+        FailCorrupt(
+            CorruptionKind.Missing,
+            files.Directory,
+            0,
+            new LogIndex(1),
+            "the folder is empty, but the log had fsynced entries"
+        );
 
     private bool ReadHeaders()
     {
@@ -169,25 +232,45 @@ internal sealed class LogRecovery(
             var length = BlockwiseRead.Read(file, bytes, 0, out var isComplete);
             var header = SegmentHeader.TryRead(bytes.AsSpan(0, length), group, out var kind, out var problem);
             if (header is not null && header.FirstIndex != first)
-                return FailCorrupt(CorruptionKind.BadSegmentHeader, path, 0, first, "the file's name and its header disagree");
+                return FailCorrupt(
+                    CorruptionKind.BadSegmentHeader,
+                    path,
+                    0,
+                    first,
+                    "the file's name and its header disagree"
+                );
             var chainSeed = header?.ChainSeed ?? 0;
             if (header is null)
             {
-                // A header is durable before the first entry is written. So a last segment with a bad header and no entries was never used, unless
-                // the checkpoint shows that it had synced entries.
-                var unused = kind == CorruptionKind.BadSegmentHeader && i == _segments.Count - 1 && file.Length <= SegmentHeader.Length
+                // A header is durable before the first entry is written. So a last segment with a bad header and no
+                // entries was never used, unless the checkpoint shows that it had synced entries.
+                var unused =
+                    kind == CorruptionKind.BadSegmentHeader
+                    && i == _segments.Count - 1
+                    && file.Length <= SegmentHeader.Length
                     && !(checkpoint?.SyncedIndex >= first);
-                if (unused) return DeleteUnfinishedSegment(i);
+                if (unused)
+                    return DeleteUnfinishedSegment(i);
                 var corruption = new LogCorruption(kind, path, 0, first, problem);
-                if (kind == CorruptionKind.BadSegmentHeader && Tolerance != CorruptionTolerance.None) header = ReconstructHeader(i, file, out chainSeed);
+                if (kind == CorruptionKind.BadSegmentHeader && Tolerance != CorruptionTolerance.None)
+                    header = ReconstructHeader(i, file, out chainSeed);
 
-                // The segment cannot be read without its header. An I/O error is reported separately, because it may be transient.
-                if (header is null) return FailCorrupt(isComplete ? kind : CorruptionKind.UnreadableEnd, path, 0, first, problem);
+                // The segment cannot be read without its header. An I/O error is reported separately, because it may be
+                // transient.
+                if (header is null)
+                    return FailCorrupt(isComplete ? kind : CorruptionKind.UnreadableEnd, path, 0, first, problem);
                 _skippedRanges.Add(corruption);
             }
 
             var hasSnapshot = Disk.FileExists(files.PathOf(first, SegmentNames.SnapshotSuffix));
-            if (!hasSnapshot && i > 0 && i == _segments.Count - 1 && file.Length == SegmentHeader.Length && !header.FollowsLostEnd) return DeleteUnfinishedSegment(i);
+            if (
+                !hasSnapshot
+                && i > 0
+                && i == _segments.Count - 1
+                && file.Length == SegmentHeader.Length
+                && !header.FollowsLostEnd
+            )
+                return DeleteUnfinishedSegment(i);
             _headers.Add(header);
             _segments[i] = new Segment
             {
@@ -209,8 +292,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours. Returns null if the base offset
-    /// cannot be determined.
+    /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours.
+    /// Returns null if the base offset cannot be determined.
     /// </summary>
     private SegmentHeader? ReconstructHeader(int position, IDiskFile file, out uint chainSeed)
     {
@@ -220,46 +303,74 @@ internal sealed class LogRecovery(
         var isRead = BlockwiseRead.Read(file, bytes, SegmentHeader.Length, out _) == bytes.Length;
         var entry = EntryHeader.Read(bytes);
         chainSeed = Crc32C.SeedOf(entry.HeaderCrc, bytes[4..]);
-        var isValid = isRead && entry.Version == EntryHeader.CurrentVersion && entry.Index == first && EntryHeader.PassesUnchainedCheck(bytes, chainSeed);
+        var isValid =
+            isRead
+            && entry.Version == EntryHeader.CurrentVersion
+            && entry.Index == first
+            && EntryHeader.PassesUnchainedCheck(bytes, chainSeed);
 
         // A seed derived from a corrupt entry would make that entry pass its CRC check.
-        if (!isValid) chainSeed = IndexFile.TryReadChainSeed(Disk, files.PathOf(first, SegmentNames.IndexSuffix), first) ?? 0;
-        var before = position > 0 && SegmentScan.LoadIndexFiles(files, _segments[position - 1]) is { } hints && hints.LastIndex + 1 == first ? hints : null;
-        var baseOffset = isValid ? entry.BaseOffset : first.Value == 1 ? Offset.Zero : snapshot?.EndOffset ?? before?.EndOffset ?? OffsetAfter(position);
-        return baseOffset is not { } known ? null : new SegmentHeader
-        {
-            Group = group,
-            FirstIndex = first,
-            BaseOffset = known,
-            PreviousTerm = snapshot?.LastTerm ?? before?.LastTerm ?? (_headers.Count > 0 ? _headers[^1].PreviousTerm : Term.Zero),
-            PreviousChain = 0,
-            CreatedTimeMs = 0,
-            IsWithoutSnapshot = snapshot is null && position > 0,
-            IsReconstructed = true,
-        };
+        if (!isValid)
+            chainSeed = IndexFile.TryReadChainSeed(Disk, files.PathOf(first, SegmentNames.IndexSuffix), first) ?? 0;
+        var before =
+            position > 0
+            && SegmentScan.LoadIndexFiles(files, _segments[position - 1]) is { } hints
+            && hints.LastIndex + 1 == first
+                ? hints
+                : null;
+        var baseOffset =
+            isValid ? entry.BaseOffset
+            : first.Value == 1 ? Offset.Zero
+            : snapshot?.EndOffset ?? before?.EndOffset ?? OffsetAfter(position);
+        return baseOffset is not { } known
+            ? null
+            : new SegmentHeader
+            {
+                Group = group,
+                FirstIndex = first,
+                BaseOffset = known,
+                PreviousTerm = snapshot?.LastTerm
+                    ?? before?.LastTerm
+                    ?? (_headers.Count > 0 ? _headers[^1].PreviousTerm : Term.Zero),
+                PreviousChain = 0,
+                CreatedTimeMs = 0,
+                IsWithoutSnapshot = snapshot is null && position > 0,
+                IsReconstructed = true,
+            };
     }
 
-    /// <summary>Returns the end offset of a completely unreadable segment, to be used as its base offset; null if unknown.</summary>
+    /// <summary>
+    /// Returns the end offset of a completely unreadable segment, to be used as its base offset; null if unknown.
+    /// </summary>
     private Offset? OffsetAfter(int position)
     {
         if (position + 1 == _segments.Count)
-            return checkpoint is { } synced && synced.SyncedIndex >= _segments[position].FirstIndex ? synced.EndOffset : null;
+            return checkpoint is { } synced && synced.SyncedIndex >= _segments[position].FirstIndex
+                ? synced.EndOffset
+                : null;
         using var file = Disk.Open(files.LogPath(_segments[position + 1]), DiskOpenMode.Read);
         return SegmentHeader.TryRead(file, group, out _, out _)?.BaseOffset;
     }
 
     /// <summary>
-    /// Returns the first append time in a segment, as the creation time of a log's first segment, whose header has none. Returns 0 if no time is
-    /// found; the segment's age then counts from the next append.
+    /// Returns the first append time in a segment, as the creation time of a log's first segment, whose header has
+    /// none. Returns 0 if no time is found; the segment's age then counts from the next append.
     /// </summary>
     private static long FirstAppendTime(IDiskFile file, uint segmentSeed)
     {
         Span<byte> bytes = stackalloc byte[EntryHeader.Length];
         long position = SegmentHeader.Length;
-        for (var i = 0; i < UntimedEntriesMax && BlockwiseRead.Read(file, bytes, position, out _) == bytes.Length && EntryHeader.PassesUnchainedCheck(bytes, segmentSeed); i++)
+        for (
+            var i = 0;
+            i < UntimedEntriesMax
+                && BlockwiseRead.Read(file, bytes, position, out _) == bytes.Length
+                && EntryHeader.PassesUnchainedCheck(bytes, segmentSeed);
+            i++
+        )
         {
             var header = EntryHeader.Read(bytes);
-            if (header.AppendTimeMs > 0) return header.AppendTimeMs;
+            if (header.AppendTimeMs > 0)
+                return header.AppendTimeMs;
             position += Math.Max(header.EntryLength, EntryHeader.Length);
         }
 
@@ -269,7 +380,8 @@ internal sealed class LogRecovery(
     /// <summary>Removes a last segment whose creation did not finish.</summary>
     private bool DeleteUnfinishedSegment(int position)
     {
-        if (position == 0 && checkpoint is { SyncedIndex.Value: > 0 }) return FailLogMissing();
+        if (position == 0 && checkpoint is { SyncedIndex.Value: > 0 })
+            return FailLogMissing();
         Disk.DeleteFile(files.LogPath(_segments[position]));
         Disk.SyncDirectory(files.Directory);
         _segments.RemoveAt(position);
@@ -277,13 +389,15 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// Completes an interrupted trim. A log starts at a snapshot, so leading segments without a snapshot are leftovers, provided that the first
-    /// snapshot is intact. Otherwise a segment was lost, and the remaining segments are kept so that the log can be restored.
+    /// Completes an interrupted trim. A log starts at a snapshot, so leading segments without a snapshot are leftovers,
+    /// provided that the first snapshot is intact. Otherwise a segment was lost, and the remaining segments are kept so
+    /// that the log can be restored.
     /// </summary>
     private bool FinishTrim()
     {
         var start = _headers.FindIndex(static header => !header.IsWithoutSnapshot);
-        if (start <= 0 || ReadSnapshotOf(_segments[start], out _) is null) return true;
+        if (start <= 0 || ReadSnapshotOf(_segments[start], out _) is null)
+            return true;
         for (; start > 0; start--)
         {
             Disk.DeleteFile(files.LogPath(_segments[0]));
@@ -295,7 +409,9 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    /// <summary>Checks each sealed segment against the next segment's header, which records the sealed segment's synced state.</summary>
+    /// <summary>
+    /// Checks each sealed segment against the next segment's header, which records the sealed segment's synced state.
+    /// </summary>
     private bool CheckContinuity()
     {
         for (var i = 1; i < _segments.Count; i++)
@@ -308,33 +424,50 @@ internal sealed class LogRecovery(
                 continue;
             }
 
-            // A rewritten segment records its own length. The next header describes the replaced file, unless it was created after the rewrite.
-            var bytes = _headers[i - 1].Rewrite is { } mark && mark.NextIndex == next.FirstIndex ? mark.Bytes : next.PreviousBytes;
+            // A rewritten segment records its own length. The next header describes the replaced file, unless it was
+            // created after the rewrite.
+            var bytes =
+                _headers[i - 1].Rewrite is { } mark && mark.NextIndex == next.FirstIndex
+                    ? mark.Bytes
+                    : next.PreviousBytes;
             if (bytes != sealedSegment.WrittenBytes && next.PreviousBytes != sealedSegment.WrittenBytes)
             {
                 var position = Math.Min(bytes, sealedSegment.WrittenBytes);
                 var problem = $"the segment should have {bytes} bytes, but has {sealedSegment.WrittenBytes}";
-                if (!TrySkipCorruptRange(new LogCorruption(CorruptionKind.Missing, path, position, sealedSegment.FirstIndex, problem))) return false;
+                if (
+                    !TrySkipCorruptRange(
+                        new LogCorruption(CorruptionKind.Missing, path, position, sealedSegment.FirstIndex, problem)
+                    )
+                )
+                    return false;
             }
 
             if (next.BaseOffset < sealedSegment.BaseOffset || next.PreviousTerm < sealedSegment.PreviousTerm)
             {
                 return FailCorrupt(
-                    CorruptionKind.BadSegmentHeader, files.LogPath(_segments[i]), 0, next.FirstIndex,
-                    "the segment is not contiguous with the previous segment");
+                    CorruptionKind.BadSegmentHeader,
+                    files.LogPath(_segments[i]),
+                    0,
+                    next.FirstIndex,
+                    "the segment is not contiguous with the previous segment"
+                );
             }
 
-            (sealedSegment.MaxTimestampMs, sealedSegment.LastAppendTimeMs) = (next.PreviousMaxTimestampMs, next.PreviousLastAppendMs);
+            (sealedSegment.MaxTimestampMs, sealedSegment.LastAppendTimeMs) = (
+                next.PreviousMaxTimestampMs,
+                next.PreviousLastAppendMs
+            );
             sealedSegment.LastUntimedMs = next.PreviousLastUntimedMs;
-            if (sealedSegment.IsRewritten || (sealedSegment.HasLostHeader && bytes != sealedSegment.WrittenBytes)) LoadTimestamps(sealedSegment, next);
+            if (sealedSegment.IsRewritten || (sealedSegment.HasLostHeader && bytes != sealedSegment.WrittenBytes))
+                LoadTimestamps(sealedSegment, next);
         }
 
         return true;
     }
 
     /// <summary>
-    /// Loads a segment's timestamps from its index files or entries, when the next segment's header cannot supply them. Without timestamps, time
-    /// lookups would skip the segment and retention would never delete it.
+    /// Loads a segment's timestamps from its index files or entries, when the next segment's header cannot supply them.
+    /// Without timestamps, time lookups would skip the segment and retention would never delete it.
     /// </summary>
     private void LoadTimestamps(Segment segment, SegmentHeader next)
     {
@@ -346,53 +479,76 @@ internal sealed class LogRecovery(
             content = SegmentScan.LoadWhole(files, pool, options, segment, file, end, EpochTable.Empty);
         }
 
-        if (segment.IsRewritten) segment.IndexSamples = SizeEstimate.SampleIndex(content.Index);
+        if (segment.IsRewritten)
+            segment.IndexSamples = SizeEstimate.SampleIndex(content.Index);
         segment.CopyTimestamps(content);
     }
 
-    /// <summary>Reads the first segment's snapshot, which is required, and the newest readable snapshot, which shortens the replay.</summary>
+    /// <summary>
+    /// Reads the first segment's snapshot, which is required, and the newest readable snapshot, which shortens the
+    /// replay.
+    /// </summary>
     private bool ReadSnapshots()
     {
         for (var i = _segments.Count - 1; i >= 0; i--)
         {
             var segment = _segments[i];
-            if (i == 0 && segment.FirstIndex.Value == 1) break;
-            if (_latestSnapshot is not null && i > 0) continue;
+            if (i == 0 && segment.FirstIndex.Value == 1)
+                break;
+            if (_latestSnapshot is not null && i > 0)
+                continue;
             var snapshot = ReadSnapshotOf(segment, out var problem);
             segment.HasSnapshot = snapshot is not null;
             _latestSnapshot ??= snapshot;
-            if (snapshot is not null || i > 0) continue;
+            if (snapshot is not null || i > 0)
+                continue;
             var path = files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix);
             var kind = KindOf(path);
-            if (kind == CorruptionKind.UnsupportedFormat) return FailCorrupt(kind, path, 0, segment.FirstIndex, problem);
-            if (!TrySkipCorruptRange(new LogCorruption(kind, path, 0, segment.FirstIndex, problem))) return false;
-            if (_latestSnapshot is null) _unreadEnd = segment.FirstIndex;
+            if (kind == CorruptionKind.UnsupportedFormat)
+                return FailCorrupt(kind, path, 0, segment.FirstIndex, problem);
+            if (!TrySkipCorruptRange(new LogCorruption(kind, path, 0, segment.FirstIndex, problem)))
+                return false;
+            if (_latestSnapshot is null)
+                _unreadEnd = segment.FirstIndex;
         }
 
         // When a segment is lost, its snapshot may be needed to restore the log.
-        if (_skippedRanges.Count == 0) DeleteOrphanFiles();
+        if (_skippedRanges.Count == 0)
+            DeleteOrphanFiles();
         return true;
     }
 
-    /// <summary>Reads the snapshot that a segment starts from. Returns null if it is unreadable or does not match the segment.</summary>
+    /// <summary>
+    /// Reads the snapshot that a segment starts from. Returns null if it is unreadable or does not match the segment.
+    /// </summary>
     private LogSnapshot? ReadSnapshotOf(Segment segment, out string problem)
     {
-        if (ReadSnapshot(files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix), segment.FirstIndex, out problem) is not { } snapshot) return null;
-        if (snapshot.LastTerm == segment.PreviousTerm && snapshot.EndOffset == segment.BaseOffset) return snapshot;
+        if (
+            ReadSnapshot(files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix), segment.FirstIndex, out problem)
+            is not { } snapshot
+        )
+            return null;
+        if (snapshot.LastTerm == segment.PreviousTerm && snapshot.EndOffset == segment.BaseOffset)
+            return snapshot;
         problem = "the snapshot belongs to another log";
         return null;
     }
 
     private CorruptionKind KindOf(string snapshotPath) =>
-        WholeFile.TryRead(Disk, snapshotPath) is { } bytes && LogSnapshot.IsOfLaterVersion(bytes) ? CorruptionKind.UnsupportedFormat : CorruptionKind.BadSnapshot;
+        WholeFile.TryRead(Disk, snapshotPath) is { } bytes && LogSnapshot.IsOfLaterVersion(bytes)
+            ? CorruptionKind.UnsupportedFormat
+            : CorruptionKind.BadSnapshot;
 
     private LogSnapshot? ReadSnapshot(string path, LogIndex first, out string problem)
     {
         problem = "the snapshot is missing";
-        if (WholeFile.TryRead(Disk, path) is not { } bytes) return null;
-        if (LogSnapshot.TryDecode(bytes, group, out problem) is not { } snapshot) return null;
+        if (WholeFile.TryRead(Disk, path) is not { } bytes)
+            return null;
+        if (LogSnapshot.TryDecode(bytes, group, out problem) is not { } snapshot)
+            return null;
         problem = "the snapshot's last index does not match its file name";
-        if (snapshot.LastIndex != first - 1) return null;
+        if (snapshot.LastIndex != first - 1)
+            return null;
         problem = "";
         return snapshot;
     }
@@ -403,20 +559,22 @@ internal sealed class LogRecovery(
         var deleted = false;
         foreach (var name in Disk.ListFiles(files.Directory))
         {
-            var stem = SegmentNames.TryParse(name, SegmentNames.SnapshotSuffix, out var first)
+            var stem =
+                SegmentNames.TryParse(name, SegmentNames.SnapshotSuffix, out var first)
                 || SegmentNames.TryParse(name, SegmentNames.IndexSuffix, out first)
                 || SegmentNames.TryParse(name, SegmentNames.TimeIndexSuffix, out first)
                 || SegmentNames.TryParse(name, SegmentNames.LogSuffix + FailedSync.Suffix, out first);
             var isStray = stem
                 ? !_segments.Exists(segment => segment.FirstIndex == first)
                 : name.EndsWith(SegmentNames.TemporarySuffix, StringComparison.Ordinal);
-            if (!isStray) continue;
+            if (!isStray)
+                continue;
             Disk.DeleteFile($"{files.Directory}/{name}");
             deleted = true;
         }
 
-        // The process may have crashed between creating a file and syncing the folder. The checkpoint proves that its segment's name is durable, so
-        // after a clean shutdown thousands of logs open without an fsync.
+        // The process may have crashed between creating a file and syncing the folder. The checkpoint proves that its
+        // segment's name is durable, so after a clean shutdown thousands of logs open without an fsync.
         if (deleted || (_segments.Count > 0 && checkpoint?.SegmentFirstIndex != _segments[^1].FirstIndex))
             Disk.SyncDirectory(files.Directory);
     }
@@ -424,14 +582,19 @@ internal sealed class LogRecovery(
     /// <summary>Scans the segments after the latest snapshot, and truncates a torn tail.</summary>
     private bool ScanToEnd()
     {
-        if (_segments.Count == 0) return true;
+        if (_segments.Count == 0)
+            return true;
         _epochs = _latestSnapshot?.Epochs ?? EpochsBefore(_segments[0]);
-        if (_latestSnapshot is not null) _configurations.AddRange(_latestSnapshot.Configurations);
-        var first = _latestSnapshot is null ? 0 : _segments.FindIndex(segment => segment.FirstIndex == _latestSnapshot.LastIndex + 1);
+        if (_latestSnapshot is not null)
+            _configurations.AddRange(_latestSnapshot.Configurations);
+        var first = _latestSnapshot is null
+            ? 0
+            : _segments.FindIndex(segment => segment.FirstIndex == _latestSnapshot.LastIndex + 1);
         for (var i = first; i < _segments.Count - 1; i++)
         {
             using var shared = files.Acquire(_segments[i]);
-            if (!ScanSealed(_segments[i], _segments[i + 1], _headers[i + 1], shared.File)) return false;
+            if (!ScanSealed(_segments[i], _segments[i + 1], _headers[i + 1], shared.File))
+                return false;
         }
 
         var last = _segments[^1];
@@ -441,29 +604,43 @@ internal sealed class LogRecovery(
         (_content, _corruption, _bytesTruncated) = (scan.Content, scan.Corruption, scan.BytesTruncated);
         _skippedRanges.AddRange(scan.SkippedRanges);
         _hasDiscardedTail = scan.HasDiscardedTail;
-        if (_hasDiscardedTail) SidecarFile.Progress.Delete(files);
-        if (isValid || Tolerance != CorruptionTolerance.None || _corruption is { Kind: CorruptionKind.UnreadableEnd }) LoadEpochsAndConfigurations(_content, last, _active.File);
-        if (!isValid) return false;
-        if (scan.LostEnd is { } end) ContinueAfterLostTail(end);
+        if (_hasDiscardedTail)
+            SidecarFile.Progress.Delete(files);
+        if (isValid || Tolerance != CorruptionTolerance.None || _corruption is { Kind: CorruptionKind.UnreadableEnd })
+            LoadEpochsAndConfigurations(_content, last, _active.File);
+        if (!isValid)
+            return false;
+        if (scan.LostEnd is { } end)
+            ContinueAfterLostTail(end);
         _epochs = _epochs.TrimmedTo(_segments[0].FirstIndex - 1);
         return true;
     }
 
-    /// <summary>Builds the initial epoch table without a snapshot, from the previous term in the first segment's header.</summary>
-    private static EpochTable EpochsBefore(Segment first) => first.FirstIndex.Value == 1
-        ? EpochTable.Empty
-        : EpochTable.Empty.With(first.PreviousTerm, first.FirstIndex - 1, first.BaseOffset);
+    /// <summary>
+    /// Builds the initial epoch table without a snapshot, from the previous term in the first segment's header.
+    /// </summary>
+    private static EpochTable EpochsBefore(Segment first) =>
+        first.FirstIndex.Value == 1
+            ? EpochTable.Empty
+            : EpochTable.Empty.With(first.PreviousTerm, first.FirstIndex - 1, first.BaseOffset);
 
     private bool ScanSealed(Segment segment, Segment next, SegmentHeader nextHeader, IDiskFile file)
     {
         if (Tolerance == CorruptionTolerance.None)
         {
             var content = SegmentScan.LoadContent(files, pool, options, segment, file, useIndexFiles: true);
-            if (content.LastIndex + 1 != next.FirstIndex || (content.Chain != nextHeader.PreviousChain && !segment.IsRewritten))
+            if (
+                content.LastIndex + 1 != next.FirstIndex
+                || (content.Chain != nextHeader.PreviousChain && !segment.IsRewritten)
+            )
             {
                 return FailCorrupt(
-                    CorruptionKind.BadEntry, files.LogPath(segment), content.Bytes, content.LastIndex,
-                    "the next segment is not contiguous with this segment");
+                    CorruptionKind.BadEntry,
+                    files.LogPath(segment),
+                    content.Bytes,
+                    content.LastIndex,
+                    "the next segment is not contiguous with this segment"
+                );
             }
 
             LoadEpochsAndConfigurations(content, segment, file);
@@ -472,14 +649,19 @@ internal sealed class LogRecovery(
 
         var end = new SparseRow(next.FirstIndex, next.BaseOffset, segment.WrittenBytes, nextHeader.PreviousChain);
         var terms = SegmentScan.LoadIndexFiles(files, segment)?.Epochs ?? EpochTable.Empty;
-        LoadEpochsAndConfigurations(SegmentScan.LoadWhole(files, pool, options, segment, file, end, terms, _skippedRanges), segment, file);
-        if (next.PreviousTerm > _epochs.LastTerm) _epochs = _epochs.With(next.PreviousTerm, next.FirstIndex - 1, next.BaseOffset);
+        LoadEpochsAndConfigurations(
+            SegmentScan.LoadWhole(files, pool, options, segment, file, end, terms, _skippedRanges),
+            segment,
+            file
+        );
+        if (next.PreviousTerm > _epochs.LastTerm)
+            _epochs = _epochs.With(next.PreviousTerm, next.FirstIndex - 1, next.BaseOffset);
         return true;
     }
 
     /// <summary>
-    /// Starts a new segment at the log's former end, so that the lost indexes and offsets are never reused. Otherwise, consumers that had read the
-    /// lost records would skip the new records.
+    /// Starts a new segment at the log's former end, so that the lost indexes and offsets are never reused. Otherwise,
+    /// consumers that had read the lost records would skip the new records.
     /// </summary>
     private void ContinueAfterLostTail(in LogCheckpoint end)
     {
@@ -510,7 +692,8 @@ internal sealed class LogRecovery(
         FailedSync.Sync(Disk, files.LogPath(next), file);
         Disk.SyncDirectory(files.Directory);
         lost.Index = null;
-        if (end.Term > _epochs.LastTerm) _epochs = _epochs.With(end.Term, end.SyncedIndex, end.EndOffset);
+        if (end.Term > _epochs.LastTerm)
+            _epochs = _epochs.With(end.Term, end.SyncedIndex, end.EndOffset);
         _content = new SegmentContent(next);
         next.Index = _content.Index;
         _segments.Add(next);
@@ -524,8 +707,15 @@ internal sealed class LogRecovery(
         {
             if (row.Term < _epochs.LastTerm)
             {
-                throw new LogCorruptException(new LogCorruption(
-                    CorruptionKind.BadEntry, files.Directory, 0, row.StartIndex, $"term {row.Term} begins after term {_epochs.LastTerm}"));
+                throw new LogCorruptException(
+                    new LogCorruption(
+                        CorruptionKind.BadEntry,
+                        files.Directory,
+                        0,
+                        row.StartIndex,
+                        $"term {row.Term} begins after term {_epochs.LastTerm}"
+                    )
+                );
             }
 
             _epochs = _epochs.With(row.Term, row.StartIndex, row.StartOffset);
@@ -536,51 +726,90 @@ internal sealed class LogRecovery(
         {
             BlockwiseRead.Read(file, bytes, position, out _);
             var header = EntryHeader.Read(bytes);
-            var payload = new byte[Math.Max(0, Math.Min(header.PayloadLength, content.Bytes - position - EntryHeader.Length))];
+            var payload = new byte[
+                Math.Max(0, Math.Min(header.PayloadLength, content.Bytes - position - EntryHeader.Length))
+            ];
             var length = BlockwiseRead.Read(file, payload, position + EntryHeader.Length, out _);
-            if (length != header.PayloadLength || header.Kind != EntryKind.Configuration || header.PayloadProblem(payload) is not null
-                || !EntryHeader.PassesUnchainedCheck(bytes, segment.ChainSeed))
+            if (
+                length != header.PayloadLength
+                || header.Kind != EntryKind.Configuration
+                || header.PayloadProblem(payload) is not null
+                || !EntryHeader.PassesUnchainedCheck(bytes, segment.ChainSeed)
+            )
             {
                 _unreadEnd = LogIndex.Max(_unreadEnd, content.LastIndex + 1);
-                if (Tolerance != CorruptionTolerance.None) continue;
-                throw new LogCorruptException(new LogCorruption(
-                    CorruptionKind.BadEntry, files.LogPath(segment), position, segment.FirstIndex, "a configuration entry is corrupt"));
+                if (Tolerance != CorruptionTolerance.None)
+                    continue;
+                throw new LogCorruptException(
+                    new LogCorruption(
+                        CorruptionKind.BadEntry,
+                        files.LogPath(segment),
+                        position,
+                        segment.FirstIndex,
+                        "a configuration entry is corrupt"
+                    )
+                );
             }
 
             _configurations.Add(new ConfigurationEntry(header.Index, payload));
         }
     }
 
-    /// <summary>Checks the log against the checkpoint. A shorter or different log means that synced data was lost.</summary>
+    /// <summary>
+    /// Checks the log against the checkpoint. A shorter or different log means that synced data was lost.
+    /// </summary>
     private void VerifyCheckpoint()
     {
-        if (checkpoint is not { SyncedIndex.Value: > 0 } synced || _content is null || _hasDiscardedTail) return;
+        if (checkpoint is not { SyncedIndex.Value: > 0 } synced || _content is null || _hasDiscardedTail)
+            return;
 
         // The checkpointed entries have been trimmed. A trim deletes segments without waiting for the next checkpoint.
-        if (synced.SyncedIndex < _segments[0].FirstIndex - 1) return;
-        var term = synced.SyncedIndex == _segments[0].FirstIndex - 1 ? _segments[0].PreviousTerm : _epochs.TermAt(synced.SyncedIndex);
-        var isSamePlace = _content.LastIndex == synced.SyncedIndex && _segments[^1].FirstIndex == synced.SegmentFirstIndex;
-        var isSame = !isSamePlace || _content.Chain == synced.Chain || _segments[^1].IsRewritten; // a repair starts a new chain
+        if (synced.SyncedIndex < _segments[0].FirstIndex - 1)
+            return;
+        var term =
+            synced.SyncedIndex == _segments[0].FirstIndex - 1
+                ? _segments[0].PreviousTerm
+                : _epochs.TermAt(synced.SyncedIndex);
+        var isSamePlace =
+            _content.LastIndex == synced.SyncedIndex && _segments[^1].FirstIndex == synced.SegmentFirstIndex;
+        // a repair starts a new chain
+        var isSame = !isSamePlace || _content.Chain == synced.Chain || _segments[^1].IsRewritten;
 
         // The term of a skipped corrupt entry may be unknown.
-        var isSameTerm = term == synced.Term || _skippedRanges.Exists(corruption => corruption.Index <= synced.SyncedIndex && synced.SyncedIndex < corruption.NextIndex);
-        if (_content.LastIndex >= synced.SyncedIndex && isSameTerm && isSame) return;
+        var isSameTerm =
+            term == synced.Term
+            || _skippedRanges.Exists(corruption =>
+                corruption.Index <= synced.SyncedIndex && synced.SyncedIndex < corruption.NextIndex
+            );
+        if (_content.LastIndex >= synced.SyncedIndex && isSameTerm && isSame)
+            return;
         FailCorrupt(
-            CorruptionKind.Missing, files.LogPath(_segments[^1]), _content.Bytes, _content.LastIndex + 1,
-            $"the log had been fsynced up to index {synced.SyncedIndex} of term {synced.Term}, but now ends at {_content.LastIndex}");
+            CorruptionKind.Missing,
+            files.LogPath(_segments[^1]),
+            _content.Bytes,
+            _content.LastIndex + 1,
+            $"the log had been fsynced up to index {synced.SyncedIndex} of term {synced.Term}, but now ends at {_content.LastIndex}"
+        );
     }
 
     private static Segment NewSegment(LogIndex first) =>
-        new() { FirstIndex = first, BaseOffset = Offset.Zero, PreviousTerm = Term.Zero, CreatedTimeMs = 0 };
+        new()
+        {
+            FirstIndex = first,
+            BaseOffset = Offset.Zero,
+            PreviousTerm = Term.Zero,
+            CreatedTimeMs = 0,
+        };
 
-    private static Segment NewSegment(SegmentHeader header) => new()
-    {
-        FirstIndex = header.FirstIndex,
-        BaseOffset = header.BaseOffset,
-        PreviousTerm = header.PreviousTerm,
-        CreatedTimeMs = header.CreatedTimeMs,
-        ChainSeed = header.ChainSeed,
-        WrittenBytes = SegmentHeader.Length,
-        FileBytes = SegmentHeader.Length,
-    };
+    private static Segment NewSegment(SegmentHeader header) =>
+        new()
+        {
+            FirstIndex = header.FirstIndex,
+            BaseOffset = header.BaseOffset,
+            PreviousTerm = header.PreviousTerm,
+            CreatedTimeMs = header.CreatedTimeMs,
+            ChainSeed = header.ChainSeed,
+            WrittenBytes = SegmentHeader.Length,
+            FileBytes = SegmentHeader.Length,
+        };
 }

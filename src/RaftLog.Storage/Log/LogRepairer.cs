@@ -4,8 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Finds the corrupt ranges of a log and replaces their segments (docs/internals/log-format.md, Rewritten segments). It also works on a log that was closed with
-/// <see cref="CloseLog"/>. Calls block unless stated otherwise.
+/// Finds the corrupt ranges of a log and replaces their segments (docs/internals/log-format.md, Rewritten segments). It
+/// also works on a log that was closed with <see cref="CloseLog"/>. Calls block unless stated otherwise.
 /// </summary>
 public sealed class LogRepairer
 {
@@ -23,7 +23,9 @@ public sealed class LogRepairer
         States = new StateRepair(log, files);
     }
 
-    /// <summary>True from <see cref="Begin"/> to the end of that repair. Compaction waits meanwhile. Never blocks.</summary>
+    /// <summary>
+    /// True from <see cref="Begin"/> to the end of that repair. Compaction waits meanwhile. Never blocks.
+    /// </summary>
     public bool IsRepairing => _repair is not null;
 
     /// <summary>False once the log is closed, unless it was closed for a repair. Never blocks.</summary>
@@ -37,7 +39,10 @@ public sealed class LogRepairer
     /// <summary>Shared with compaction, because both write the same draft file.</summary>
     internal Lock Gate => _log.Rewriter.StepGate;
 
-    /// <summary>Reads about <paramref name="bytesMax"/> bytes starting at <paramref name="from"/>, and adds the corrupt ranges that it meets.</summary>
+    /// <summary>
+    /// Reads about <paramref name="bytesMax"/> bytes starting at <paramref name="from"/>, and adds the corrupt ranges
+    /// that it meets.
+    /// </summary>
     /// <returns>The index at which to continue; at least <paramref name="end"/> when there is no more.</returns>
     /// <exception cref="StorageFailedException">A segment cannot be opened.</exception>
     /// <exception cref="LogCorruptException">An entry has a later format.</exception>
@@ -45,15 +50,25 @@ public sealed class LogRepairer
     {
         lock (Gate)
         {
-            return _isStopped ? end : Reader.Scan(from, end, bytesMax, static (in _, _) => true, range =>
-            {
-                ranges.Add(range);
-                return true;
-            });
+            return _isStopped
+                ? end
+                : Reader.Scan(
+                    from,
+                    end,
+                    bytesMax,
+                    static (in _, _) => true,
+                    range =>
+                    {
+                        ranges.Add(range);
+                        return true;
+                    }
+                );
         }
     }
 
-    /// <summary>Begins to repair the segment that holds <paramref name="index"/>, and ends a compaction pass in progress.</summary>
+    /// <summary>
+    /// Begins to repair the segment that holds <paramref name="index"/>, and ends a compaction pass in progress.
+    /// </summary>
     /// <returns>Null if the segment is gone or still active, or if its copy would reach the disk reserve.</returns>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public SegmentRepair? Begin(LogIndex index)
@@ -61,22 +76,34 @@ public sealed class LogRepairer
         lock (Gate)
         {
             _repair?.End();
-            Segment? previous, next;
+            Segment? previous,
+                next;
             Segment source;
             SparseRow? end;
             lock (_state.Gate)
             {
                 var (segments, at) = (_state.Segments, LogState.FindSegment(_state.Segments, index));
-                (previous, source, next) = (segments.ElementAtOrDefault(at - 1), segments[at], segments.ElementAtOrDefault(at + 1));
+                (previous, source, next) = (
+                    segments.ElementAtOrDefault(at - 1),
+                    segments[at],
+                    segments.ElementAtOrDefault(at + 1)
+                );
                 end = _state.EndOf(source);
             }
 
-            if (index < source.FirstIndex || end is null || !Holds(source, next) || _files.IsSwapping) return null;
+            if (index < source.FirstIndex || end is null || !Holds(source, next) || _files.IsSwapping)
+                return null;
             try
             {
-                if (!_log.Rewriter.HasDiskSpaceFor(source.WrittenBytes)) return null;
+                if (!_log.Rewriter.HasDiskSpaceFor(source.WrittenBytes))
+                    return null;
                 _log.Rewriter.EndPass();
-                var draft = new SegmentDraft(_files, source, ReadHeader(source) ?? RebuildHeader(source, previous), _log.Options.IndexIntervalBytes);
+                var draft = new SegmentDraft(
+                    _files,
+                    source,
+                    ReadHeader(source) ?? RebuildHeader(source, previous),
+                    _log.Options.IndexIntervalBytes
+                );
                 return _repair = new SegmentRepair(this, source, next, end.Value, draft);
             }
             catch (DiskException e)
@@ -86,7 +113,9 @@ public sealed class LogRepairer
         }
     }
 
-    /// <summary>As <see cref="PartitionLog.Discard"/>, but repairs stay possible until the log is closed or discarded again.</summary>
+    /// <summary>
+    /// As <see cref="PartitionLog.Discard"/>, but repairs stay possible until the log is closed or discarded again.
+    /// </summary>
     public void CloseLog(LogCorruption corruption)
     {
         _log.Discard();
@@ -94,20 +123,24 @@ public sealed class LogRepairer
         _isStopped = false;
     }
 
-    /// <summary>Cancels any repair in progress and prevents new repairs, because another log may soon reuse the folder.</summary>
+    /// <summary>
+    /// Cancels any repair in progress and prevents new repairs, because another log may soon reuse the folder.
+    /// </summary>
     internal void End()
     {
         lock (Gate)
         {
             _isStopped = true;
             _repair?.End();
-            if (_state.IsClosed) _files.Dispose();
+            if (_state.IsClosed)
+                _files.Dispose();
         }
     }
 
     internal void Ended(SegmentRepair repair)
     {
-        if (_repair == repair) _repair = null;
+        if (_repair == repair)
+            _repair = null;
     }
 
     /// <summary>True while the segment is part of the log, and nothing can be appended to it.</summary>
@@ -116,14 +149,16 @@ public sealed class LogRepairer
         lock (_state.Gate)
         {
             var at = Array.IndexOf(_state.Segments, source);
-            if (_isStopped || at < 0 || _state.Segments.ElementAtOrDefault(at + 1) != next) return false;
+            if (_isStopped || at < 0 || _state.Segments.ElementAtOrDefault(at + 1) != next)
+                return false;
             return _state.IsClosed ? source.IsOnDisk : _state.IsHealthy && next is { IsOnDisk: true };
         }
     }
 
     internal RewriteStatus Swap(ISegmentReplacement replacement)
     {
-        if (!_state.IsClosed) return _log.Rewriter.Swap(replacement);
+        if (!_state.IsClosed)
+            return _log.Rewriter.Swap(replacement);
 
         // After the swap, the in-memory state describes the old file, so the log must be reopened.
         _isStopped = true;
@@ -139,25 +174,40 @@ public sealed class LogRepairer
         return SegmentHeader.TryRead(file.File, _log.Group, out _, out _);
     }
 
-    private SegmentHeader RebuildHeader(Segment segment, Segment? previous) => new()
-    {
-        Group = _log.Group,
-        FirstIndex = segment.FirstIndex,
-        BaseOffset = segment.BaseOffset,
-        PreviousTerm = segment.PreviousTerm,
-        PreviousChain = previous is null ? 0 : LastChainOf(previous, segment),
-        CreatedTimeMs = segment.CreatedTimeMs,
-        PreviousBytes = previous?.WrittenBytes ?? 0,
-        PreviousMaxTimestampMs = previous?.MaxTimestampMs ?? -1,
-        PreviousLastAppendMs = previous?.LastAppendTimeMs ?? -1,
-        PreviousLastUntimedMs = previous?.LastUntimedMs ?? -1,
-        IsWithoutSnapshot = previous is not null && !segment.HasSnapshot,
-    };
+    private SegmentHeader RebuildHeader(Segment segment, Segment? previous) =>
+        new()
+        {
+            Group = _log.Group,
+            FirstIndex = segment.FirstIndex,
+            BaseOffset = segment.BaseOffset,
+            PreviousTerm = segment.PreviousTerm,
+            PreviousChain = previous is null ? 0 : LastChainOf(previous, segment),
+            CreatedTimeMs = segment.CreatedTimeMs,
+            PreviousBytes = previous?.WrittenBytes ?? 0,
+            PreviousMaxTimestampMs = previous?.MaxTimestampMs ?? -1,
+            PreviousLastAppendMs = previous?.LastAppendTimeMs ?? -1,
+            PreviousLastUntimedMs = previous?.LastUntimedMs ?? -1,
+            IsWithoutSnapshot = previous is not null && !segment.HasSnapshot,
+        };
 
     private uint LastChainOf(Segment segment, Segment next)
     {
-        if (SegmentScan.LoadIndexFiles(_files, segment) is { } hints && hints.Bytes == segment.WrittenBytes) return hints.Chain;
+        if (SegmentScan.LoadIndexFiles(_files, segment) is { } hints && hints.Bytes == segment.WrittenBytes)
+            return hints.Chain;
         using var file = _files.Acquire(segment);
-        return SegmentScan.LoadWhole(_files, _pool, _log.Options, segment, file.File, next.Start with { Position = segment.WrittenBytes }, _log.Epochs).Chain;
+        return SegmentScan
+            .LoadWhole(
+                _files,
+                _pool,
+                _log.Options,
+                segment,
+                file.File,
+                next.Start with
+                {
+                    Position = segment.WrittenBytes,
+                },
+                _log.Epochs
+            )
+            .Chain;
     }
 }

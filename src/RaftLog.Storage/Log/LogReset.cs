@@ -4,28 +4,36 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The second phase of resetting a log to a snapshot. The durable file <c>N.reset</c> is the commit point. Once it exists, all other files in the
-/// folder are obsolete, and recovery repeats this phase after a crash.
+/// The second phase of resetting a log to a snapshot. The durable file <c>N.reset</c> is the commit point. Once it
+/// exists, all other files in the folder are obsolete, and recovery repeats this phase after a crash.
 /// </summary>
 internal static class LogReset
 {
     private static readonly string[] VoidSuffixes =
     [
-        SegmentNames.LogSuffix, SegmentNames.IndexSuffix, SegmentNames.TimeIndexSuffix, SegmentNames.SnapshotSuffix,
-        SegmentNames.StateSuffix, SegmentNames.SwapSuffix, SegmentNames.TemporarySuffix,
+        SegmentNames.LogSuffix,
+        SegmentNames.IndexSuffix,
+        SegmentNames.TimeIndexSuffix,
+        SegmentNames.SnapshotSuffix,
+        SegmentNames.StateSuffix,
+        SegmentNames.SwapSuffix,
+        SegmentNames.TemporarySuffix,
     ];
 
-    public static SegmentHeader HeaderOf(RaftGroupId group, LogSnapshot snapshot, long createdTimeMs) => new()
-    {
-        Group = group,
-        FirstIndex = snapshot.LastIndex + 1,
-        BaseOffset = snapshot.EndOffset,
-        PreviousTerm = snapshot.LastTerm,
-        PreviousChain = 0,
-        CreatedTimeMs = createdTimeMs,
-    };
+    public static SegmentHeader HeaderOf(RaftGroupId group, LogSnapshot snapshot, long createdTimeMs) =>
+        new()
+        {
+            Group = group,
+            FirstIndex = snapshot.LastIndex + 1,
+            BaseOffset = snapshot.EndOffset,
+            PreviousTerm = snapshot.LastTerm,
+            PreviousChain = 0,
+            CreatedTimeMs = createdTimeMs,
+        };
 
-    /// <summary>Deletes the old log, creates the new segment, and only then renames the snapshot to its final name.</summary>
+    /// <summary>
+    /// Deletes the old log, creates the new segment, and only then renames the snapshot to its final name.
+    /// </summary>
     public static void Finish(SegmentFiles files, RaftGroupId group, LogSnapshot snapshot, long createdTimeMs)
     {
         var disk = files.Disk;
@@ -47,8 +55,10 @@ internal static class LogReset
         // Sync before the rename, so that no old file can outlive the .reset file.
         disk.SyncDirectory(files.Directory);
         var reset = files.PathOf(first, SegmentNames.ResetSuffix);
-        if (snapshot.LastIndex > LogIndex.Zero) disk.Rename(reset, files.PathOf(first, SegmentNames.SnapshotSuffix));
-        else disk.DeleteFile(reset);
+        if (snapshot.LastIndex > LogIndex.Zero)
+            disk.Rename(reset, files.PathOf(first, SegmentNames.SnapshotSuffix));
+        else
+            disk.DeleteFile(reset);
         disk.SyncDirectory(files.Directory);
     }
 }

@@ -4,14 +4,15 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// One compaction pass over closed segments, run in blocking steps of a size that the caller chooses. Each new segment atomically replaces a run of
-/// old segments, oldest first, so an interrupted pass leaves a rewritten prefix. Must not run on the pump.
+/// One compaction pass over closed segments, run in blocking steps of a size that the caller chooses. Each new segment
+/// atomically replaces a run of old segments, oldest first, so an interrupted pass leaves a rewritten prefix. Must not
+/// run on the pump.
 /// </summary>
 public sealed class LogRewrite : IDisposable
 {
     /// <summary>
-    /// Free space is checked each time the draft grows by this much. The first increment is always allowed, so that compaction can still free a
-    /// nearly full disk.
+    /// Free space is checked each time the draft grows by this much. The first increment is always allowed, so that
+    /// compaction can still free a nearly full disk.
     /// </summary>
     private const int GrantBytes = 8 << 20;
 
@@ -25,13 +26,22 @@ public sealed class LogRewrite : IDisposable
     private long _grantedBytes;
     private RewriteStatus _status;
 
-    internal LogRewrite(LogRewriter log, LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs, Action<LogCorruption>? segmentSkipped)
+    internal LogRewrite(
+        LogRewriter log,
+        LogIndex from,
+        LogIndex end,
+        EntryFilter filter,
+        long mergeSpanMs,
+        Action<LogCorruption>? segmentSkipped
+    )
     {
         (_log, DoneEnd, _end, _mergeSpanMs, _segmentSkipped) = (log, from, end, mergeSpanMs, segmentSkipped);
         _filter = (in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement) =>
         {
             replacement = default;
-            return entry.Index < from || entry.Index >= end ? EntryAction.Keep : filter(entry, payload, out replacement);
+            return entry.Index < from || entry.Index >= end
+                ? EntryAction.Keep
+                : filter(entry, payload, out replacement);
         };
     }
 
@@ -44,25 +54,36 @@ public sealed class LogRewrite : IDisposable
     /// <summary>The exclusive end of the durably rewritten range.</summary>
     public LogIndex DoneEnd { get; private set; }
 
-    /// <summary>Reads about <paramref name="bytesMax"/> bytes, at least one entry, and finishes at most one segment. After an exception the pass is over.</summary>
-    /// <exception cref="LogCorruptException">An entry is corrupt, and the pass does not skip corrupt segments.</exception>
+    /// <summary>
+    /// Reads about <paramref name="bytesMax"/> bytes, at least one entry, and finishes at most one segment. After an
+    /// exception the pass is over.
+    /// </summary>
+    /// <exception cref="LogCorruptException">
+    /// An entry is corrupt, and the pass does not skip corrupt segments.
+    /// </exception>
     /// <exception cref="StorageFailedException">An I/O error. It does not by itself fail the log.</exception>
     public RewriteStatus Step(long bytesMax)
     {
         lock (_log.StepGate)
         {
-            if (_status != RewriteStatus.More) return _status;
+            if (_status != RewriteStatus.More)
+                return _status;
             _status = RewriteStatus.LogChanged;
             try
             {
                 return _status = Advance(bytesMax);
             }
-            catch (Exception e) when (e is DiskException or LogCorruptException && _merge is { } merge && !_log.Holds(merge))
+            catch (Exception e)
+                when (e is DiskException or LogCorruptException && _merge is { } merge && !_log.Holds(merge))
             {
                 // The source segments were removed during the read.
                 return _status;
             }
-            catch (LogCorruptException e) when (_segmentSkipped is not null && _merge is not null && e.Corruption.Kind != CorruptionKind.UnsupportedFormat)
+            catch (LogCorruptException e)
+                when (_segmentSkipped is not null
+                    && _merge is not null
+                    && e.Corruption.Kind != CorruptionKind.UnsupportedFormat
+                )
             {
                 // The draft holds part of the corrupt segment, so the next step starts a new draft.
                 _corrupt.Add(_merge.Sources[^1]);
@@ -80,7 +101,8 @@ public sealed class LogRewrite : IDisposable
             }
             finally
             {
-                if (_status != RewriteStatus.More) EndMerge();
+                if (_status != RewriteStatus.More)
+                    EndMerge();
             }
         }
     }
@@ -90,42 +112,56 @@ public sealed class LogRewrite : IDisposable
     {
         lock (_log.StepGate)
         {
-            if (_status == RewriteStatus.More) _status = RewriteStatus.LogChanged;
+            if (_status == RewriteStatus.More)
+                _status = RewriteStatus.LogChanged;
             EndMerge();
         }
     }
 
     private RewriteStatus Advance(long bytesMax)
     {
-        if (DoneEnd >= _end) return RewriteStatus.Done;
+        if (DoneEnd >= _end)
+            return RewriteStatus.Done;
         if (_merge is null)
         {
-            if (_log.FindClosed(DoneEnd) is not var (first, second) || first.FirstIndex >= _end) return RewriteStatus.LogChanged;
-            if (_corrupt.Contains(first)) return ContinueAt(second);
-            if (_log.HasPendingSwap) return RewriteStatus.NoSpace;
+            if (_log.FindClosed(DoneEnd) is not var (first, second) || first.FirstIndex >= _end)
+                return RewriteStatus.LogChanged;
+            if (_corrupt.Contains(first))
+                return ContinueAt(second);
+            if (_log.HasPendingSwap)
+                return RewriteStatus.NoSpace;
             _grantedBytes = GrantBytes;
             _merge = _log.NewMerge();
             _merge.Open(first, second);
         }
 
-        if (!_log.Holds(_merge)) return RewriteStatus.LogChanged;
+        if (!_log.Holds(_merge))
+            return RewriteStatus.LogChanged;
         var readBefore = BytesRead;
         do
         {
-            if (!MayGrow(_merge.Draft)) return RewriteStatus.NoSpace;
-            if (TakeEntry(_merge)) continue;
-            if (_merge.Next.FirstIndex >= _end || _corrupt.Contains(_merge.Next) || !_merge.HasRoomForNext(_mergeSpanMs)) return Finish(_merge);
-            if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next) return RewriteStatus.LogChanged;
+            if (!MayGrow(_merge.Draft))
+                return RewriteStatus.NoSpace;
+            if (TakeEntry(_merge))
+                continue;
+            if (
+                _merge.Next.FirstIndex >= _end
+                || _corrupt.Contains(_merge.Next)
+                || !_merge.HasRoomForNext(_mergeSpanMs)
+            )
+                return Finish(_merge);
+            if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next)
+                return RewriteStatus.LogChanged;
             _merge.Open(source, next);
-        }
-        while (BytesRead - readBefore < bytesMax);
+        } while (BytesRead - readBefore < bytesMax);
 
         return RewriteStatus.More;
     }
 
     private bool MayGrow(SegmentDraft draft)
     {
-        if (draft.Content.Bytes < _grantedBytes) return true;
+        if (draft.Content.Bytes < _grantedBytes)
+            return true;
         _grantedBytes = draft.Content.Bytes + GrantBytes;
         return _log.HasDiskSpaceFor(GrantBytes);
     }
@@ -145,7 +181,8 @@ public sealed class LogRewrite : IDisposable
         if (merge.HasChanges)
         {
             merge.Draft.Seal();
-            if (_log.Swap(merge) is not RewriteStatus.Done and var status) return status;
+            if (_log.Swap(merge) is not RewriteStatus.Done and var status)
+                return status;
         }
 
         EndMerge();

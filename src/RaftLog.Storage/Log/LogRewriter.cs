@@ -5,8 +5,9 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The log operations for compaction: reading closed segments and replacing them with smaller ones (docs/internals/log-format.md, Rewritten
-/// segments). The caller decides which entries to keep. Must not be called on the pump, unless noted otherwise.
+/// The log operations for compaction: reading closed segments and replacing them with smaller ones
+/// (docs/internals/log-format.md, Rewritten segments). The caller decides which entries to keep. Must not be called on
+/// the pump, unless noted otherwise.
 /// </summary>
 /// <remarks>Lock order: <see cref="StepGate"/>, the log's flush gate, then <c>LogState.Gate</c>.</remarks>
 [SuppressMessage("Reliability", "CA1001", Justification = "The caller owns the pass; closing the log only aborts it.")]
@@ -23,74 +24,126 @@ public sealed class LogRewriter
     private long _resetsAtBegin;
     private bool _isStopped;
 
-    internal LogRewriter(PartitionLog log, LogState state, SegmentFiles files, LogReader reader, LogWriter writer, Lock flushGate, LogServices services) =>
-        (_log, _state, _files, _reader, _writer, _flushGate, _services) = (log, state, files, reader, writer, flushGate, services);
+    internal LogRewriter(
+        PartitionLog log,
+        LogState state,
+        SegmentFiles files,
+        LogReader reader,
+        LogWriter writer,
+        Lock flushGate,
+        LogServices services
+    ) =>
+        (_log, _state, _files, _reader, _writer, _flushGate, _services) = (
+            log,
+            state,
+            files,
+            reader,
+            writer,
+            flushGate,
+            services
+        );
 
-    /// <summary>Held during a step, so that no step touches the folder after the log has closed. Another log may own the folder by then.</summary>
+    /// <summary>
+    /// Held during a step, so that no step touches the folder after the log has closed. Another log may own the folder
+    /// by then.
+    /// </summary>
     internal Lock StepGate { get; } = new();
 
     /// <summary>True while a full disk prevents the last swap from completing.</summary>
     internal bool HasPendingSwap => _files.IsSwapping;
 
     /// <summary>
-    /// Returns the exclusive end of the rewritable segments, or the log's first index if there are none. They must be closed, synced, committed and
-    /// followed by a snapshot, so that recovery never replays them. Thread-safe; never blocks.
+    /// Returns the exclusive end of the rewritable segments, or the log's first index if there are none. They must be
+    /// closed, synced, committed and followed by a snapshot, so that recovery never replays them. Thread-safe; never
+    /// blocks.
     /// </summary>
     /// <param name="committed">The last index that is known to be committed.</param>
     public LogIndex RewritableEnd(LogIndex committed)
     {
         lock (_state.Gate)
         {
-            var next = Array.FindLast(_state.Segments, segment => segment.HasSnapshot && segment.IsOnDisk && segment.FirstIndex - 1 <= committed);
+            var next = Array.FindLast(_state.Segments, segment =>
+                segment.HasSnapshot && segment.IsOnDisk && segment.FirstIndex - 1 <= committed
+            );
             return next?.FirstIndex ?? _state.FirstIndex;
         }
     }
 
     /// <summary>
-    /// Visits about <paramref name="bytesMax"/> bytes of written entries, starting at <paramref name="from"/>. Skips trimmed entries.
+    /// Visits about <paramref name="bytesMax"/> bytes of written entries, starting at <paramref name="from"/>. Skips
+    /// trimmed entries.
     /// </summary>
     /// <param name="from">The first index.</param>
     /// <param name="end">The exclusive end.</param>
     /// <param name="bytesMax">A soft limit.</param>
     /// <param name="scanner">Visits an entry; returns false to stop before it.</param>
     /// <param name="skips">Visits a corrupt range in the same way. If null, corruption throws.</param>
-    /// <returns>The index at which to continue; at least <paramref name="end"/> if the scan is complete or the log is closed.</returns>
+    /// <returns>
+    /// The index at which to continue; at least <paramref name="end"/> if the scan is complete or the log is closed.
+    /// </returns>
     /// <exception cref="LogCorruptException">An entry is corrupt.</exception>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
-    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogCorruption, bool>? skips = null)
+    public LogIndex Scan(
+        LogIndex from,
+        LogIndex end,
+        long bytesMax,
+        EntryScanner scanner,
+        Func<LogCorruption, bool>? skips = null
+    )
     {
-        lock (StepGate) return _isStopped || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
+        lock (StepGate)
+            return _isStopped || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
     }
 
     /// <summary>Begins a pass over the segments that hold a range of entries. Ends any previous pass.</summary>
     /// <param name="from">The first index to filter.</param>
-    /// <param name="end">The exclusive end of the range; at most <see cref="RewritableEnd"/>. Entries outside the range are kept.</param>
+    /// <param name="end">
+    /// The exclusive end of the range; at most <see cref="RewritableEnd"/>. Entries outside the range are kept.
+    /// </param>
     /// <param name="filter">Filters batches and commands. Configurations are always kept; no-ops become gaps.</param>
     /// <param name="mergeSpanMs">The maximum timestamp span of adjacent segments that may be merged.</param>
     /// <param name="segmentSkipped">
-    /// Reports a corrupt segment, which the pass leaves unchanged. The filter may then see some earlier entries again. If null, corruption throws.
+    /// Reports a corrupt segment, which the pass leaves unchanged. The filter may then see some earlier entries again.
+    /// If null, corruption throws.
     /// </param>
-    public LogRewrite Begin(LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs = long.MaxValue, Action<LogCorruption>? segmentSkipped = null)
+    public LogRewrite Begin(
+        LogIndex from,
+        LogIndex end,
+        EntryFilter filter,
+        long mergeSpanMs = long.MaxValue,
+        Action<LogCorruption>? segmentSkipped = null
+    )
     {
         lock (StepGate)
         {
             _pass?.Dispose();
-            lock (_state.Gate) _resetsAtBegin = _state.Resets;
+            lock (_state.Gate)
+                _resetsAtBegin = _state.Resets;
             return _pass = new LogRewrite(this, from, end, filter, mergeSpanMs, segmentSkipped);
         }
     }
 
-    /// <summary>Saves compaction progress, best effort. The note is deleted when closed segments are truncated or the log is reset.</summary>
+    /// <summary>
+    /// Saves compaction progress, best effort. The note is deleted when closed segments are truncated or the log is
+    /// reset.
+    /// </summary>
     /// <param name="content">The bytes.</param>
-    /// <param name="generation">The <see cref="PartitionLog.Generation"/> that the note describes. If it is stale, nothing is saved.</param>
-    public void SaveProgress(ReadOnlySpan<byte> content, long generation) => TrySave(SidecarFile.Progress, content, generation);
+    /// <param name="generation">
+    /// The <see cref="PartitionLog.Generation"/> that the note describes. If it is stale, nothing is saved.
+    /// </param>
+    public void SaveProgress(ReadOnlySpan<byte> content, long generation) =>
+        TrySave(SidecarFile.Progress, content, generation);
 
     /// <summary>Reads the progress note. Returns null if it is missing, corrupt or about to be deleted.</summary>
     public byte[]? ReadProgress() => Read(SidecarFile.Progress);
 
-    /// <summary>Like <see cref="SaveProgress"/>, but for the note that describes the logs this log was copied from. Only a reset deletes it.</summary>
+    /// <summary>
+    /// Like <see cref="SaveProgress"/>, but for the note that describes the logs this log was copied from. Only a reset
+    /// deletes it.
+    /// </summary>
     /// <returns>True if the note is durable.</returns>
-    public bool TrySaveOrigin(ReadOnlySpan<byte> content, long generation) => TrySave(SidecarFile.Origin, content, generation);
+    public bool TrySaveOrigin(ReadOnlySpan<byte> content, long generation) =>
+        TrySave(SidecarFile.Origin, content, generation);
 
     /// <summary>Like <see cref="ReadProgress"/>, but for the origin note.</summary>
     /// <exception cref="StorageFailedException">An I/O error. The note may exist.</exception>
@@ -109,7 +162,8 @@ public sealed class LogRewriter
     /// <summary>Ends the pass in progress, if there is one.</summary>
     internal void EndPass()
     {
-        lock (StepGate) _pass?.Dispose();
+        lock (StepGate)
+            _pass?.Dispose();
     }
 
     internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _services.Pool);
@@ -122,14 +176,15 @@ public sealed class LogRewriter
     }
 
     /// <summary>
-    /// Returns the segment that holds an index (or else the first segment) and its successor. Returns null if the segment is not closed, or the log
-    /// is unusable, under repair or was reset during the pass.
+    /// Returns the segment that holds an index (or else the first segment) and its successor. Returns null if the
+    /// segment is not closed, or the log is unusable, under repair or was reset during the pass.
     /// </summary>
     internal (Segment Source, Segment Next)? FindClosed(LogIndex index)
     {
         lock (_state.Gate)
         {
-            if (_isStopped || _log.Repairer.IsRepairing || !_state.IsHealthy || _state.Resets != _resetsAtBegin) return null;
+            if (_isStopped || _log.Repairer.IsRepairing || !_state.IsHealthy || _state.Resets != _resetsAtBegin)
+                return null;
             var at = LogState.FindSegment(_state.Segments, index);
             return _state.Segments.AsSpan(at) is [var source, { IsOnDisk: true } next, ..] ? (source, next) : null;
         }
@@ -138,7 +193,8 @@ public sealed class LogRewriter
     /// <summary>True while the sources of a merge are closed segments of the log.</summary>
     internal bool Holds(SegmentMerge merge)
     {
-        lock (_state.Gate) return _state.PositionOf(merge) >= 0;
+        lock (_state.Gate)
+            return _state.PositionOf(merge) >= 0;
     }
 
     /// <summary>Replaces the source segments with a sealed draft.</summary>
@@ -146,19 +202,23 @@ public sealed class LogRewriter
     {
         lock (_flushGate)
         {
-            if (!_writer.TrySwap(merge)) return RewriteStatus.LogChanged;
+            if (!_writer.TrySwap(merge))
+                return RewriteStatus.LogChanged;
         }
 
         _log.EvictTailBelow(merge.Next.FirstIndex);
-        if (_log.Failure is not null) return RewriteStatus.LogChanged;
-        if (!HasPendingSwap) return RewriteStatus.Done;
+        if (_log.Failure is not null)
+            return RewriteStatus.LogChanged;
+        if (!HasPendingSwap)
+            return RewriteStatus.Done;
         _log.RetryAfterDiskFull();
         return RewriteStatus.NoSpace;
     }
 
     private bool TrySave(SidecarFile file, ReadOnlySpan<byte> content, long generation)
     {
-        lock (_flushGate) return GenerationOfFolder() == generation && file.TryWrite(_files, content);
+        lock (_flushGate)
+            return GenerationOfFolder() == generation && file.TryWrite(_files, content);
     }
 
     private byte[]? Read(SidecarFile file) => GenerationOfFolder() is null ? null : file.TryRead(_files);
@@ -166,6 +226,7 @@ public sealed class LogRewriter
     /// <summary>Null when the folder is no longer this log's, or a reset is about to empty it.</summary>
     private long? GenerationOfFolder()
     {
-        lock (_state.Gate) return _state.IsClosed || _state.Queue.TruncationFloor == LogIndex.Zero ? null : _state.Generation;
+        lock (_state.Gate)
+            return _state.IsClosed || _state.Queue.TruncationFloor == LogIndex.Zero ? null : _state.Generation;
     }
 }

@@ -7,13 +7,21 @@ namespace RaftLog.Storage.Log;
 /// <param name="Scheduler">Runs the flushes.</param>
 /// <param name="Pool">The pool for read buffers.</param>
 /// <param name="TailBudget">The limit on the total size of all logs' tail caches.</param>
-/// <param name="Checkpoint">The node's recovery checkpoint, which is invalidated before entries that it covers are dropped; may be null.</param>
+/// <param name="Checkpoint">
+/// The node's recovery checkpoint, which is invalidated before entries that it covers are dropped; may be null.
+/// </param>
 /// <param name="Folders">Creates the folders of the node's logs; null for a standalone log.</param>
 public sealed record LogServices(
-    IFlushScheduler Scheduler, PayloadPool Pool, TailCacheBudget TailBudget, RecoveryCheckpoint? Checkpoint = null, LogFolderCreator? Folders = null)
+    IFlushScheduler Scheduler,
+    PayloadPool Pool,
+    TailCacheBudget TailBudget,
+    RecoveryCheckpoint? Checkpoint = null,
+    LogFolderCreator? Folders = null
+)
 {
     /// <summary>
-    /// The minimum free disk space for produce requests, as passed to <see cref="DiskSpaceMonitor"/>. A rewrite stops before reaching it.
+    /// The minimum free disk space for produce requests, as passed to <see cref="DiskSpaceMonitor"/>. A rewrite stops
+    /// before reaching it.
     /// </summary>
     public long FreeDiskBytesMin { get; init; }
 

@@ -5,8 +5,9 @@ using RaftLog.Records;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// A group's state after applying all entries up to one index. Taken at segment rolls, so that the log can be trimmed there, and sent by
-/// InstallSnapshot. The encoding is the same on disk and on the wire (docs/internals/log-format.md, Snapshots).
+/// A group's state after applying all entries up to one index. Taken at segment rolls, so that the log can be trimmed
+/// there, and sent by InstallSnapshot. The encoding is the same on disk and on the wire (docs/internals/log-format.md,
+/// Snapshots).
 /// </summary>
 /// <remarks>
 /// <code>
@@ -35,7 +36,8 @@ public sealed record LogSnapshot
     public EpochTable Epochs { get; init; } = EpochTable.Empty;
 
     /// <summary>
-    /// Up to two configurations, oldest first. The last is in force at <see cref="LastIndex"/>; a truncation may revert to the previous one.
+    /// Up to two configurations, oldest first. The last is in force at <see cref="LastIndex"/>; a truncation may revert
+    /// to the previous one.
     /// </summary>
     public IReadOnlyList<ConfigurationEntry> Configurations { get; init; } = [];
 
@@ -48,7 +50,8 @@ public sealed record LogSnapshot
     public byte[] Encode(RaftGroupId group)
     {
         var length = HeaderLength + (Epochs.Rows.Length * EpochLength) + State.Length;
-        foreach (var configuration in Configurations) length += 12 + configuration.Bytes.Length;
+        foreach (var configuration in Configurations)
+            length += 12 + configuration.Bytes.Length;
         var bytes = new byte[length];
         var to = bytes.AsSpan();
         Magic.CopyTo(to);
@@ -62,7 +65,8 @@ public sealed record LogSnapshot
         BinaryPrimitives.WriteInt32LittleEndian(to[60..], Configurations.Count);
         BinaryPrimitives.WriteInt32LittleEndian(to[64..], State.Length);
         var rest = to[HeaderLength..];
-        foreach (var row in Epochs.Rows) rest = WriteEpoch(rest, row);
+        foreach (var row in Epochs.Rows)
+            rest = WriteEpoch(rest, row);
         foreach (var configuration in Configurations)
         {
             BinaryPrimitives.WriteInt64LittleEndian(rest, configuration.Index.Value);
@@ -76,31 +80,42 @@ public sealed record LogSnapshot
         return bytes;
     }
 
-    /// <summary>Decodes a snapshot of <paramref name="group"/>. Returns null and the reason if the bytes are invalid.</summary>
+    /// <summary>
+    /// Decodes a snapshot of <paramref name="group"/>. Returns null and the reason if the bytes are invalid.
+    /// </summary>
     public static LogSnapshot? TryDecode(ReadOnlyMemory<byte> bytes, RaftGroupId group, out string problem)
     {
         var from = bytes.Span;
         problem = "the snapshot is truncated or has an invalid magic number";
-        if (from.Length < HeaderLength || !from[..8].SequenceEqual(Magic)) return null;
+        if (from.Length < HeaderLength || !from[..8].SequenceEqual(Magic))
+            return null;
         problem = "snapshot CRC mismatch";
-        if (Crc32C.Compute(from[12..]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..])) return null;
+        if (Crc32C.Compute(from[12..]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..]))
+            return null;
         problem = "the snapshot's format is not supported by this version";
-        if (BinaryPrimitives.ReadUInt16LittleEndian(from[12..]) != CurrentVersion) return null;
+        if (BinaryPrimitives.ReadUInt16LittleEndian(from[12..]) != CurrentVersion)
+            return null;
         problem = "the snapshot belongs to another group";
-        if (new Guid(from[16..32], bigEndian: true) != group.TopicId) return null;
-        if (BinaryPrimitives.ReadInt32LittleEndian(from[32..]) != group.Partition) return null;
+        if (new Guid(from[16..32], bigEndian: true) != group.TopicId)
+            return null;
+        if (BinaryPrimitives.ReadInt32LittleEndian(from[32..]) != group.Partition)
+            return null;
 
         problem = "the snapshot's sections are inconsistent";
         var epochCount = BinaryPrimitives.ReadInt32LittleEndian(from[56..]);
         var configurationCount = BinaryPrimitives.ReadInt32LittleEndian(from[60..]);
         var stateLength = BinaryPrimitives.ReadInt32LittleEndian(from[64..]);
         var position = HeaderLength;
-        if (ReadEpochs(from, epochCount, ref position) is not { } epochs) return null;
-        if (ReadConfigurations(bytes, configurationCount, ref position) is not { } configurations) return null;
-        if (stateLength != from.Length - position) return null;
+        if (ReadEpochs(from, epochCount, ref position) is not { } epochs)
+            return null;
+        if (ReadConfigurations(bytes, configurationCount, ref position) is not { } configurations)
+            return null;
+        if (stateLength != from.Length - position)
+            return null;
 
         var lastTerm = new Term(BinaryPrimitives.ReadInt32LittleEndian(from[36..]));
-        if (epochs.LastTerm != lastTerm) return null;
+        if (epochs.LastTerm != lastTerm)
+            return null;
 
         problem = "";
         return new LogSnapshot
@@ -116,7 +131,9 @@ public sealed record LogSnapshot
 
     /// <summary>True if the snapshot has a newer format version, which is not corruption.</summary>
     internal static bool IsOfLaterVersion(ReadOnlySpan<byte> bytes) =>
-        bytes.Length >= HeaderLength && bytes[..8].SequenceEqual(Magic) && BinaryPrimitives.ReadUInt16LittleEndian(bytes[12..]) > CurrentVersion;
+        bytes.Length >= HeaderLength
+        && bytes[..8].SequenceEqual(Magic)
+        && BinaryPrimitives.ReadUInt16LittleEndian(bytes[12..]) > CurrentVersion;
 
     internal static Span<byte> WriteEpoch(Span<byte> to, EpochStart row)
     {
@@ -128,14 +145,16 @@ public sealed record LogSnapshot
 
     internal static EpochTable? ReadEpochs(ReadOnlySpan<byte> from, int count, ref int position)
     {
-        if (count < 0 || count > (from.Length - position) / EpochLength) return null;
+        if (count < 0 || count > (from.Length - position) / EpochLength)
+            return null;
         var rows = new EpochStart[count];
         for (var i = 0; i < count; i++, position += EpochLength)
         {
             rows[i] = new EpochStart(
                 new Term(BinaryPrimitives.ReadInt32LittleEndian(from[position..])),
                 new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[(position + 4)..])),
-                new Offset(BinaryPrimitives.ReadInt64LittleEndian(from[(position + 12)..])));
+                new Offset(BinaryPrimitives.ReadInt64LittleEndian(from[(position + 12)..]))
+            );
         }
 
         return EpochTable.TryCreate(rows);
@@ -143,15 +162,18 @@ public sealed record LogSnapshot
 
     private static List<ConfigurationEntry>? ReadConfigurations(ReadOnlyMemory<byte> from, int count, ref int position)
     {
-        if (count < 0 || count > (from.Length - position) / 12) return null;
+        if (count < 0 || count > (from.Length - position) / 12)
+            return null;
         var found = new List<ConfigurationEntry>(count);
         for (var i = 0; i < count; i++)
         {
-            if (from.Length - position < 12) return null;
+            if (from.Length - position < 12)
+                return null;
             var index = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from.Span[position..]));
             var length = BinaryPrimitives.ReadInt32LittleEndian(from.Span[(position + 8)..]);
             position += 12;
-            if (length < 0 || length > from.Length - position) return null;
+            if (length < 0 || length > from.Length - position)
+                return null;
             found.Add(new ConfigurationEntry(index, from.Slice(position, length)));
             position += length;
         }

@@ -4,15 +4,17 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The state shared by a log's two sides. The pump writes the logical part, the flusher writes the physical part, and readers read both, all under
-/// <see cref="Gate"/>. The pump may read the logical part without the lock.
+/// The state shared by a log's two sides. The pump writes the logical part, the flusher writes the physical part, and
+/// readers read both, all under <see cref="Gate"/>. The pump may read the logical part without the lock.
 /// </summary>
 /// <remarks>
 /// Invariants, with the gate held:
 /// <list type="number">
 /// <item><c>FirstIndex &lt;= LastIndex + 1</c> and <c>DiskEnd &lt;= LastIndex + 1</c>.</item>
 /// <item><c>AckableIndex</c> is below <c>DiskEnd</c>, or is the boundary (<c>FirstIndex - 1</c>).</item>
-/// <item>Entries at and after <see cref="DiskEnd"/> are in <see cref="Tail"/>. Below it, the disk matches the logical log.</item>
+/// <item>
+/// Entries at and after <see cref="DiskEnd"/> are in <see cref="Tail"/>. Below it, the disk matches the logical log.
+/// </item>
 /// <item><see cref="Segments"/> are sorted by first index; the last is the active segment.</item>
 /// </list>
 /// </remarks>
@@ -30,7 +32,9 @@ internal sealed class LogState
 
     public EpochTable Epochs { get; set; } = EpochTable.Empty;
 
-    /// <summary>The configurations in the log, and the latest ones from before the log start, by ascending index.</summary>
+    /// <summary>
+    /// The configurations in the log, and the latest ones from before the log start, by ascending index.
+    /// </summary>
     public List<ConfigurationEntry> Configurations { get; } = [];
 
     public LogIndex FirstIndex { get; set; } = new(1);
@@ -66,7 +70,9 @@ internal sealed class LogState
     /// <summary>Sealed segments whose index a reader has rebuilt. The flusher writes the index files.</summary>
     public List<(Segment Segment, SegmentContent Content)> Rebuilt { get; } = [];
 
-    /// <summary>The durable end of the log; null while synced entries are being dropped, or if nothing was written.</summary>
+    /// <summary>
+    /// The durable end of the log; null while synced entries are being dropped, or if nothing was written.
+    /// </summary>
     public LogCheckpoint? Synced { get; set; }
 
     public bool IsClosed { get; set; }
@@ -90,23 +96,31 @@ internal sealed class LogState
     public static int FindSegment(Segment[] segments, LogIndex index)
     {
         var found = segments.Length - 1;
-        while (found > 0 && segments[found].FirstIndex > index) found--;
+        while (found > 0 && segments[found].FirstIndex > index)
+            found--;
         return found;
     }
 
-    /// <summary>The segment to begin looking for <paramref name="offset"/> in: the last that starts at or before it.</summary>
+    /// <summary>
+    /// The segment to begin looking for <paramref name="offset"/> in: the last that starts at or before it.
+    /// </summary>
     public static int FindSegment(Segment[] segments, Offset offset)
     {
         var found = segments.Length - 1;
-        while (found > 0 && segments[found].BaseOffset > offset) found--;
+        while (found > 0 && segments[found].BaseOffset > offset)
+            found--;
         return found;
     }
 
-    /// <summary>Returns a segment's written length with the next index and offset, or null if the segment was removed. Requires the gate.</summary>
+    /// <summary>
+    /// Returns a segment's written length with the next index and offset, or null if the segment was removed. Requires
+    /// the gate.
+    /// </summary>
     public SparseRow? EndOf(Segment segment)
     {
         var at = Array.IndexOf(Segments, segment);
-        if (at < 0) return null;
+        if (at < 0)
+            return null;
         if (at + 1 < Segments.Length && Segments[at + 1] is var next && next.FirstIndex <= DiskEnd)
             return new SparseRow(next.FirstIndex, next.BaseOffset, segment.WrittenBytes, next.ChainSeed);
         var pending = Tail.FindIndex(DiskEnd);
@@ -115,7 +129,8 @@ internal sealed class LogState
     }
 
     /// <summary>
-    /// Returns the array position of a merge's first source, or -1 if any source was removed or is no longer closed. Requires the gate.
+    /// Returns the array position of a merge's first source, or -1 if any source was removed or is no longer closed.
+    /// Requires the gate.
     /// </summary>
     public int PositionOf(ISegmentReplacement merge)
     {
@@ -123,7 +138,10 @@ internal sealed class LogState
         return IsHealthy && at >= 0 && Array.IndexOf(Segments, merge.Next, at) == at + merge.Sources.Count ? at : -1;
     }
 
-    /// <summary>Adds <paramref name="entry"/> at the logical end. Returns the bytes to charge to the tail cache. Requires the gate.</summary>
+    /// <summary>
+    /// Adds <paramref name="entry"/> at the logical end. Returns the bytes to charge to the tail cache. Requires the
+    /// gate.
+    /// </summary>
     public long Append(in LogEntry entry)
     {
         CheckContinues(entry);
@@ -138,19 +156,26 @@ internal sealed class LogState
         Invariant.Check(entry.BaseOffset == EndOffset);
         Invariant.Check(entry.Term >= LastTerm);
         Invariant.Check(entry.IndexSpan >= 1 && entry.RecordSpan >= 0);
-        if (entry.Kind == EntryKind.Data) Invariant.Check(BatchFields.MatchesEntry(entry, entry.PayloadSpan));
-        else Invariant.Check(entry.Kind == EntryKind.Gap || (entry.RecordSpan == 0 && entry.Kind is > EntryKind.Data and < EntryKind.Gap));
+        if (entry.Kind == EntryKind.Data)
+            Invariant.Check(BatchFields.MatchesEntry(entry, entry.PayloadSpan));
+        else
+            Invariant.Check(
+                entry.Kind == EntryKind.Gap
+                    || (entry.RecordSpan == 0 && entry.Kind is > EntryKind.Data and < EntryKind.Gap)
+            );
     }
 
     /// <summary>Moves the logical end past <paramref name="entry"/> (with the gate held).</summary>
     private void TrackAppend(in LogEntry entry)
     {
-        if (entry.Term > LastTerm) Epochs = Epochs.With(entry.Term, entry.Index, entry.BaseOffset);
+        if (entry.Term > LastTerm)
+            Epochs = Epochs.With(entry.Term, entry.Index, entry.BaseOffset);
         (LastIndex, EndOffset, LastTerm) = (entry.LastIndex, entry.EndOffset, entry.Term);
         if (entry.Kind == EntryKind.Configuration)
             Configurations.Add(new ConfigurationEntry(entry.Index, entry.PayloadSpan.ToArray()));
         var active = ActiveSegment;
-        if (active.CreatedTimeMs == 0) active.CreatedTimeMs = entry.AppendTimeMs;
+        if (active.CreatedTimeMs == 0)
+            active.CreatedTimeMs = entry.AppendTimeMs;
         active.TrackAppend(entry);
     }
 }

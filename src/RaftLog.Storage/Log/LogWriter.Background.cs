@@ -3,39 +3,61 @@ using System.Runtime.ExceptionServices;
 namespace RaftLog.Storage.Log;
 
 /// <content>
-/// Background fsyncs in memory mode. Appends continue meanwhile, because the page cache accepts writes during an fsync. All other file changes and
-/// all other fsyncs wait for it: the kernel reports a writeback error only once, so a concurrent fsync could falsely succeed.
+/// Background fsyncs in memory mode. Appends continue meanwhile, because the page cache accepts writes during an fsync.
+/// All other file changes and all other fsyncs wait for it: the kernel reports a writeback error only once, so a
+/// concurrent fsync could falsely succeed.
 /// </content>
 internal sealed partial class LogWriter
 {
-    /// <summary>If this many times <c>BackgroundSyncBytes</c> is unsynced, the disk is not keeping up, and appends wait for an fsync.</summary>
+    /// <summary>
+    /// If this many times <c>BackgroundSyncBytes</c> is unsynced, the disk is not keeping up, and appends wait for an
+    /// fsync.
+    /// </summary>
     private const int LateSyncsMax = 4;
 
-    /// <summary>Held during a background fsync. Acquired only under the flush gate, so that no other fsync can start.</summary>
+    /// <summary>
+    /// Held during a background fsync. Acquired only under the flush gate, so that no other fsync can start.
+    /// </summary>
     private readonly Lock _syncing = new();
 
     private bool _isSyncing;
     private Exception? _syncFailure;
 
-    /// <summary>Incremented when all written data has been synced or discarded. A background fsync that began earlier is then ignored.</summary>
+    /// <summary>
+    /// Incremented when all written data has been synced or discarded. A background fsync that began earlier is then
+    /// ignored.
+    /// </summary>
     private long _syncEpoch;
     private long _epochOfSync;
 
-    /// <summary>True if a background fsync should start. Thread-safe; a stale result is corrected at the next write or tick.</summary>
-    public bool BackgroundSyncIsDue => !Volatile.Read(ref _isSyncing) && UnsyncedBytes > 0 && options.Current.SyncMode == SyncMode.Memory
-        && (UnsyncedBytes >= options.Current.BackgroundSyncBytes || Volatile.Read(ref _syncRequested) || Volatile.Read(ref _checkpointRequested));
+    /// <summary>
+    /// True if a background fsync should start. Thread-safe; a stale result is corrected at the next write or tick.
+    /// </summary>
+    public bool BackgroundSyncIsDue =>
+        !Volatile.Read(ref _isSyncing)
+        && UnsyncedBytes > 0
+        && options.Current.SyncMode == SyncMode.Memory
+        && (
+            UnsyncedBytes >= options.Current.BackgroundSyncBytes
+            || Volatile.Read(ref _syncRequested)
+            || Volatile.Read(ref _checkpointRequested)
+        );
 
     /// <summary>
-    /// Starts a background fsync, or returns null if none is due. Requires the flush gate. The same thread must then release the gate and call
-    /// <see cref="SyncInBackground"/>.
+    /// Starts a background fsync, or returns null if none is due. Requires the flush gate. The same thread must then
+    /// release the gate and call <see cref="SyncInBackground"/>.
     /// </summary>
     public SyncPoint? BeginSync()
     {
-        if (state.Failure is not null || state.IsClosed || !store.HasActive || !BackgroundSyncIsDue) return null;
-        var writesIndex = Volatile.Read(ref _checkpointRequested) || _bytesSinceCheckpoint + _unsyncedBytes >= options.Current.CheckpointBytes;
+        if (state.Failure is not null || state.IsClosed || !store.HasActive || !BackgroundSyncIsDue)
+            return null;
+        var writesIndex =
+            Volatile.Read(ref _checkpointRequested)
+            || _bytesSinceCheckpoint + _unsyncedBytes >= options.Current.CheckpointBytes;
         var point = store.TakeSyncPoint(_unsyncedBytes, writesIndex);
         Volatile.Write(ref _syncRequested, false);
-        if (writesIndex) Volatile.Write(ref _checkpointRequested, false);
+        if (writesIndex)
+            Volatile.Write(ref _checkpointRequested, false);
         Volatile.Write(ref _isSyncing, true);
         _epochOfSync = _syncEpoch;
         _syncing.Enter();
@@ -51,7 +73,8 @@ internal sealed partial class LogWriter
         }
         catch (Exception exception)
         {
-            // The flusher thread's exception boundary. Waiting threads see this error, and the log is failed later, under the flush gate.
+            // The flusher thread's exception boundary. Waiting threads see this error, and the log is failed later,
+            // under the flush gate.
             _syncFailure = exception;
         }
         finally
@@ -60,7 +83,9 @@ internal sealed partial class LogWriter
         }
     }
 
-    /// <summary>Records the result of a background fsync. Requires the flush gate. Never throws: failures go to the observer.</summary>
+    /// <summary>
+    /// Records the result of a background fsync. Requires the flush gate. Never throws: failures go to the observer.
+    /// </summary>
     public void EndSync(SyncPoint point)
     {
         Volatile.Write(ref _isSyncing, false);
@@ -70,7 +95,8 @@ internal sealed partial class LogWriter
             return;
         }
 
-        if (_epochOfSync != _syncEpoch) return;
+        if (_epochOfSync != _syncEpoch)
+            return;
         store.RecordSynced(point.Checkpoint);
         SetUnsynced(_unsyncedBytes - point.Bytes);
         _bytesSinceCheckpoint = point.Index is null ? _bytesSinceCheckpoint + point.Bytes : 0;
@@ -79,7 +105,8 @@ internal sealed partial class LogWriter
     /// <summary>Waits for any background fsync and discards its result. Requires the flush gate.</summary>
     public void AbandonSync()
     {
-        lock (_syncing) _syncFailure = null;
+        lock (_syncing)
+            _syncFailure = null;
         _syncEpoch++;
     }
 
@@ -88,7 +115,8 @@ internal sealed partial class LogWriter
     {
         lock (_syncing)
         {
-            if (_syncFailure is { } failure) ExceptionDispatchInfo.Throw(failure);
+            if (_syncFailure is { } failure)
+                ExceptionDispatchInfo.Throw(failure);
         }
     }
 }

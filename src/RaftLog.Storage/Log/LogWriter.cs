@@ -6,10 +6,16 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The physical side of a log: applies the pump's queued operations to disk in order, and reports the index that may be acknowledged. Called by one
-/// thread at a time. It is the only writer of the log's live segment files.
+/// The physical side of a log: applies the pump's queued operations to disk in order, and reports the index that may be
+/// acknowledged. Called by one thread at a time. It is the only writer of the log's live segment files.
 /// </summary>
-internal sealed partial class LogWriter(LogState state, SegmentFiles files, SegmentStore store, LiveOptions options, DiskReserve? reserve)
+internal sealed partial class LogWriter(
+    LogState state,
+    SegmentFiles files,
+    SegmentStore store,
+    LiveOptions options,
+    DiskReserve? reserve
+)
 {
     private const long FlushBytesMax = 8 << 20;
 
@@ -29,13 +35,17 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     /// <summary>As <see cref="IFlushable.BacklogBytes"/>.</summary>
     public long BacklogBytes => store.Pacer.IsHighVolume ? state.Queue.PendingBytes : 0;
 
-    /// <summary>The last index written to the file system. Exact only while no operation is queued or in progress.</summary>
+    /// <summary>
+    /// The last index written to the file system. Exact only while no operation is queued or in progress.
+    /// </summary>
     public LogIndex WrittenIndex => store.WrittenIndex;
 
     /// <summary>Sets the observer for write results. Call before the first write.</summary>
     public void Attach(ILogObserver observer) => _observer = observer;
 
-    /// <summary>Makes the next flush write the active segment's index, so that recovery need not scan the data that it covers.</summary>
+    /// <summary>
+    /// Makes the next flush write the active segment's index, so that recovery need not scan the data that it covers.
+    /// </summary>
     public void RequestCheckpoint() => Volatile.Write(ref _checkpointRequested, true);
 
     /// <summary>In memory mode, requests an fsync once unsynced data is old enough. Returns true if it did.</summary>
@@ -47,24 +57,30 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
             return false;
         }
 
-        if (_unsyncedSinceMs < 0) _unsyncedSinceMs = nowMs;
-        if (nowMs - _unsyncedSinceMs < options.Current.BackgroundSyncAge.TotalMilliseconds) return false;
+        if (_unsyncedSinceMs < 0)
+            _unsyncedSinceMs = nowMs;
+        if (nowMs - _unsyncedSinceMs < options.Current.BackgroundSyncAge.TotalMilliseconds)
+            return false;
         _unsyncedSinceMs = nowMs;
         Volatile.Write(ref _syncRequested, true);
         return true;
     }
 
-    /// <summary>Runs pending operations. Returns true if work remains. Never throws: failures go to the observer.</summary>
+    /// <summary>
+    /// Runs pending operations. Returns true if work remains. Never throws: failures go to the observer.
+    /// </summary>
     public bool Flush() => Run(appendsOnly: false);
 
     /// <summary>
-    /// In memory mode, writes pending appends but does nothing that waits for the disk. Returns true if such work remains. Never throws.
+    /// In memory mode, writes pending appends but does nothing that waits for the disk. Returns true if such work
+    /// remains. Never throws.
     /// </summary>
     public bool WriteAppends() => Run(appendsOnly: true);
 
     private bool Run(bool appendsOnly)
     {
-        if (state.Failure is not null || state.IsClosed) return false;
+        if (state.Failure is not null || state.IsClosed)
+            return false;
         try
         {
             return appendsOnly ? WriteAppendsOrThrow() : FlushOrThrow();
@@ -75,20 +91,23 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
         catch (Exception exception)
         {
-            // The flusher thread's exception boundary. After any other error, this log never acknowledges anything again.
+            // The flusher thread's exception boundary. After any other error, this log never acknowledges anything
+            // again.
             Fail(exception);
             return false;
         }
     }
 
     /// <summary>
-    /// Replaces the source segments with a sealed draft. Returns false if they were removed. Never throws: failures go to the observer.
+    /// Replaces the source segments with a sealed draft. Returns false if they were removed. Never throws: failures go
+    /// to the observer.
     /// </summary>
     public bool TrySwap(ISegmentReplacement merge)
     {
         try
         {
-            if (!store.TryBeginSwap(merge)) return false;
+            if (!store.TryBeginSwap(merge))
+                return false;
             store.FinishSwap();
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
@@ -104,18 +123,22 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         return true;
     }
 
-    /// <summary>Syncs everything and writes the active segment's index. Call only after <see cref="Flush"/> has no work left.</summary>
+    /// <summary>
+    /// Syncs everything and writes the active segment's index. Call only after <see cref="Flush"/> has no work left.
+    /// </summary>
     /// <returns>False if some data is not durable. The log is then in the same state as after a crash.</returns>
     public bool TryFinish()
     {
         try
         {
             WaitForSync();
-            if (state.Failure is not null || !state.Queue.IsEmpty) return false;
+            if (state.Failure is not null || !state.Queue.IsEmpty)
+                return false;
             SyncWritten();
             ReportAckable();
             store.WriteRebuiltIndexes();
-            if (!store.HasActive) return true;
+            if (!store.HasActive)
+                return true;
             store.WriteActiveIndex();
             ReleasePadding();
             return true;
@@ -127,7 +150,10 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
     }
 
-    /// <summary>Truncates the preallocated space, so that the file length matches the checkpoint and the next startup needs no scan.</summary>
+    /// <summary>
+    /// Truncates the preallocated space, so that the file length matches the checkpoint and the next startup needs no
+    /// scan.
+    /// </summary>
     private void ReleasePadding()
     {
         try
@@ -151,11 +177,14 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
         var written = 0L;
         var bytesMax = store.Pacer.IsSliced ? FsyncScheduler.SliceBytesMin : FlushBytesMax;
-        while (written < bytesMax && TakeOperation() is { } operation) written += Execute(operation);
+        while (written < bytesMax && TakeOperation() is { } operation)
+            written += Execute(operation);
 
         // Memory mode acknowledges right after the write. The fsync only limits the data that a power failure can lose.
-        if (options.Current.SyncMode == SyncMode.Memory && !_mustSyncBeforeAck) ReportAckable();
-        if (SyncIsDue()) SyncWritten();
+        if (options.Current.SyncMode == SyncMode.Memory && !_mustSyncBeforeAck)
+            ReportAckable();
+        if (SyncIsDue())
+            SyncWritten();
         ReportAckable();
         if (_isDiskFull)
         {
@@ -168,31 +197,39 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
         // Trim last, one segment at a time: deleting a large file takes longer than writing and syncing new entries.
         var mayTrimMore = store.Trim(segmentsMax: 1) > 0;
-        lock (state.Gate) return mayTrimMore || (!state.Queue.IsEmpty && !state.HoldsWrites);
+        lock (state.Gate)
+            return mayTrimMore || (!state.Queue.IsEmpty && !state.HoldsWrites);
     }
 
     private bool WriteAppendsOrThrow()
     {
-        if (!store.HasActive || store.IsActiveEvicted || _isDiskFull) return true;
-        while (TakeAppend() is { } append) Execute(append);
-        if (_mustSyncBeforeAck) return true;
+        if (!store.HasActive || store.IsActiveEvicted || _isDiskFull)
+            return true;
+        while (TakeAppend() is { } append)
+            Execute(append);
+        if (_mustSyncBeforeAck)
+            return true;
         ReportAckable();
-        lock (state.Gate) return SyncIsDue() || !state.Queue.IsEmpty || state.TrimTarget is not null;
+        lock (state.Gate)
+            return SyncIsDue() || !state.Queue.IsEmpty || state.TrimTarget is not null;
     }
 
     private LogOperation? TakeAppend()
     {
-        lock (state.Gate) return !state.HoldsWrites && state.Queue.StartsWithAppend ? state.Queue.Take() : null;
+        lock (state.Gate)
+            return !state.HoldsWrites && state.Queue.StartsWithAppend ? state.Queue.Take() : null;
     }
 
     private LogOperation? TakeOperation()
     {
-        lock (state.Gate) return state.HoldsWrites ? null : state.Queue.Take();
+        lock (state.Gate)
+            return state.HoldsWrites ? null : state.Queue.Take();
     }
 
     private long Execute(LogOperation operation)
     {
-        if (operation is not AppendOperation) WaitForSync();
+        if (operation is not AppendOperation)
+            WaitForSync();
         var bytes = 0L;
         switch (operation)
         {
@@ -204,10 +241,12 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
                 MarkAllSynced();
                 break;
             case RollOperation roll:
-                // Finish any trim first. The new snapshot omits the trimmed terms, so recovery must not find the trimmed segments.
+                // Finish any trim first. The new snapshot omits the trimmed terms, so recovery must not find the
+                // trimmed segments.
                 store.Trim();
 
-                // Always sync: the next segment's header records this segment's length, and an earlier length change may be unsynced.
+                // Always sync: the next segment's header records this segment's length, and an earlier length change
+                // may be unsynced.
                 store.TruncatePadding();
                 SyncWritten(force: true);
                 store.Roll(roll);
@@ -221,7 +260,8 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
                 throw new InvariantBrokenException($"Unknown operation {operation.GetType().Name}");
         }
 
-        lock (state.Gate) state.Queue.Complete();
+        lock (state.Gate)
+            state.Queue.Complete();
         return bytes;
     }
 
@@ -230,16 +270,19 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         var bytes = append.Bytes;
         store.CreateFirstSegment();
 
-        // A configuration entry is synced before it is acknowledged, even in memory mode. A replica that lost a voter change would hold elections
-        // among the old voters.
+        // A configuration entry is synced before it is acknowledged, even in memory mode. A replica that lost a voter
+        // change would hold elections among the old voters.
         foreach (ref readonly var entry in System.Runtime.InteropServices.CollectionsMarshal.AsSpan(append.Entries))
         {
-            if (entry.Kind == EntryKind.Configuration) _mustSyncBeforeAck = true;
+            if (entry.Kind == EntryKind.Configuration)
+                _mustSyncBeforeAck = true;
 
-            // Sync a term's first entry too: the election floor assumes that a reported term survives a power failure (ADR 0028).
+            // Sync a term's first entry too: the election floor assumes that a reported term survives a power failure
+            // (ADR 0028).
             _mustSyncBeforeAck |= entry.Kind == EntryKind.NoOp;
 
-            // Sync transaction markers too. A lost marker is never resent, so its transaction would stay open or merge with the producer's next.
+            // Sync transaction markers too. A lost marker is never resent, so its transaction would stay open or merge
+            // with the producer's next.
             _mustSyncBeforeAck |= entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan).IsControl;
         }
 
@@ -248,9 +291,11 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         {
             store.Write(append, encoder);
             SetUnsynced(_unsyncedBytes + encoder.Bytes);
-            if (!store.Pacer.IsSliceNearlyFull) continue;
+            if (!store.Pacer.IsSliceNearlyFull)
+                continue;
 
-            // Report after each slice. A burst of responses would trigger a burst of new batches, and starve the socket thread's other clients.
+            // Report after each slice. A burst of responses would trigger a burst of new batches, and starve the socket
+            // thread's other clients.
             SyncWritten();
             ReportAckable();
         }
@@ -259,12 +304,18 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     }
 
     /// <summary>True if the written data must be synced before the writer continues.</summary>
-    private bool SyncIsDue() => _unsyncedBytes > 0
-        && (options.Current.SyncMode == SyncMode.Durable || _mustSyncBeforeAck || _unsyncedBytes >= LateSyncsMax * options.Current.BackgroundSyncBytes);
+    private bool SyncIsDue() =>
+        _unsyncedBytes > 0
+        && (
+            options.Current.SyncMode == SyncMode.Durable
+            || _mustSyncBeforeAck
+            || _unsyncedBytes >= LateSyncsMax * options.Current.BackgroundSyncBytes
+        );
 
     private void SyncWritten(bool force = false)
     {
-        if (_unsyncedBytes == 0 && !force) return;
+        if (_unsyncedBytes == 0 && !force)
+            return;
         WaitForSync();
         store.Sync();
         _bytesSinceCheckpoint += _unsyncedBytes;
@@ -291,7 +342,8 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         {
             ackable = options.Current.SyncMode == SyncMode.Durable ? store.SyncedIndex : store.WrittenIndex;
             ackable = LogIndex.Min(ackable, state.Queue.TruncationFloor - 1);
-            if (ackable <= state.AckableIndex || ackable > state.LastIndex || ackable < state.FirstIndex - 1) return;
+            if (ackable <= state.AckableIndex || ackable > state.LastIndex || ackable < state.FirstIndex - 1)
+                return;
             state.AckableIndex = ackable;
             generation = state.Generation;
             term = ackable == state.FirstIndex - 1 ? state.BoundaryTerm : state.Epochs.TermAt(ackable);
@@ -303,23 +355,30 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     /// <summary>Requeues the operation for a flusher thread, because the pump must not wait for the disk.</summary>
     private bool LeaveToFlusher()
     {
-        lock (state.Gate) state.Queue.PutBack();
+        lock (state.Gate)
+            state.Queue.PutBack();
         return true;
     }
 
-    /// <summary>Handles a full disk: syncs and reports the written entries, and keeps the rest queued for a retry.</summary>
+    /// <summary>
+    /// Handles a full disk: syncs and reports the written entries, and keeps the rest queued for a retry.
+    /// </summary>
     private bool StallWrites(DiskException cause)
     {
-        lock (state.Gate) state.Queue.PutBack();
+        lock (state.Gate)
+            state.Queue.PutBack();
         try
         {
             WaitForSync();
             _isTruncationPending = !TryTruncatePartialWrite();
 
             // Deleting trimmed segments may free enough room.
-            if (TryTrim() > 0) return true;
-            if (cause.Failure == DiskFailure.Full && TryUseReserve()) return true;
-            if (SyncIsDue()) SyncWritten();
+            if (TryTrim() > 0)
+                return true;
+            if (cause.Failure == DiskFailure.Full && TryUseReserve())
+                return true;
+            if (SyncIsDue())
+                SyncWritten();
             ReportAckable();
         }
         catch (Exception exception)
@@ -329,7 +388,8 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
             return false;
         }
 
-        if (_isDiskFull) return false;
+        if (_isDiskFull)
+            return false;
         _isDiskFull = true;
         _observer?.WritesStalled(cause);
         return false;
@@ -337,14 +397,18 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
     private bool TryUseReserve()
     {
-        if (reserve is not { Bytes: > 0 }) return false;
+        if (reserve is not { Bytes: > 0 })
+            return false;
         long bytes;
         ReservePriority priority;
-        lock (state.Gate) (bytes, priority) = (state.Queue.PendingBytes, state.Queue.FindReservePriority());
+        lock (state.Gate)
+            (bytes, priority) = (state.Queue.PendingBytes, state.Queue.FindReservePriority());
         return reserve.TryRelease(bytes, priority);
     }
 
-    /// <summary>Truncates a partial write. Returns false if disk space or file descriptors are still exhausted.</summary>
+    /// <summary>
+    /// Truncates a partial write. Returns false if disk space or file descriptors are still exhausted.
+    /// </summary>
     private bool TryTruncatePartialWrite()
     {
         try
@@ -372,8 +436,10 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
     private void WriteCheckpointIfDue()
     {
-        if (_unsyncedBytes > 0 || !store.HasActive) return;
-        if (_bytesSinceCheckpoint < options.Current.CheckpointBytes && !Volatile.Read(ref _checkpointRequested)) return;
+        if (_unsyncedBytes > 0 || !store.HasActive)
+            return;
+        if (_bytesSinceCheckpoint < options.Current.CheckpointBytes && !Volatile.Read(ref _checkpointRequested))
+            return;
         Volatile.Write(ref _checkpointRequested, false);
         _bytesSinceCheckpoint = 0;
         store.WriteActiveIndex();
@@ -381,9 +447,15 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
     private void Fail(Exception cause)
     {
-        if (state.Failure is not null) return;
-        var failure = cause as StorageFailedException
-            ?? new StorageFailedException(files.Directory, $"the log can no longer be written ({cause.Message})", cause);
+        if (state.Failure is not null)
+            return;
+        var failure =
+            cause as StorageFailedException
+            ?? new StorageFailedException(
+                files.Directory,
+                $"the log can no longer be written ({cause.Message})",
+                cause
+            );
         lock (state.Gate)
         {
             state.Failure = failure;

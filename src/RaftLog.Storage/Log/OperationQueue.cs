@@ -4,8 +4,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The flusher's pending operations, oldest first. The pump never modifies the oldest operation while it is in progress ("in hand"). Guarded by the
-/// log's lock. Unbounded, because the Raft group limits its pending bytes.
+/// The flusher's pending operations, oldest first. The pump never modifies the oldest operation while it is in progress
+/// ("in hand"). Guarded by the log's lock. Unbounded, because the Raft group limits its pending bytes.
 /// </summary>
 internal sealed class OperationQueue
 {
@@ -25,7 +25,9 @@ internal sealed class OperationQueue
     /// <summary>The log's last index after all queued operations; null if the queue is empty.</summary>
     public LogIndex? LastIndexAfter => _operations.Last?.Value.LastIndexAfter;
 
-    /// <summary>The lowest index of any pending truncation or reset. No index at or above it may be acknowledged.</summary>
+    /// <summary>
+    /// The lowest index of any pending truncation or reset. No index at or above it may be acknowledged.
+    /// </summary>
     public LogIndex TruncationFloor
     {
         get
@@ -33,8 +35,10 @@ internal sealed class OperationQueue
             var floor = new LogIndex(long.MaxValue);
             foreach (var operation in _operations)
             {
-                if (operation is TruncateOperation truncate) floor = LogIndex.Min(floor, truncate.From);
-                else if (operation is ResetOperation) floor = LogIndex.Zero;
+                if (operation is TruncateOperation truncate)
+                    floor = LogIndex.Min(floor, truncate.From);
+                else if (operation is ResetOperation)
+                    floor = LogIndex.Zero;
             }
 
             return floor;
@@ -42,21 +46,33 @@ internal sealed class OperationQueue
     }
 
     /// <summary>
-    /// Returns the queue's priority for the disk reserve. Writes are ordered, so a command also needs space for the records before it.
+    /// Returns the queue's priority for the disk reserve. Writes are ordered, so a command also needs space for the
+    /// records before it.
     /// </summary>
     public ReservePriority FindReservePriority()
     {
-        var kinds = _operations.OfType<AppendOperation>().SelectMany(static append => append.Entries).Select(static entry => entry.Kind).ToHashSet();
+        var kinds = _operations
+            .OfType<AppendOperation>()
+            .SelectMany(static append => append.Entries)
+            .Select(static entry => entry.Kind)
+            .ToHashSet();
         var mayFreeSpace = kinds.Contains(EntryKind.Command) || _operations.First?.Value is ResetOperation;
-        if (mayFreeSpace && !kinds.Contains(EntryKind.Data)) return ReservePriority.Essential;
-        return mayFreeSpace || kinds.Contains(EntryKind.NoOp) || kinds.Contains(EntryKind.Configuration) ? ReservePriority.Command : ReservePriority.Records;
+        if (mayFreeSpace && !kinds.Contains(EntryKind.Data))
+            return ReservePriority.Essential;
+        return mayFreeSpace || kinds.Contains(EntryKind.NoOp) || kinds.Contains(EntryKind.Configuration)
+            ? ReservePriority.Command
+            : ReservePriority.Records;
     }
 
     public void Append(ReadOnlySpan<LogEntry> entries)
     {
         for (var i = 0; i < entries.Length; i++)
         {
-            if (_operations.Last?.Value is not AppendOperation append || append.Bytes >= AppendBytesMax || IsInFlight(append))
+            if (
+                _operations.Last?.Value is not AppendOperation append
+                || append.Bytes >= AppendBytesMax
+                || IsInFlight(append)
+            )
                 _operations.AddLast(append = new AppendOperation(entries.Length - i));
             append.Add(entries[i]);
             PendingBytes += EntryHeader.Length + entries[i].PayloadLength;
@@ -68,13 +84,15 @@ internal sealed class OperationQueue
     /// <summary>Removes queued work that a truncation would undo, except the operation in progress.</summary>
     public void TruncateFrom(LogIndex index)
     {
-        while (_operations.Last?.Value is { } last && !IsInFlight(last) && Undo(last, index)) _operations.RemoveLast();
+        while (_operations.Last?.Value is { } last && !IsInFlight(last) && Undo(last, index))
+            _operations.RemoveLast();
     }
 
     /// <summary>Discards all operations except the one in progress.</summary>
     public void Clear()
     {
-        while (_operations.Last?.Value is { } last && !IsInFlight(last)) Discard(last);
+        while (_operations.Last?.Value is { } last && !IsInFlight(last))
+            Discard(last);
     }
 
     /// <summary>Returns the oldest operation and marks it as in progress.</summary>
@@ -98,13 +116,15 @@ internal sealed class OperationQueue
     public void PutBack()
     {
         _isFirstInFlight = false;
-        if (_operations.First?.Value is not AppendOperation append) return;
+        if (_operations.First?.Value is not AppendOperation append)
+            return;
 
         // Drop entries that were truncated in the meantime, so that they take no space on a full disk.
         var before = append.Bytes;
         append.RemoveFrom(TruncationFloor);
         PendingBytes -= before - append.Bytes;
-        if (append.Count == 0) _operations.RemoveFirst();
+        if (append.Count == 0)
+            _operations.RemoveFirst();
     }
 
     /// <summary>Removes the written entries from the append in progress.</summary>
@@ -115,9 +135,12 @@ internal sealed class OperationQueue
         PendingBytes -= before - append.Bytes;
     }
 
-    private bool IsInFlight(LogOperation operation) => _isFirstInFlight && ReferenceEquals(_operations.First!.Value, operation);
+    private bool IsInFlight(LogOperation operation) =>
+        _isFirstInFlight && ReferenceEquals(_operations.First!.Value, operation);
 
-    /// <summary>Applies a truncation to <paramref name="operation"/>. Returns true if nothing of the operation remains.</summary>
+    /// <summary>
+    /// Applies a truncation to <paramref name="operation"/>. Returns true if nothing of the operation remains.
+    /// </summary>
     private bool Undo(LogOperation operation, LogIndex index)
     {
         switch (operation)
@@ -138,7 +161,8 @@ internal sealed class OperationQueue
 
     private void Discard(LogOperation operation)
     {
-        if (operation is AppendOperation append) PendingBytes -= append.Bytes;
+        if (operation is AppendOperation append)
+            PendingBytes -= append.Bytes;
         operation.Discard();
         _operations.RemoveLast();
     }

@@ -6,8 +6,9 @@ namespace RaftLog.Storage.Log;
 public sealed partial class PartitionLog
 {
     /// <summary>
-    /// Leases whole batches from the tail cache, from the batch that holds <paramref name="from"/> up to <paramref name="endExclusive"/>. If
-    /// compaction left no records there, returns one empty batch. Thread-safe; never blocks.
+    /// Leases whole batches from the tail cache, from the batch that holds <paramref name="from"/> up to
+    /// <paramref name="endExclusive"/>. If compaction left no records there, returns one empty batch. Thread-safe;
+    /// never blocks.
     /// </summary>
     /// <param name="from">The first offset wanted.</param>
     /// <param name="endExclusive">The high watermark or last stable offset.</param>
@@ -17,23 +18,27 @@ public sealed partial class PartitionLog
     public LogReadStatus TryReadTail(Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into)
     {
         Invariant.Check(into.Batches.Count == 0);
-        lock (_state.Gate) return TailReader.ReadBatches(_state, from, endExclusive, bytesMax, atLeastOne, into);
+        lock (_state.Gate)
+            return TailReader.ReadBatches(_state, from, endExclusive, bytesMax, atLeastOne, into);
     }
 
-    /// <summary>Like <see cref="TryReadTail"/>, but reads the segment files. Blocks; must not run on the pump.</summary>
+    /// <summary>
+    /// Like <see cref="TryReadTail"/>, but reads the segment files. Blocks; must not run on the pump.
+    /// </summary>
     /// <exception cref="LogCorruptException">The first requested batch is corrupt.</exception>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public LogReadStatus Read(Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into) =>
         _reader.ReadBatches(from, endExclusive, bytesMax, atLeastOne, into);
 
     /// <summary>
-    /// Leases the entries from <paramref name="from"/> through <paramref name="last"/> from the tail cache: as many as fit in
-    /// <paramref name="bytesMax"/>, but at least one. Thread-safe; never blocks.
+    /// Leases the entries from <paramref name="from"/> through <paramref name="last"/> from the tail cache: as many as
+    /// fit in <paramref name="bytesMax"/>, but at least one. Thread-safe; never blocks.
     /// </summary>
     public LogReadStatus TryReadTailEntries(LogIndex from, LogIndex last, long bytesMax, EntryLease into)
     {
         Invariant.Check(into.Entries.Count == 0);
-        lock (_state.Gate) return TailReader.ReadEntries(_state, from, last, bytesMax, into);
+        lock (_state.Gate)
+            return TailReader.ReadEntries(_state, from, last, bytesMax, into);
     }
 
     /// <summary>Like <see cref="TryReadTailEntries"/>, but falls back to the disk. Thread-safe; may block.</summary>
@@ -45,7 +50,9 @@ public sealed partial class PartitionLog
         return status == LogReadStatus.NotInMemory ? _reader.ReadEntries(from, last, bytesMax, into) : status;
     }
 
-    /// <summary>Visits every entry from <paramref name="from"/> to the end in order, to rebuild state from. Blocks.</summary>
+    /// <summary>
+    /// Visits every entry from <paramref name="from"/> to the end in order, to rebuild state from. Blocks.
+    /// </summary>
     /// <param name="from">The first index.</param>
     /// <param name="visitor">Called for each entry.</param>
     /// <param name="onCorruption">Called for each skipped corrupt range. If null, corruption throws.</param>
@@ -59,7 +66,8 @@ public sealed partial class PartitionLog
         using var lease = new EntryLease();
         while (next <= last && TryReadTailEntries(next, last, SegmentScan.ScanBytes, lease) == LogReadStatus.Hit)
         {
-            foreach (var entry in lease.Entries) visitor(entry, entry.PayloadSpan);
+            foreach (var entry in lease.Entries)
+                visitor(entry, entry.PayloadSpan);
             next = lease.Entries[^1].LastIndex + 1;
             lease.Dispose();
         }
@@ -71,15 +79,21 @@ public sealed partial class PartitionLog
     /// The first batch that ends at or before <paramref name="endExclusive"/> and may hold a record at or after
     /// <paramref name="timestampMs"/>; null when there is none. Any thread but the pump; may block.
     /// </summary>
-    /// <exception cref="LogCorruptException">The whole log is marked corrupt. Otherwise corrupt ranges are skipped.</exception>
+    /// <exception cref="LogCorruptException">
+    /// The whole log is marked corrupt. Otherwise corrupt ranges are skipped.
+    /// </exception>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public TimestampCandidate? FindOffsetByTime(long timestampMs, Offset endExclusive)
     {
-        if (_reader.FindTimestamp(timestampMs, endExclusive) is { } onDisk) return onDisk;
-        lock (_state.Gate) return TailReader.FindTimestamp(_state, timestampMs, endExclusive);
+        if (_reader.FindTimestamp(timestampMs, endExclusive) is { } onDisk)
+            return onDisk;
+        lock (_state.Gate)
+            return TailReader.FindTimestamp(_state, timestampMs, endExclusive);
     }
 
-    /// <summary>Reads the snapshot that a segment starts from, for InstallSnapshot; null if it is missing or corrupt. Blocks.</summary>
+    /// <summary>
+    /// Reads the snapshot that a segment starts from, for InstallSnapshot; null if it is missing or corrupt. Blocks.
+    /// </summary>
     /// <param name="firstIndex">The segment's first index, as in <see cref="SegmentBoundaries"/>.</param>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public LogSnapshot? ReadSnapshot(LogIndex firstIndex) => _reader.ReadSnapshot(firstIndex, Group);

@@ -5,12 +5,15 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>A partition's log, which is also its Raft log: entries in segment files, addressed by index and by offset.</summary>
+/// <summary>
+/// A partition's log, which is also its Raft log: entries in segment files, addressed by index and by offset.
+/// </summary>
 /// <remarks>
-/// The log has two sides. The <em>logical</em> side, whose members are marked "(pump)", runs on one thread at a time and updates memory without
-/// waiting for the disk. The <em>physical</em> side, <see cref="Flush"/>, later applies those changes on a flusher thread and reports to the
-/// <see cref="ILogObserver"/>. In memory mode the pump writes small appends itself (<see cref="WriteAppended"/>). Reads are thread-safe: the
-/// <c>Try…</c> methods read only memory, and the others may block on the disk.
+/// The log has two sides. The <em>logical</em> side, whose members are marked "(pump)", runs on one thread at a time
+/// and updates memory without waiting for the disk. The <em>physical</em> side, <see cref="Flush"/>, later applies
+/// those changes on a flusher thread and reports to the <see cref="ILogObserver"/>. In memory mode the pump writes
+/// small appends itself (<see cref="WriteAppended"/>). Reads are thread-safe: the <c>Try…</c> methods read only memory,
+/// and the others may block on the disk.
 /// </remarks>
 public sealed partial class PartitionLog : IFlushable
 {
@@ -33,10 +36,18 @@ public sealed partial class PartitionLog : IFlushable
 
     private bool _hasAppended;
 
-    private PartitionLog(SegmentFiles files, RaftGroupId group, LogOptions options, LogServices services, LogCheckpoint? checkpoint, in LogRecovery.Result found)
+    private PartitionLog(
+        SegmentFiles files,
+        RaftGroupId group,
+        LogOptions options,
+        LogServices services,
+        LogCheckpoint? checkpoint,
+        in LogRecovery.Result found
+    )
     {
         (_files, _options, _services, Group) = (files, new LiveOptions(options), services, group);
-        Segment[] segments = found.Corruption is null && found.Segments.Count > 0 ? [.. found.Segments] : [FirstSegment()];
+        Segment[] segments =
+            found.Corruption is null && found.Segments.Count > 0 ? [.. found.Segments] : [FirstSegment()];
         _state = new LogState { Segments = segments, Corruption = found.Corruption };
         var store = new SegmentStore(_state, files, group, _options, services, segments[0]);
         _writer = new LogWriter(_state, files, store, _options, services.Reserve);
@@ -46,12 +57,18 @@ public sealed partial class PartitionLog : IFlushable
         _stateFiles = new StateFiles(files, group);
         Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
         Repairer = new LogRepairer(this, _state, files, _options, services.Pool);
-        if (found.Corruption is not null) _state.Synced = checkpoint; // may be the only evidence of a lost tail
-        if (found.Corruption is not null || found.Content is not { } content) return;
+        if (found.Corruption is not null)
+            _state.Synced = checkpoint; // may be the only evidence of a lost tail
+        if (found.Corruption is not null || found.Content is not { } content)
+            return;
         store.Restore(found.Segments, content, found.Active!); // recovered with the content
         files.SetActive(found.Active);
         var first = segments[0];
-        (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (first.FirstIndex, first.BaseOffset, first.PreviousTerm);
+        (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (
+            first.FirstIndex,
+            first.BaseOffset,
+            first.PreviousTerm
+        );
         (_state.LastIndex, _state.EndOffset) = (content.LastIndex, content.EndOffset);
         _state.LastTerm = content.LastIndex == _state.FirstIndex - 1 ? _state.BoundaryTerm : content.LastTerm;
         _state.Epochs = found.Epochs;
@@ -90,13 +107,17 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The term at <see cref="LastIndex"/> (pump).</summary>
     public Term LastTerm => _state.LastTerm;
 
-    /// <summary>The first offset physically retained. The log start offset that clients see may be higher, even inside a batch.</summary>
+    /// <summary>
+    /// The first offset physically retained. The log start offset that clients see may be higher, even inside a batch.
+    /// </summary>
     public Offset FirstOffset => _state.FirstOffset;
 
     /// <summary>The offset the next record will get (pump).</summary>
     public Offset EndOffset => _state.EndOffset;
 
-    /// <summary>The number of truncations and resets since the log was opened (pump). Flush reports include it.</summary>
+    /// <summary>
+    /// The number of truncations and resets since the log was opened (pump). Flush reports include it.
+    /// </summary>
     public long Generation => _state.Generation;
 
     /// <summary>The last index that may be acknowledged: synced, or in memory mode written. Any thread.</summary>
@@ -105,7 +126,11 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The immutable mapping from indexes and offsets to terms. Thread-safe.</summary>
     public EpochTable Epochs
     {
-        get { lock (_state.Gate) return _state.Epochs; }
+        get
+        {
+            lock (_state.Gate)
+                return _state.Epochs;
+        }
     }
 
     /// <summary>The corruption that makes the log unusable until <see cref="ResetTo"/>; null if none.</summary>
@@ -115,17 +140,26 @@ public sealed partial class PartitionLog : IFlushable
     public StorageFailedException? Failure => _state.Failure;
 
     /// <summary>
-    /// The durable end of the log, even after a failure or corruption; null if never synced or while dropping entries. Thread-safe.
+    /// The durable end of the log, even after a failure or corruption; null if never synced or while dropping entries.
+    /// Thread-safe.
     /// </summary>
     public LogCheckpoint? Synced
     {
-        get { lock (_state.Gate) return _state.Synced; }
+        get
+        {
+            lock (_state.Gate)
+                return _state.Synced;
+        }
     }
 
     /// <summary>Bytes appended and not yet handed to the file system.</summary>
     public long PendingBytes
     {
-        get { lock (_state.Gate) return _state.Queue.PendingBytes; }
+        get
+        {
+            lock (_state.Gate)
+                return _state.Queue.PendingBytes;
+        }
     }
 
     /// <summary>Bytes a sync has not covered yet: pending, or written since the last one.</summary>
@@ -136,34 +170,54 @@ public sealed partial class PartitionLog : IFlushable
     {
         get
         {
-            lock (_state.Gate) return _state.Segments.Sum(static segment => segment.LogicalBytes);
+            lock (_state.Gate)
+                return _state.Segments.Sum(static segment => segment.LogicalBytes);
         }
     }
 
-    /// <summary>The largest record timestamp in the log in ms since the Unix epoch; -1 when there are no records.</summary>
+    /// <summary>
+    /// The largest record timestamp in the log in ms since the Unix epoch; -1 when there are no records.
+    /// </summary>
     public long MaxTimestampMs => SegmentBoundaries.Max(static segment => segment.MaxTimestampMs);
 
-    /// <summary>Opens the log in <paramref name="directory"/>, recovering it as needed. Blocks. The folder is made on the first append.</summary>
+    /// <summary>
+    /// Opens the log in <paramref name="directory"/>, recovering it as needed. Blocks. The folder is made on the first
+    /// append.
+    /// </summary>
     /// <param name="disk">The disk.</param>
     /// <param name="directory">The log's own folder.</param>
     /// <param name="group">The log's group. Files of any other group are treated as corruption.</param>
     /// <param name="options">Settings.</param>
     /// <param name="checkpoint">This log's entry in the node's recovery checkpoint; null if none.</param>
     /// <param name="services">Services shared with other logs.</param>
-    /// <param name="hasFailed">True if the log had an I/O error earlier in this process. Its tail must then be rewritten to count as durable.</param>
+    /// <param name="hasFailed">
+    /// True if the log had an I/O error earlier in this process. Its tail must then be rewritten to count as durable.
+    /// </param>
     /// <param name="tolerance">The corruption to skip instead of rejecting the log.</param>
     /// <exception cref="StorageFailedException">An I/O error. Corruption is reported in the result instead.</exception>
     public static RecoveredLog Open(
-        IDisk disk, string directory, RaftGroupId group, LogOptions options, LogCheckpoint? checkpoint, LogServices services,
-        bool hasFailed = false, CorruptionTolerance tolerance = CorruptionTolerance.None)
+        IDisk disk,
+        string directory,
+        RaftGroupId group,
+        LogOptions options,
+        LogCheckpoint? checkpoint,
+        LogServices services,
+        bool hasFailed = false,
+        CorruptionTolerance tolerance = CorruptionTolerance.None
+    )
     {
         var files = new SegmentFiles(disk, directory, services.Folders);
-        var found = new LogRecovery(files, group, options, checkpoint, services.Pool) { HasFailed = hasFailed, Tolerance = tolerance }.Run();
+        var found = new LogRecovery(files, group, options, checkpoint, services.Pool)
+        {
+            HasFailed = hasFailed,
+            Tolerance = tolerance,
+        }.Run();
         return new RecoveredLog
         {
             HasSegments = found.Segments.Count > 0,
             Log = new PartitionLog(files, group, options, services, checkpoint, found),
-            Outcome = found.Corruption is not null ? RecoveryOutcome.Corrupt
+            Outcome =
+                found.Corruption is not null ? RecoveryOutcome.Corrupt
                 : found.BytesTruncated > 0 ? RecoveryOutcome.TornTail
                 : RecoveryOutcome.Clean,
             BytesTruncated = found.BytesTruncated,
@@ -171,7 +225,11 @@ public sealed partial class PartitionLog : IFlushable
             SkippedRanges = found.SkippedRanges,
             HasDiscardedTail = found.HasDiscardedTail,
             MayLackConfiguration = found.MayLackConfiguration,
-            Configurations = found.Corruption is null or { Kind: CorruptionKind.UnreadableEnd } || tolerance != CorruptionTolerance.None ? found.Configurations : [],
+            Configurations =
+                found.Corruption is null or { Kind: CorruptionKind.UnreadableEnd }
+                || tolerance != CorruptionTolerance.None
+                    ? found.Configurations
+                    : [],
             LatestSnapshot = found.Corruption is null ? found.LatestSnapshot : null,
         };
     }
@@ -180,22 +238,24 @@ public sealed partial class PartitionLog : IFlushable
     public void Attach(ILogObserver observer) => _writer.Attach(observer);
 
     /// <summary>
-    /// While true, no append, truncation or reset reaches the disk (pump). Set until a new term is durable, because a replica refuses to start if its
-    /// log has a later term than its persisted term.
+    /// While true, no append, truncation or reset reaches the disk (pump). Set until a new term is durable, because a
+    /// replica refuses to start if its log has a later term than its persisted term.
     /// </summary>
     public bool HoldsWrites
     {
         get => _state.HoldsWrites;
         set
         {
-            lock (_state.Gate) _state.HoldsWrites = value;
-            if (!value) _services.Scheduler.Schedule(this);
+            lock (_state.Gate)
+                _state.HoldsWrites = value;
+            if (!value)
+                _services.Scheduler.Schedule(this);
         }
     }
 
     /// <summary>
-    /// Applies new options to subsequent operations (pump). On a switch to <see cref="SyncMode.Durable"/>, unsynced entries are synced and then
-    /// reported as ackable again.
+    /// Applies new options to subsequent operations (pump). On a switch to <see cref="SyncMode.Durable"/>, unsynced
+    /// entries are synced and then reported as ackable again.
     /// </summary>
     public void Configure(LogOptions options)
     {
@@ -203,14 +263,20 @@ public sealed partial class PartitionLog : IFlushable
         {
             var syncs = options.SyncMode == SyncMode.Durable && _options.Current.SyncMode == SyncMode.Memory;
             _options.Current = options;
-            if (!syncs) return;
-            _state.AckableIndex = LogIndex.Min(_state.AckableIndex, _state.Synced?.SyncedIndex ?? _state.FirstIndex - 1);
+            if (!syncs)
+                return;
+            _state.AckableIndex = LogIndex.Min(
+                _state.AckableIndex,
+                _state.Synced?.SyncedIndex ?? _state.FirstIndex - 1
+            );
         }
 
         _services.Scheduler.Schedule(this);
     }
 
-    /// <summary>The term at <paramref name="index"/>, from the boundary to the last index, both inclusive (pump).</summary>
+    /// <summary>
+    /// The term at <paramref name="index"/>, from the boundary to the last index, both inclusive (pump).
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The index is outside that range.</exception>
     public Term TermAt(LogIndex index)
     {
@@ -220,31 +286,37 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// The last index in [boundary, <paramref name="notAfter"/>] whose term is at most <paramref name="term"/>; the boundary when there is none
-    /// (pump).
+    /// The last index in [boundary, <paramref name="notAfter"/>] whose term is at most <paramref name="term"/>; the
+    /// boundary when there is none (pump).
     /// </summary>
     public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter) =>
         LogIndex.Max(FirstIndex - 1, _state.Epochs.LastIndexWithTermAtMost(term, LogIndex.Min(notAfter, LastIndex)));
 
     /// <summary>
-    /// Returns the index, between <paramref name="from"/> and <paramref name="last"/> inclusive, at which the entries total about
-    /// <paramref name="bytesMax"/> bytes. Exact for entries in memory, otherwise an estimate (pump).
+    /// Returns the index, between <paramref name="from"/> and <paramref name="last"/> inclusive, at which the entries
+    /// total about <paramref name="bytesMax"/> bytes. Exact for entries in memory, otherwise an estimate (pump).
     /// </summary>
     public LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax)
     {
         last = LogIndex.Min(last, LastIndex);
-        if (from >= last) return from;
-        lock (_state.Gate) return TailReader.LimitBytes(_state, from, last, bytesMax);
+        if (from >= last)
+            return from;
+        lock (_state.Gate)
+            return TailReader.LimitBytes(_state, from, last, bytesMax);
     }
 
     /// <summary>
-    /// Appends entries (pump). The log adds its own payload references. The write is started by the next <see cref="WriteAppended"/>, so that the
-    /// caller can first send the entries to the followers, whose path to disk is longer.
+    /// Appends entries (pump). The log adds its own payload references. The write is started by the next
+    /// <see cref="WriteAppended"/>, so that the caller can first send the entries to the followers, whose path to disk
+    /// is longer.
     /// </summary>
-    /// <exception cref="InvariantBrokenException">An entry is out of sequence or mismatches its batch, or the log is corrupt or closed.</exception>
+    /// <exception cref="InvariantBrokenException">
+    /// An entry is out of sequence or mismatches its batch, or the log is corrupt or closed.
+    /// </exception>
     public void Append(ReadOnlySpan<LogEntry> entries)
     {
-        if (entries.IsEmpty) return;
+        if (entries.IsEmpty)
+            return;
         CheckWritable();
         var tailBytes = 0L;
         lock (_state.Gate)
@@ -262,17 +334,24 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Starts writing the appended entries (pump). In memory mode, small appends are copied to the page cache inline, because waking a flusher thread
-    /// costs several times more. If the kernel might throttle the write, a flusher thread does it anyway.
+    /// Starts writing the appended entries (pump). In memory mode, small appends are copied to the page cache inline,
+    /// because waking a flusher thread costs several times more. If the kernel might throttle the write, a flusher
+    /// thread does it anyway.
     /// </summary>
     /// <param name="mayWriteInline">False on a thread that must never risk blocking.</param>
     public void WriteAppended(bool mayWriteInline = true)
     {
-        if (!_hasAppended) return;
+        if (!_hasAppended)
+            return;
         _hasAppended = false;
         var more = true;
-        if (_options.Current.SyncMode == SyncMode.Memory && PendingBytes <= InlineWriteBytesMax
-            && mayWriteInline && _services.Scheduler.AllowsInlineWrites && _flushGate.TryEnter())
+        if (
+            _options.Current.SyncMode == SyncMode.Memory
+            && PendingBytes <= InlineWriteBytesMax
+            && mayWriteInline
+            && _services.Scheduler.AllowsInlineWrites
+            && _flushGate.TryEnter()
+        )
         {
             var began = Stopwatch.GetTimestamp();
             try
@@ -287,29 +366,36 @@ public sealed partial class PartitionLog : IFlushable
             _services.Scheduler.RecordInlineWrite(Stopwatch.GetElapsedTime(began));
         }
 
-        if (more) _services.Scheduler.Schedule(this);
+        if (more)
+            _services.Scheduler.Schedule(this);
         ScheduleBackgroundSync();
     }
 
-    /// <summary>Drops the entries at and after <paramref name="index"/> (pump). Reads a few KiB if that entry is not in memory.</summary>
+    /// <summary>
+    /// Drops the entries at and after <paramref name="index"/> (pump). Reads a few KiB if that entry is not in memory.
+    /// </summary>
     /// <exception cref="StorageFailedException">Reading the entry from disk failed.</exception>
     public void TruncateFrom(LogIndex index)
     {
-        if (index > LastIndex) return;
+        if (index > LastIndex)
+            return;
         using var lease = new EntryLease();
         Invariant.Check(ReadEntries(index, index, 1, lease) == LogReadStatus.Hit && lease.Entries[0].Index == index);
         TruncateFrom(index, lease.Entries[0].BaseOffset);
     }
 
     /// <summary>
-    /// Drops the entries at and after <paramref name="index"/>, without any I/O (pump). The truncation is durable before any later append is reported
-    /// as flushed.
+    /// Drops the entries at and after <paramref name="index"/>, without any I/O (pump). The truncation is durable
+    /// before any later append is reported as flushed.
     /// </summary>
     /// <param name="index">The first index to drop; must be above the boundary.</param>
-    /// <param name="endOffset">The new log end offset, which a follower takes from the base offset of the leader's replacement entry.</param>
+    /// <param name="endOffset">
+    /// The new log end offset, which a follower takes from the base offset of the leader's replacement entry.
+    /// </param>
     public void TruncateFrom(LogIndex index, Offset endOffset)
     {
-        if (index > LastIndex) return;
+        if (index > LastIndex)
+            return;
         CheckWritable();
         Invariant.Check(index >= FirstIndex);
         long tailBytes;
@@ -317,7 +403,8 @@ public sealed partial class PartitionLog : IFlushable
         {
             tailBytes = _state.Tail.TruncateFrom(index);
             var keep = _state.Segments.Length;
-            while (keep > 1 && _state.Segments[keep - 1].FirstIndex > index) keep--;
+            while (keep > 1 && _state.Segments[keep - 1].FirstIndex > index)
+                keep--;
             _state.Segments = _state.Segments[..keep];
             _state.Epochs = _state.Epochs.TruncatedFrom(index);
             _state.Configurations.RemoveAll(configuration => configuration.Index >= index);
@@ -335,22 +422,28 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Drops the segments before <paramref name="firstIndex"/>, which must be the first index of a segment with a snapshot (pump). Their files are
-    /// deleted later, oldest first.
+    /// Drops the segments before <paramref name="firstIndex"/>, which must be the first index of a segment with a
+    /// snapshot (pump). Their files are deleted later, oldest first.
     /// </summary>
     /// <returns>False when no such segment exists, or its snapshot file was lost: the log stays as it is.</returns>
     public bool TrimTo(LogIndex firstIndex)
     {
         CheckWritable();
-        if (firstIndex <= FirstIndex) return false;
+        if (firstIndex <= FirstIndex)
+            return false;
         long tailBytes;
         lock (_state.Gate)
         {
             var at = Array.FindIndex(_state.Segments, segment => segment.FirstIndex == firstIndex);
-            if (at <= 0 || !_state.Segments[at].HasSnapshot) return false;
+            if (at <= 0 || !_state.Segments[at].HasSnapshot)
+                return false;
             var first = _state.Segments[at];
             _state.Segments = _state.Segments[at..];
-            (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (first.FirstIndex, first.BaseOffset, first.PreviousTerm);
+            (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (
+                first.FirstIndex,
+                first.BaseOffset,
+                first.PreviousTerm
+            );
             _state.Epochs = _state.Epochs.TrimmedTo(firstIndex - 1);
             _state.TrimTarget = first;
             tailBytes = _state.Tail.EvictBelow(LogIndex.Min(firstIndex, _state.DiskEnd));
@@ -362,8 +455,9 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Discards the log and restarts it after <paramref name="snapshot"/> (InstallSnapshot, Raft §7), or empty if the snapshot's last index is 0
-    /// (pump). This also clears corruption. Once the reset is durable, that index is reported to the observer.
+    /// Discards the log and restarts it after <paramref name="snapshot"/> (InstallSnapshot, Raft §7), or empty if the
+    /// snapshot's last index is 0 (pump). This also clears corruption. Once the reset is durable, that index is
+    /// reported to the observer.
     /// </summary>
     public void ResetTo(LogSnapshot snapshot, long nowMs)
     {
@@ -379,8 +473,16 @@ public sealed partial class PartitionLog : IFlushable
             _state.Epochs = snapshot.Epochs.TrimmedTo(snapshot.LastIndex);
             _state.Configurations.Clear();
             _state.Configurations.AddRange(snapshot.Configurations);
-            (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (next.FirstIndex, next.BaseOffset, next.PreviousTerm);
-            (_state.LastIndex, _state.EndOffset, _state.LastTerm) = (snapshot.LastIndex, snapshot.EndOffset, snapshot.LastTerm);
+            (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (
+                next.FirstIndex,
+                next.BaseOffset,
+                next.PreviousTerm
+            );
+            (_state.LastIndex, _state.EndOffset, _state.LastTerm) = (
+                snapshot.LastIndex,
+                snapshot.EndOffset,
+                snapshot.LastTerm
+            );
             _state.DiskEnd = next.FirstIndex;
             _state.AckableIndex = LogIndex.Zero;
             _state.TrimTarget = null;
@@ -395,10 +497,14 @@ public sealed partial class PartitionLog : IFlushable
         _services.Scheduler.Schedule(this);
     }
 
-    /// <summary>Marks the log corrupt after a read or the scrubber found bad data. Only <see cref="ResetTo"/> is then allowed (pump).</summary>
+    /// <summary>
+    /// Marks the log corrupt after a read or the scrubber found bad data. Only <see cref="ResetTo"/> is then allowed
+    /// (pump).
+    /// </summary>
     public void MarkCorrupt(LogCorruption corruption)
     {
-        lock (_state.Gate) _state.Corruption ??= corruption;
+        lock (_state.Gate)
+            _state.Corruption ??= corruption;
     }
 
     /// <summary>The configurations the log knows, by ascending index; the last one is in force (pump).</summary>
@@ -410,7 +516,8 @@ public sealed partial class PartitionLog : IFlushable
     public bool Flush()
     {
         bool more;
-        lock (_flushGate) more = _writer.Flush();
+        lock (_flushGate)
+            more = _writer.Flush();
         ScheduleBackgroundSync();
         _services.TailBudget.EvictOldest();
         return more;
@@ -419,49 +526,58 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>Retries the pending writes, after space was freed or as a probe. Thread-safe.</summary>
     public void RetryAfterDiskFull() => _services.Scheduler.Schedule(this);
 
-    /// <summary>Schedules a write of the active segment's index, which shortens recovery. For a log that is going idle. Thread-safe.</summary>
+    /// <summary>
+    /// Schedules a write of the active segment's index, which shortens recovery. For a log that is going idle.
+    /// Thread-safe.
+    /// </summary>
     public void RequestCheckpoint()
     {
         _writer.RequestCheckpoint();
         _services.Scheduler.Schedule(this);
     }
 
-    /// <summary>In memory mode, schedules a background fsync if unsynced data is old enough. Called periodically by one thread.</summary>
+    /// <summary>
+    /// In memory mode, schedules a background fsync if unsynced data is old enough. Called periodically by one thread.
+    /// </summary>
     public void Tick(long nowMs)
     {
-        if (_options.Current.SyncMode == SyncMode.Memory && _writer.RequestSyncWhenDue(nowMs)) ScheduleBackgroundSync();
+        if (_options.Current.SyncMode == SyncMode.Memory && _writer.RequestSyncWhenDue(nowMs))
+            ScheduleBackgroundSync();
     }
 
     /// <summary>
-    /// Returns the log's durable end for the node's <see cref="RecoveryCheckpoint"/>. Returns null if nothing was written, the log has failed, or
-    /// synced entries are being dropped. Thread-safe.
+    /// Returns the log's durable end for the node's <see cref="RecoveryCheckpoint"/>. Returns null if nothing was
+    /// written, the log has failed, or synced entries are being dropped. Thread-safe.
     /// </summary>
     public LogCheckpoint? TakeCheckpoint()
     {
         lock (_state.Gate)
         {
-            if (_state.Synced is not { } synced || _state.Failure is not null) return null;
+            if (_state.Synced is not { } synced || _state.Failure is not null)
+                return null;
             return synced.SyncedIndex < _state.Queue.TruncationFloor ? synced : null;
         }
     }
 
     /// <summary>
-    /// Writes and syncs pending entries, writes the indexes so that the next startup needs no scan, and closes the files. The caller must have
-    /// stopped the pump. Waits for a running flush; later flushes and closes do nothing.
+    /// Writes and syncs pending entries, writes the indexes so that the next startup needs no scan, and closes the
+    /// files. The caller must have stopped the pump. Waits for a running flush; later flushes and closes do nothing.
     /// </summary>
     /// <returns>
-    /// The result of <see cref="TakeCheckpoint"/>, which covers the whole log unless it is corrupt; null if some data is not durable.
+    /// The result of <see cref="TakeCheckpoint"/>, which covers the whole log unless it is corrupt; null if some data
+    /// is not durable.
     /// </returns>
     public LogCheckpoint? Close()
     {
         Rewriter.End();
         Repairer.End();
-        lock (_flushGate) return (!_state.IsClosed && FinishAndClose()) || _state.Corruption is not null ? TakeCheckpoint() : null;
+        lock (_flushGate)
+            return (!_state.IsClosed && FinishAndClose()) || _state.Corruption is not null ? TakeCheckpoint() : null;
     }
 
     /// <summary>
-    /// Closes a log that will be deleted or not used, without writing pending entries or an index. An index could cover corrupt ranges and hide them
-    /// from the next recovery. The caller must have stopped the pump.
+    /// Closes a log that will be deleted or not used, without writing pending entries or an index. An index could cover
+    /// corrupt ranges and hide them from the next recovery. The caller must have stopped the pump.
     /// </summary>
     public void Discard()
     {
@@ -469,13 +585,16 @@ public sealed partial class PartitionLog : IFlushable
         Repairer.End();
         lock (_flushGate)
         {
-            if (_state.IsClosed) return;
+            if (_state.IsClosed)
+                return;
             _writer.AbandonSync();
             CloseFiles();
         }
     }
 
-    /// <summary>Evicts entries below <paramref name="end"/> from the tail cache. Returns false if some are not written yet.</summary>
+    /// <summary>
+    /// Evicts entries below <paramref name="end"/> from the tail cache. Returns false if some are not written yet.
+    /// </summary>
     internal bool EvictTailBelow(LogIndex end)
     {
         long bytes;
@@ -492,13 +611,15 @@ public sealed partial class PartitionLog : IFlushable
 
     private void ScheduleBackgroundSync()
     {
-        if (_writer.BackgroundSyncIsDue) _services.Scheduler.Schedule(_backgroundSync);
+        if (_writer.BackgroundSyncIsDue)
+            _services.Scheduler.Schedule(_backgroundSync);
     }
 
     private bool FinishAndClose()
     {
         // Each call writes a bounded part of the pending data.
-        while (_writer.Flush()) continue;
+        while (_writer.Flush())
+            continue;
         IsClosedDurably = _writer.TryFinish();
         CloseFiles();
         return IsClosedDurably;
@@ -520,33 +641,44 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     private static Segment FirstSegment() =>
-        new() { FirstIndex = new LogIndex(1), BaseOffset = Offset.Zero, PreviousTerm = Term.Zero, CreatedTimeMs = 0 };
+        new()
+        {
+            FirstIndex = new LogIndex(1),
+            BaseOffset = Offset.Zero,
+            PreviousTerm = Term.Zero,
+            CreatedTimeMs = 0,
+        };
 
-    private static Segment SegmentAfter(LogSnapshot snapshot, long nowMs) => new()
-    {
-        FirstIndex = snapshot.LastIndex + 1,
-        BaseOffset = snapshot.EndOffset,
-        PreviousTerm = snapshot.LastTerm,
-        CreatedTimeMs = nowMs,
-        HasSnapshot = snapshot.LastIndex > LogIndex.Zero,
-    };
+    private static Segment SegmentAfter(LogSnapshot snapshot, long nowMs) =>
+        new()
+        {
+            FirstIndex = snapshot.LastIndex + 1,
+            BaseOffset = snapshot.EndOffset,
+            PreviousTerm = snapshot.LastTerm,
+            CreatedTimeMs = nowMs,
+            HasSnapshot = snapshot.LastIndex > LogIndex.Zero,
+        };
 
-    private void CheckWritable() =>
-        Invariant.Check(!_state.IsClosed && _state.Corruption is null);
+    private void CheckWritable() => Invariant.Check(!_state.IsClosed && _state.Corruption is null);
 
-    /// <summary>Cancels queued writes, and queues a truncation for entries that the flusher has already taken. Requires the gate.</summary>
+    /// <summary>
+    /// Cancels queued writes, and queues a truncation for entries that the flusher has already taken. Requires the
+    /// gate.
+    /// </summary>
     private void QueueTruncation(LogIndex index, Offset endOffset)
     {
         _state.Queue.TruncateFrom(index);
         var lastOnDisk = _state.Queue.LastIndexAfter ?? _writer.WrittenIndex;
-        if (lastOnDisk >= index) _state.Queue.Add(new TruncateOperation(index, endOffset, _state.ActiveSegment));
+        if (lastOnDisk >= index)
+            _state.Queue.Add(new TruncateOperation(index, endOffset, _state.ActiveSegment));
     }
 
     /// <summary>Returns the last two configurations, because a truncation may revert to the earlier one.</summary>
     private List<ConfigurationEntry> LastConfigurations(ConfigurationEntry? current)
     {
         var known = _state.Configurations;
-        if (current is null) return known[Math.Max(0, known.Count - 2)..];
+        if (current is null)
+            return known[Math.Max(0, known.Count - 2)..];
         var before = known.FindLast(configuration => configuration.Index < current.Index);
         return before is null ? [current] : [before, current];
     }

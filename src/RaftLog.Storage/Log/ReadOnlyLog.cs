@@ -4,19 +4,43 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Reads the intact entries of a log that is not open, such as one in quarantine. It runs no recovery and changes no file.</summary>
+/// <summary>
+/// Reads the intact entries of a log that is not open, such as one in quarantine. It runs no recovery and changes no
+/// file.
+/// </summary>
 public static class ReadOnlyLog
 {
     /// <inheritdoc cref="PartitionLog.ReadEntries"/>
     /// <remarks>A segment with a corrupt header, and everything after the last entry, read as corrupt ranges.</remarks>
-    public static LogReadStatus ReadEntries(IDisk disk, string directory, RaftGroupId group, PayloadPool pool, LogIndex from, LogIndex last, long bytesMax, EntryLease into)
+    public static LogReadStatus ReadEntries(
+        IDisk disk,
+        string directory,
+        RaftGroupId group,
+        PayloadPool pool,
+        LogIndex from,
+        LogIndex last,
+        long bytesMax,
+        EntryLease into
+    )
     {
         using var files = new SegmentFiles(disk, directory);
         try
         {
-            if (ListSegments(files, group) is not [var first, ..] segments) return LogReadStatus.Empty;
-            var state = new LogState { Segments = segments, FirstIndex = first.FirstIndex, FirstOffset = first.BaseOffset, DiskEnd = new LogIndex(long.MaxValue) };
-            return new LogReader(state, files, new LiveOptions(new LogOptions()), pool).ReadEntries(from, last, bytesMax, into);
+            if (ListSegments(files, group) is not [var first, ..] segments)
+                return LogReadStatus.Empty;
+            var state = new LogState
+            {
+                Segments = segments,
+                FirstIndex = first.FirstIndex,
+                FirstOffset = first.BaseOffset,
+                DiskEnd = new LogIndex(long.MaxValue),
+            };
+            return new LogReader(state, files, new LiveOptions(new LogOptions()), pool).ReadEntries(
+                from,
+                last,
+                bytesMax,
+                into
+            );
         }
         catch (DiskException e)
         {
@@ -25,13 +49,15 @@ public static class ReadOnlyLog
     }
 
     /// <summary>
-    /// True if an fsync of the log in <paramref name="directory"/> failed and the log has not been reopened since. Earlier writes may be lost, even
-    /// if they can still be read from the page cache.
+    /// True if an fsync of the log in <paramref name="directory"/> failed and the log has not been reopened since.
+    /// Earlier writes may be lost, even if they can still be read from the page cache.
     /// </summary>
     public static bool HasFailedSync(IDisk disk, string directory)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        var last = disk.ListFiles(directory).Where(static name => name.EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal)).Max(StringComparer.Ordinal);
+        var last = disk.ListFiles(directory)
+            .Where(static name => name.EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal))
+            .Max(StringComparer.Ordinal);
         return last is not null && FailedSync.IsMarked(disk, $"{directory}/{last}");
     }
 
@@ -40,18 +66,22 @@ public static class ReadOnlyLog
         var segments = new List<Segment>();
         foreach (var name in files.Disk.ListFiles(files.Directory))
         {
-            if (!SegmentNames.TryParse(name, SegmentNames.LogSuffix, out var first)) continue;
+            if (!SegmentNames.TryParse(name, SegmentNames.LogSuffix, out var first))
+                continue;
             using var file = files.Disk.Open(files.PathOf(first, SegmentNames.LogSuffix), DiskOpenMode.Read);
-            if (SegmentHeader.TryRead(file, group, out _, out _) is not { } header || header.FirstIndex != first) continue;
-            segments.Add(new Segment
-            {
-                FirstIndex = first,
-                BaseOffset = header.BaseOffset,
-                PreviousTerm = header.PreviousTerm,
-                CreatedTimeMs = header.CreatedTimeMs,
-                ChainSeed = header.ChainSeed,
-                WrittenBytes = file.Length,
-            });
+            if (SegmentHeader.TryRead(file, group, out _, out _) is not { } header || header.FirstIndex != first)
+                continue;
+            segments.Add(
+                new Segment
+                {
+                    FirstIndex = first,
+                    BaseOffset = header.BaseOffset,
+                    PreviousTerm = header.PreviousTerm,
+                    CreatedTimeMs = header.CreatedTimeMs,
+                    ChainSeed = header.ChainSeed,
+                    WrittenBytes = file.Length,
+                }
+            );
         }
 
         return [.. segments.OrderBy(static segment => segment.FirstIndex)];

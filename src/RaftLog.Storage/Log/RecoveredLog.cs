@@ -3,13 +3,18 @@ namespace RaftLog.Storage.Log;
 /// <summary>The result of opening and recovering a log.</summary>
 public sealed record RecoveredLog
 {
-    /// <summary>The log. If <see cref="Outcome"/> is corrupt, only <see cref="PartitionLog.ResetTo"/> is allowed.</summary>
+    /// <summary>
+    /// The log. If <see cref="Outcome"/> is corrupt, only <see cref="PartitionLog.ResetTo"/> is allowed.
+    /// </summary>
     public required PartitionLog Log { get; init; }
 
     /// <summary>Whether the log was clean, had a torn tail, or is corrupt.</summary>
     public required RecoveryOutcome Outcome { get; init; }
 
-    /// <summary>True if segment files exist, even empty ones. A segment's name and header are durable before its first entry is written.</summary>
+    /// <summary>
+    /// True if segment files exist, even empty ones. A segment's name and header are durable before its first entry is
+    /// written.
+    /// </summary>
     public required bool HasSegments { get; init; }
 
     /// <summary>The size of the truncated torn tail.</summary>
@@ -24,15 +29,20 @@ public sealed record RecoveredLog
     /// <summary>True if a lost tail was truncated. The replica may have acknowledged the lost entries.</summary>
     public bool HasDiscardedTail { get; init; }
 
-    /// <summary>True if corruption may have hidden the latest configuration from <see cref="Configurations"/>.</summary>
+    /// <summary>
+    /// True if corruption may have hidden the latest configuration from <see cref="Configurations"/>.
+    /// </summary>
     public bool MayLackConfiguration { get; init; }
 
     /// <summary>
-    /// The configurations in and after the latest snapshot, by ascending index. The last is in force; a truncation may revert to the previous one.
-    /// Empty if the group still has its initial configuration, and may be empty if the log is corrupt.
+    /// The configurations in and after the latest snapshot, by ascending index. The last is in force; a truncation may
+    /// revert to the previous one. Empty if the group still has its initial configuration, and may be empty if the log
+    /// is corrupt.
     /// </summary>
     public IReadOnlyList<ConfigurationEntry> Configurations { get; init; } = [];
 
-    /// <summary>The newest readable snapshot, which initialises the state machine; null to start with an empty state.</summary>
+    /// <summary>
+    /// The newest readable snapshot, which initialises the state machine; null to start with an empty state.
+    /// </summary>
     public LogSnapshot? LatestSnapshot { get; init; }
 }

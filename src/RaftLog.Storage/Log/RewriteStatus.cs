@@ -1,6 +1,8 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>The state of a <see cref="LogRewrite"/> after a step. All values except <see cref="More"/> are final.</summary>
+/// <summary>
+/// The state of a <see cref="LogRewrite"/> after a step. All values except <see cref="More"/> are final.
+/// </summary>
 public enum RewriteStatus : byte
 {
     /// <summary>Another step is due.</summary>
@@ -12,6 +14,8 @@ public enum RewriteStatus : byte
     /// <summary>The source segments were trimmed, or the log was reset or closed.</summary>
     LogChanged,
 
-    /// <summary>Another segment would not fit without using the disk reserve, or file descriptors are exhausted.</summary>
+    /// <summary>
+    /// Another segment would not fit without using the disk reserve, or file descriptors are exhausted.
+    /// </summary>
     NoSpace,
 }

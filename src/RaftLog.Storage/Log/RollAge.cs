@@ -7,8 +7,8 @@ namespace RaftLog.Storage.Log;
 internal static class RollAge
 {
     /// <summary>
-    /// True if the segment is old enough to roll. As in Kafka, age is measured in record timestamps, so imported data is split by its original time.
-    /// Without timestamps the wall clock is used, and a backward jump also counts.
+    /// True if the segment is old enough to roll. As in Kafka, age is measured in record timestamps, so imported data
+    /// is split by its original time. Without timestamps the wall clock is used, and a backward jump also counts.
     /// </summary>
     public static bool IsReached(Segment active, RaftGroupId group, LogOptions options, long? timestampMs, long nowMs)
     {
@@ -18,11 +18,15 @@ internal static class RollAge
         return timestampMs is { } newestMs && (newestMs >= 0 ? newestMs : nowMs) - firstMs > ageMs;
     }
 
-    /// <summary>Returns a pseudo-random jitter per segment, which is the same on all replicas whose segment has the same first index.</summary>
+    /// <summary>
+    /// Returns a pseudo-random jitter per segment, which is the same on all replicas whose segment has the same first
+    /// index.
+    /// </summary>
     private static double JitterMs(Segment segment, RaftGroupId group, LogOptions options)
     {
         var maxMs = (ulong)Math.Min(options.SegmentJitter.TotalMilliseconds, options.SegmentAge.TotalMilliseconds);
-        if (maxMs == 0) return 0;
+        if (maxMs == 0)
+            return 0;
         var seed = (uint)(group.TopicId.GetHashCode() ^ group.Partition);
         return BitOperations.Crc32C(seed, (ulong)segment.FirstIndex.Value) % maxMs;
     }

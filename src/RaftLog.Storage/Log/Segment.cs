@@ -3,7 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// One segment of a log. Mutable members are guarded by the log's lock, except those marked "writer only", which only the flushing thread accesses.
+/// One segment of a log. Mutable members are guarded by the log's lock, except those marked "writer only", which only
+/// the flushing thread accesses.
 /// </summary>
 internal sealed class Segment
 {
@@ -17,35 +18,51 @@ internal sealed class Segment
 
     public required long CreatedTimeMs { get; set; }
 
-    /// <summary>True if the segment header is corrupt. Only the index file or the first entry can then supply the chain seed.</summary>
+    /// <summary>
+    /// True if the segment header is corrupt. Only the index file or the first entry can then supply the chain seed.
+    /// </summary>
     public bool HasLostHeader { get; init; }
 
     /// <summary>True if compaction or a repair wrote this segment to replace others.</summary>
     public bool IsRewritten { get; init; }
 
-    /// <summary>True once the segment's file is durable, which implies that the whole previous segment is durable.</summary>
+    /// <summary>
+    /// True once the segment's file is durable, which implies that the whole previous segment is durable.
+    /// </summary>
     public bool IsOnDisk => WrittenBytes > 0;
 
-    /// <summary>False for the first segment of a log, for one that was begun without a snapshot, and for one whose snapshot file was lost.</summary>
+    /// <summary>
+    /// False for the first segment of a log, for one that was begun without a snapshot, and for one whose snapshot file
+    /// was lost.
+    /// </summary>
     public bool HasSnapshot { get; set; }
 
-    /// <summary>The size including pending writes. Inexact after a truncation, until the writer has applied it.</summary>
+    /// <summary>
+    /// The size including pending writes. Inexact after a truncation, until the writer has applied it.
+    /// </summary>
     public long LogicalBytes { get; set; } = SegmentHeader.Length;
 
     public long MaxTimestampMs { get; set; } = -1;
 
     public long LastAppendTimeMs { get; set; } = -1;
 
-    /// <summary>The largest record timestamp of its first batch, -1 when its records have none; null while there is no batch.</summary>
+    /// <summary>
+    /// The largest record timestamp of its first batch, -1 when its records have none; null while there is no batch.
+    /// </summary>
     public long? FirstTimestampMs { get; set; }
 
-    /// <summary>The append time of the last batch whose records have no timestamps; -1 if there is none or it is unknown.</summary>
+    /// <summary>
+    /// The append time of the last batch whose records have no timestamps; -1 if there is none or it is unknown.
+    /// </summary>
     public long LastUntimedMs { get; set; } = -1;
 
     /// <summary>The in-memory sparse index of the active segment; null if lookups must use the index file.</summary>
     public SparseIndex? Index { get; set; }
 
-    /// <summary>Sampled index rows of a rewritten segment, kept in memory for size estimates. Gaps make the average entry size unreliable.</summary>
+    /// <summary>
+    /// Sampled index rows of a rewritten segment, kept in memory for size estimates. Gaps make the average entry size
+    /// unreliable.
+    /// </summary>
     public SparseRow[] IndexSamples { get; set; } = [];
 
     /// <summary>The seed of the first entry's chain; known once the file exists.</summary>
@@ -58,7 +75,9 @@ internal sealed class Segment
         set => Volatile.Write(ref _writtenBytes, value);
     }
 
-    /// <summary>An upper bound on the file length, including the preallocated zeros after the entries (writer only).</summary>
+    /// <summary>
+    /// An upper bound on the file length, including the preallocated zeros after the entries (writer only).
+    /// </summary>
     public long FileBytes { get; set; }
 
     /// <summary>True if the segment has an index file, which a truncation must delete first (writer only).</summary>
@@ -69,30 +88,39 @@ internal sealed class Segment
     {
         LogicalBytes += EntryHeader.Length + entry.PayloadLength;
         LastAppendTimeMs = entry.AppendTimeMs;
-        if (entry.Kind != EntryKind.Data) return;
+        if (entry.Kind != EntryKind.Data)
+            return;
         var timestampMs = BatchFields.MaxTimestamp(entry.PayloadSpan);
         FirstTimestampMs ??= timestampMs;
         MaxTimestampMs = Math.Max(MaxTimestampMs, timestampMs);
-        if (timestampMs < 0) LastUntimedMs = entry.AppendTimeMs;
+        if (timestampMs < 0)
+            LastUntimedMs = entry.AppendTimeMs;
     }
 
     /// <summary>Copies the timestamps from the segment's scanned content.</summary>
     public void CopyTimestamps(SegmentContent content) =>
-        (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs) = (content.MaxTimestampMs, content.LastAppendTimeMs, content.LastUntimedMs);
+        (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs) = (
+            content.MaxTimestampMs,
+            content.LastAppendTimeMs,
+            content.LastUntimedMs
+        );
 
     /// <summary>
-    /// Returns the time from which retention measures the segment's age: its newest record timestamp, or -1 if unknown. A record without a timestamp
-    /// uses its append time. Segments from older releases lack that time, and use the last entry's append time or else the next segment's creation
-    /// time.
+    /// Returns the time from which retention measures the segment's age: its newest record timestamp, or -1 if unknown.
+    /// A record without a timestamp uses its append time. Segments from older releases lack that time, and use the last
+    /// entry's append time or else the next segment's creation time.
     /// </summary>
     /// <param name="nextCreatedMs">
-    /// A later segment's creation time, which caps append times from a clock that ran ahead; <see cref="long.MaxValue"/> for the last segment.
+    /// A later segment's creation time, which caps append times from a clock that ran ahead;
+    /// <see cref="long.MaxValue"/> for the last segment.
     /// </param>
     public long NewestTimeMs(long nextCreatedMs)
     {
-        if (LastUntimedMs <= 0 && MaxTimestampMs >= 0) return MaxTimestampMs;
+        if (LastUntimedMs <= 0 && MaxTimestampMs >= 0)
+            return MaxTimestampMs;
         var writtenMs = LastUntimedMs > 0 ? LastUntimedMs : LastAppendTimeMs;
-        if (writtenMs <= 0 || writtenMs > nextCreatedMs) writtenMs = nextCreatedMs;
+        if (writtenMs <= 0 || writtenMs > nextCreatedMs)
+            writtenMs = nextCreatedMs;
         return writtenMs == long.MaxValue ? MaxTimestampMs : Math.Max(MaxTimestampMs, writtenMs);
     }
 

@@ -6,14 +6,21 @@ namespace RaftLog.Storage.Log;
 /// <param name="FirstIndex">Its first index: where the log would start if the segments before were trimmed.</param>
 /// <param name="BaseOffset">The offset of its first record.</param>
 /// <param name="Bytes">The size in bytes, including pending writes.</param>
-/// <param name="MaxTimestampMs">The largest record timestamp in it, in ms since the Unix epoch; -1 when it holds no records.</param>
+/// <param name="MaxTimestampMs">
+/// The largest record timestamp in it, in ms since the Unix epoch; -1 when it holds no records.
+/// </param>
 /// <param name="LastAppendTimeMs">The append time of its last entry; -1 when it is empty.</param>
 public readonly record struct SegmentBoundary(
-    LogIndex FirstIndex, Offset BaseOffset, long Bytes, long MaxTimestampMs, long LastAppendTimeMs)
+    LogIndex FirstIndex,
+    Offset BaseOffset,
+    long Bytes,
+    long MaxTimestampMs,
+    long LastAppendTimeMs
+)
 {
     /// <summary>
-    /// The time from which retention measures the segment's age, in ms since the Unix epoch; -1 if unknown. This is the newest record timestamp,
-    /// where a record without a timestamp uses its append time.
+    /// The time from which retention measures the segment's age, in ms since the Unix epoch; -1 if unknown. This is the
+    /// newest record timestamp, where a record without a timestamp uses its append time.
     /// </summary>
     public long NewestTimeMs { get; init; } = -1;
 

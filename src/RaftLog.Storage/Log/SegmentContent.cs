@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// A summary of a segment's written entries, maintained during writes or rebuilt by a scan. Owned by the writer. Readers see only
-/// <see cref="Index"/>, which changes under the log's lock.
+/// A summary of a segment's written entries, maintained during writes or rebuilt by a scan. Owned by the writer.
+/// Readers see only <see cref="Index"/>, which changes under the log's lock.
 /// </summary>
 internal sealed class SegmentContent
 {
@@ -18,10 +18,23 @@ internal sealed class SegmentContent
 
     public SegmentContent(IndexFile file, TimeRow[] timeRows)
     {
-        foreach (var row in file.Rows) Index.Add(row);
-        foreach (var row in timeRows) Index.Add(row);
-        (LastIndex, EndOffset, LastTerm, Chain, Bytes) = (file.LastIndex, file.EndOffset, file.LastTerm, file.Chain, file.CoveredBytes);
-        (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs, Epochs) = (file.MaxTimestampMs, file.LastAppendTimeMs, file.LastUntimedMs, file.Epochs);
+        foreach (var row in file.Rows)
+            Index.Add(row);
+        foreach (var row in timeRows)
+            Index.Add(row);
+        (LastIndex, EndOffset, LastTerm, Chain, Bytes) = (
+            file.LastIndex,
+            file.EndOffset,
+            file.LastTerm,
+            file.Chain,
+            file.CoveredBytes
+        );
+        (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs, Epochs) = (
+            file.MaxTimestampMs,
+            file.LastAppendTimeMs,
+            file.LastUntimedMs,
+            file.Epochs
+        );
         ConfigurationPositions = [.. file.ConfigurationPositions];
         MayHaveHole = true;
     }
@@ -51,7 +64,10 @@ internal sealed class SegmentContent
     /// <summary>The length of the summarised part, including the segment header.</summary>
     public long Bytes { get; set; } = SegmentHeader.Length;
 
-    /// <summary>True if corrupt entries may have been skipped. Always true when loaded from an index file, which does not record that.</summary>
+    /// <summary>
+    /// True if corrupt entries may have been skipped. Always true when loaded from an index file, which does not record
+    /// that.
+    /// </summary>
     public bool MayHaveHole { get; private set; }
 
     /// <summary>The position after the last entry.</summary>
@@ -65,57 +81,70 @@ internal sealed class SegmentContent
     {
         Index.Observe(End with { Index = header.Index }, MaxTimestampMs, indexIntervalBytes);
         RecordTerm(header.Term, header.Index, header.BaseOffset);
-        if (header.Kind == EntryKind.Configuration) ConfigurationPositions.Add(Bytes);
+        if (header.Kind == EntryKind.Configuration)
+            ConfigurationPositions.Add(Bytes);
         (LastIndex, EndOffset) = (header.LastIndex, header.EndOffset);
         (LastAppendTimeMs, Chain) = (header.AppendTimeMs, header.HeaderCrc);
         MaxTimestampMs = Math.Max(MaxTimestampMs, maxTimestampMs);
-        if (header.Kind == EntryKind.Data && maxTimestampMs < 0) LastUntimedMs = header.AppendTimeMs;
+        if (header.Kind == EntryKind.Data && maxTimestampMs < 0)
+            LastUntimedMs = header.AppendTimeMs;
         Bytes += header.EntryLength;
     }
 
     /// <summary>Records the start of a new term, if the entry's term is higher than the previous entry's.</summary>
     public void RecordTerm(Term term, LogIndex index, Offset offset)
     {
-        if (term <= LastTerm) return;
+        if (term <= LastTerm)
+            return;
         Epochs = Epochs.With(term, index, offset);
         LastTerm = term;
     }
 
     /// <summary>
-    /// Skips a corrupt range and continues at <paramref name="place"/>. <see cref="SkippedTerms"/> must already have recorded the range's terms.
+    /// Skips a corrupt range and continues at <paramref name="place"/>. <see cref="SkippedTerms"/> must already have
+    /// recorded the range's terms.
     /// </summary>
     /// <param name="place">The position after the range.</param>
-    /// <param name="isFound">True if a search found an entry there. The entry then gets an index row, so the search is not repeated.</param>
+    /// <param name="isFound">
+    /// True if a search found an entry there. The entry then gets an index row, so the search is not repeated.
+    /// </param>
     public void SkipTo(in SparseRow place, bool isFound)
     {
         MayHaveHole = true;
-        if (isFound) Index.Add(place);
+        if (isFound)
+            Index.Add(place);
         (LastIndex, EndOffset, Chain, Bytes) = (place.Index - 1, place.Offset, place.Chain, place.Position);
     }
 
-    /// <summary>Copies the summary of the part before <paramref name="row"/>, which must be an index row or the segment's start.</summary>
+    /// <summary>
+    /// Copies the summary of the part before <paramref name="row"/>, which must be an index row or the segment's start.
+    /// </summary>
     public SegmentContent UpTo(in SparseRow row, Segment segment)
     {
         var part = new SegmentContent(segment) { MayHaveHole = MayHaveHole };
         foreach (var kept in Index.Rows)
         {
-            if (kept.Index > row.Index) break;
+            if (kept.Index > row.Index)
+                break;
             part.Index.Add(kept);
         }
 
         foreach (var kept in Index.TimeRows)
         {
-            if (kept.Index > row.Index) break;
+            if (kept.Index > row.Index)
+                break;
             part.Index.Add(kept);
         }
 
         foreach (var position in ConfigurationPositions)
         {
-            if (position < row.Position) part.ConfigurationPositions.Add(position);
+            if (position < row.Position)
+                part.ConfigurationPositions.Add(position);
         }
 
         part.Epochs = Epochs.TruncatedFrom(row.Index);
-        if (!part.Epochs.Rows.IsEmpty) part.LastTerm = part.Epochs.LastTerm;
+        if (!part.Epochs.Rows.IsEmpty)
+            part.LastTerm = part.Epochs.LastTerm;
         (part.LastIndex, part.EndOffset, part.Chain, part.Bytes) = (row.Index - 1, row.Offset, row.Chain, row.Position);
         part.MaxTimestampMs = Index.MaxTimestampBefore(row.Index);
 
@@ -124,20 +153,21 @@ internal sealed class SegmentContent
         return part;
     }
 
-    public IndexFile ToIndexFile(Segment segment) => new()
-    {
-        FirstIndex = segment.FirstIndex,
-        ChainSeed = segment.ChainSeed,
-        CoveredBytes = Bytes,
-        LastIndex = LastIndex,
-        EndOffset = EndOffset,
-        LastTerm = LastTerm,
-        Chain = Chain,
-        MaxTimestampMs = MaxTimestampMs,
-        LastAppendTimeMs = LastAppendTimeMs,
-        LastUntimedMs = LastUntimedMs,
-        Rows = Index.Rows,
-        Epochs = Epochs,
-        ConfigurationPositions = ConfigurationPositions,
-    };
+    public IndexFile ToIndexFile(Segment segment) =>
+        new()
+        {
+            FirstIndex = segment.FirstIndex,
+            ChainSeed = segment.ChainSeed,
+            CoveredBytes = Bytes,
+            LastIndex = LastIndex,
+            EndOffset = EndOffset,
+            LastTerm = LastTerm,
+            Chain = Chain,
+            MaxTimestampMs = MaxTimestampMs,
+            LastAppendTimeMs = LastAppendTimeMs,
+            LastUntimedMs = LastUntimedMs,
+            Rows = Index.Rows,
+            Epochs = Epochs,
+            ConfigurationPositions = ConfigurationPositions,
+        };
 }

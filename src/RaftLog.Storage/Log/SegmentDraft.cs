@@ -4,12 +4,17 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>A replacement segment that is being written under a temporary name. Omitted entries become gaps. Not thread-safe.</summary>
+/// <summary>
+/// A replacement segment that is being written under a temporary name. Omitted entries become gaps. Not thread-safe.
+/// </summary>
 internal sealed class SegmentDraft : IDisposable
 {
     private const int BufferBytes = 256 << 10;
 
-    /// <summary>The draft is synced incrementally, because one gigabyte-sized fsync would delay the fsyncs that producers wait for.</summary>
+    /// <summary>
+    /// The draft is synced incrementally, because one gigabyte-sized fsync would delay the fsyncs that producers wait
+    /// for.
+    /// </summary>
     private const int UnsyncedBytesMax = 8 << 20;
 
     private readonly SegmentFiles _files;
@@ -62,7 +67,9 @@ internal sealed class SegmentDraft : IDisposable
         Encode(entry, payload);
     }
 
-    /// <summary>Adds an omitted entry to a gap. A gap never spans terms, so that the term of each index stays known (Raft §5.3).</summary>
+    /// <summary>
+    /// Adds an omitted entry to a gap. A gap never spans terms, so that the term of each index stays known (Raft §5.3).
+    /// </summary>
     public void AddToGap(in LogEntry entry)
     {
         if (_gap is { } gap && gap.Term == entry.Term && (long)gap.IndexSpan + entry.IndexSpan <= int.MaxValue)
@@ -86,7 +93,9 @@ internal sealed class SegmentDraft : IDisposable
         EndGap();
         WriteBuffered();
         Span<byte> header = stackalloc byte[SegmentHeader.Length];
-        (_header with { Rewrite = _mark with { NextIndex = Content.LastIndex + 1, Bytes = Content.Bytes } }).Write(header);
+        (_header with { Rewrite = _mark with { NextIndex = Content.LastIndex + 1, Bytes = Content.Bytes } }).Write(
+            header
+        );
         File.Write(header, 0);
 
         // An earlier draft may have left a longer file.
@@ -110,7 +119,8 @@ internal sealed class SegmentDraft : IDisposable
     public void Dispose()
     {
         ArrayPool<byte>.Shared.Return(_buffer);
-        if (_file is null) return;
+        if (_file is null)
+            return;
         _file.Dispose();
         try
         {
@@ -124,7 +134,8 @@ internal sealed class SegmentDraft : IDisposable
 
     private void EndGap()
     {
-        if (_gap is { } gap) Encode(gap, default);
+        if (_gap is { } gap)
+            Encode(gap, default);
         _gap = null;
     }
 
@@ -134,7 +145,8 @@ internal sealed class SegmentDraft : IDisposable
         Span<byte> bytes = stackalloc byte[EntryHeader.Length];
         EntryHeader.Write(bytes, entry, payload, syncedIndex: entry.Index - 1, Content.Chain, Segment.ChainSeed);
         var timestampMs = entry.Kind == EntryKind.Data ? BatchFields.MaxTimestamp(payload) : -1;
-        if (entry.Kind == EntryKind.Data) OldestTimeMs = Math.Min(OldestTimeMs ?? long.MaxValue, timestampMs < 0 ? entry.AppendTimeMs : timestampMs);
+        if (entry.Kind == EntryKind.Data)
+            OldestTimeMs = Math.Min(OldestTimeMs ?? long.MaxValue, timestampMs < 0 ? entry.AppendTimeMs : timestampMs);
         Content.Observe(EntryHeader.Read(bytes), timestampMs, _indexIntervalBytes);
         Buffer(bytes);
         Buffer(payload);
@@ -144,7 +156,8 @@ internal sealed class SegmentDraft : IDisposable
     {
         while (!bytes.IsEmpty)
         {
-            if (_buffered == BufferBytes) WriteBuffered();
+            if (_buffered == BufferBytes)
+                WriteBuffered();
             var count = Math.Min(bytes.Length, BufferBytes - _buffered);
             bytes[..count].CopyTo(_buffer.AsSpan(_buffered));
             _buffered += count;
@@ -157,7 +170,8 @@ internal sealed class SegmentDraft : IDisposable
         File.Write(_buffer.AsSpan(0, _buffered), _writtenBytes);
         _writtenBytes += _buffered;
         _buffered = 0;
-        if (_writtenBytes - _syncedBytes < UnsyncedBytesMax) return;
+        if (_writtenBytes - _syncedBytes < UnsyncedBytesMax)
+            return;
         File.SyncData();
         _syncedBytes = _writtenBytes;
     }

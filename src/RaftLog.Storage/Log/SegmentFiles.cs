@@ -5,8 +5,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The log's folder and its open files: the active segment and the most recently read sealed segment. A log therefore holds at most two descriptors,
-/// apart from reads and swaps in progress. Thread-safe; no lock is held across I/O.
+/// The log's folder and its open files: the active segment and the most recently read sealed segment. A log therefore
+/// holds at most two descriptors, apart from reads and swaps in progress. Thread-safe; no lock is held across I/O.
 /// </summary>
 internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreator? folders = null) : IDisposable
 {
@@ -23,7 +23,11 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
     /// <summary>True while a rewritten segment is in use but has not been renamed to its final name.</summary>
     public bool IsSwapping
     {
-        get { lock (_gate) return _swapping is not null; }
+        get
+        {
+            lock (_gate)
+                return _swapping is not null;
+        }
     }
 
     public string PathOf(LogIndex firstIndex, string suffix) => $"{directory}/{SegmentNames.Of(firstIndex, suffix)}";
@@ -38,9 +42,12 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
     {
         lock (_gate)
         {
-            if (_active?.Segment == segment) return _active.Share();
-            if (_recent?.Segment == segment) return _recent.Share();
-            if (_swapping?.Segment == segment) return _swapping.Share();
+            if (_active?.Segment == segment)
+                return _active.Share();
+            if (_recent?.Segment == segment)
+                return _recent.Share();
+            if (_swapping?.Segment == segment)
+                return _swapping.Share();
         }
 
         var opened = new SharedFile(segment, disk.Open(LogPath(segment), DiskOpenMode.Read));
@@ -59,15 +66,20 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
     public void SetActive(SharedFile? file)
     {
         SharedFile? replaced;
-        lock (_gate) (replaced, _active) = (_active, file);
+        lock (_gate)
+            (replaced, _active) = (_active, file);
         replaced?.Dispose();
     }
 
-    /// <summary>Takes ownership of a rewritten segment's file, which readers cannot yet open by name. Pass null after the rename.</summary>
+    /// <summary>
+    /// Takes ownership of a rewritten segment's file, which readers cannot yet open by name. Pass null after the
+    /// rename.
+    /// </summary>
     public void SetSwapping(SharedFile? file)
     {
         SharedFile? replaced;
-        lock (_gate) (replaced, _swapping) = (_swapping, file);
+        lock (_gate)
+            (replaced, _swapping) = (_swapping, file);
         replaced?.Dispose();
     }
 
@@ -77,7 +89,8 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
         SharedFile? forgotten = null;
         lock (_gate)
         {
-            if (_recent?.Segment == segment) (forgotten, _recent) = (_recent, null);
+            if (_recent?.Segment == segment)
+                (forgotten, _recent) = (_recent, null);
         }
 
         forgotten?.Dispose();
@@ -88,7 +101,8 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
         SetActive(null);
         SetSwapping(null);
         SharedFile? replaced;
-        lock (_gate) (replaced, _recent) = (_recent, null);
+        lock (_gate)
+            (replaced, _recent) = (_recent, null);
         replaced?.Dispose();
     }
 }

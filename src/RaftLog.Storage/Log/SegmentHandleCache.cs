@@ -3,12 +3,12 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// A disk that keeps a bounded number of segment files open. It closes the least recently used one, and reopens it by name on its next use. Other files
-/// pass through. Thread-safe.
+/// A disk that keeps a bounded number of segment files open. It closes the least recently used one, and reopens it by
+/// name on its next use. Other files pass through. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The capacity is exceeded only by files with a call in progress, and by files that were renamed or deleted while open. Those cannot be reopened by name,
-/// so they stay open until they are disposed.
+/// The capacity is exceeded only by files with a call in progress, and by files that were renamed or deleted while
+/// open. Those cannot be reopened by name, so they stay open until they are disposed.
 /// </remarks>
 /// <param name="disk">The underlying disk.</param>
 /// <param name="capacity">The number of file descriptors for segments.</param>
@@ -31,7 +31,11 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     /// <summary>The number of segment files that have a descriptor.</summary>
     public int OpenCount
     {
-        get { lock (_gate) return _openByLastUse.Count; }
+        get
+        {
+            lock (_gate)
+                return _openByLastUse.Count;
+        }
     }
 
     /// <summary>The number of times that a file was closed to stay within the capacity.</summary>
@@ -45,7 +49,8 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     {
         try
         {
-            if (!DiskPath.Check(path).EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal)) return disk.Open(path, mode);
+            if (!DiskPath.Check(path).EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal))
+                return disk.Open(path, mode);
             var file = new CachedSegmentFile(this, disk, path, isWritable: mode != DiskOpenMode.Read);
             file.Open(mode);
             return file;
@@ -96,7 +101,8 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
         var folder = TopFolder(file.Path);
         lock (_gate)
         {
-            if (!_byTopFolder.TryGetValue(folder, out var files)) _byTopFolder[folder] = files = [];
+            if (!_byTopFolder.TryGetValue(folder, out var files))
+                _byTopFolder[folder] = files = [];
             files.Add(file);
             return _changingPaths.Exists(path => Covers(path, file));
         }
@@ -109,7 +115,8 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
         {
             var files = _byTopFolder[folder];
             files.Remove(file);
-            if (files.Count == 0) _byTopFolder.Remove(folder);
+            if (files.Count == 0)
+                _byTopFolder.Remove(folder);
         }
     }
 
@@ -124,7 +131,8 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
 
     internal void MarkClosed(CachedSegmentFile file)
     {
-        lock (_gate) file.Node.List?.Remove(file.Node);
+        lock (_gate)
+            file.Node.List?.Remove(file.Node);
     }
 
     /// <summary>Closes files until the capacity is met. The caller holds no file's lock.</summary>
@@ -132,15 +140,20 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     {
         while (TakeVictim() is { } victim)
         {
-            if (!victim.TryEvict() || Interlocked.Increment(ref _evictions) % EvictionsPerRegainedFile != 0) continue;
-            lock (_gate) _withheld = Math.Max(0, _withheld - 1);
+            if (!victim.TryEvict() || Interlocked.Increment(ref _evictions) % EvictionsPerRegainedFile != 0)
+                continue;
+            lock (_gate)
+                _withheld = Math.Max(0, _withheld - 1);
         }
     }
 
-    /// <summary>Gives up half of the descriptors, because the process has run out of them. The caller holds no file's lock.</summary>
+    /// <summary>
+    /// Gives up half of the descriptors, because the process has run out of them. The caller holds no file's lock.
+    /// </summary>
     internal void Shrink()
     {
-        lock (_gate) _withheld = Math.Max(0, capacity - Math.Max(1, _openByLastUse.Count / 2));
+        lock (_gate)
+            _withheld = Math.Max(0, capacity - Math.Max(1, _openByLastUse.Count / 2));
         EvictExcess();
     }
 
@@ -148,10 +161,12 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     {
         lock (_gate)
         {
-            if (_openByLastUse.Count <= capacity - _withheld) return null;
+            if (_openByLastUse.Count <= capacity - _withheld)
+                return null;
             var idle = _openByLastUse.Where(static file => !file.IsInUse).Take(CandidatesMax).ToList();
             var victim = idle.Find(static file => !file.IsDirty) ?? idle.FirstOrDefault();
-            if (victim is not null) _openByLastUse.Remove(victim.Node);
+            if (victim is not null)
+                _openByLastUse.Remove(victim.Node);
             return victim;
         }
     }
@@ -168,17 +183,20 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
 
         try
         {
-            foreach (var file in affected) file.Pin();
+            foreach (var file in affected)
+                file.Pin();
             change();
         }
         finally
         {
-            lock (_gate) _changingPaths.Remove(path);
+            lock (_gate)
+                _changingPaths.Remove(path);
         }
     }
 
     private static string TopFolder(string path) => path.IndexOf('/') is >= 0 and var slash ? path[..slash] : path;
 
     private static bool Covers(string path, CachedSegmentFile file) =>
-        file.Path.StartsWith(path, StringComparison.Ordinal) && (file.Path.Length == path.Length || file.Path[path.Length] == '/');
+        file.Path.StartsWith(path, StringComparison.Ordinal)
+        && (file.Path.Length == path.Length || file.Path[path.Length] == '/');
 }

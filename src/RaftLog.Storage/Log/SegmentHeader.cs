@@ -5,7 +5,10 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>The first 128 bytes of a segment file (docs/internals/log-format.md, Segment files), little-endian except for the uuid:</summary>
+/// <summary>
+/// The first 128 bytes of a segment file (docs/internals/log-format.md, Segment files), little-endian except for the
+/// uuid:
+/// </summary>
 /// <remarks>
 /// <code>
 ///    0  magic "RLSEGMNT"           8  crc-32c of 12..127     12  version (u16)      14  header length (u16)
@@ -15,8 +18,8 @@ namespace RaftLog.Storage.Log;
 ///   96  previous last untimed ms  104  1: begun without a snapshot (u8)            105  1: follows a lost end (u8)
 ///  106  zeros; in version 2:      108  times rewritten      112  next index        120  length of this file
 /// </code>
-/// The fields about the previous segment are written after that segment was synced. They prove a sealed segment's length, last chained CRC and
-/// timestamps without reading it.
+/// The fields about the previous segment are written after that segment was synced. They prove a sealed segment's
+/// length, last chained CRC and timestamps without reading it.
 /// </remarks>
 internal sealed record SegmentHeader
 {
@@ -46,22 +49,34 @@ internal sealed record SegmentHeader
 
     public long PreviousLastAppendMs { get; init; } = -1;
 
-    /// <summary>The append time of the previous segment's last batch without timestamps; -1 if none, or if the file predates this field.</summary>
+    /// <summary>
+    /// The append time of the previous segment's last batch without timestamps; -1 if none, or if the file predates
+    /// this field.
+    /// </summary>
     public long PreviousLastUntimedMs { get; init; } = -1;
 
     /// <summary>True if the segment was created without a snapshot, so a log must not start at it.</summary>
     public bool IsWithoutSnapshot { get; init; }
 
-    /// <summary>True if the segment was created because the previous segment lost its tail. Recovery keeps it even if it is empty.</summary>
+    /// <summary>
+    /// True if the segment was created because the previous segment lost its tail. Recovery keeps it even if it is
+    /// empty.
+    /// </summary>
     public bool FollowsLostEnd { get; init; }
 
-    /// <summary>True if this header was reconstructed because the stored header is corrupt. It then does not describe the previous segment.</summary>
+    /// <summary>
+    /// True if this header was reconstructed because the stored header is corrupt. It then does not describe the
+    /// previous segment.
+    /// </summary>
     public bool IsReconstructed { get; init; }
 
     /// <summary>Null unless compaction or a repair has written the segment.</summary>
     public RewriteMark? Rewrite { get; init; }
 
-    /// <summary>The seed of the first entry's CRC. It binds the entries to the group, the first index and the previous segment's chain.</summary>
+    /// <summary>
+    /// The seed of the first entry's CRC. It binds the entries to the group, the first index and the previous segment's
+    /// chain.
+    /// </summary>
     public uint ChainSeed
     {
         get
@@ -111,24 +126,44 @@ internal sealed record SegmentHeader
     public static RaftGroupId? TryReadGroup(IDiskFile file)
     {
         Span<byte> bytes = stackalloc byte[Length];
-        return BlockwiseRead.Read(file, bytes, 0, out _) == Length ? TryRead(bytes, GroupOf(bytes), out _, out _)?.Group : null;
+        return BlockwiseRead.Read(file, bytes, 0, out _) == Length
+            ? TryRead(bytes, GroupOf(bytes), out _, out _)?.Group
+            : null;
     }
 
-    /// <summary>Reads a file's header. Returns null and the reason if it is invalid or does not belong to <paramref name="group"/>.</summary>
+    /// <summary>
+    /// Reads a file's header. Returns null and the reason if it is invalid or does not belong to
+    /// <paramref name="group"/>.
+    /// </summary>
     public static SegmentHeader? TryRead(IDiskFile file, RaftGroupId group, out CorruptionKind kind, out string problem)
     {
         Span<byte> bytes = stackalloc byte[Length];
-        var header = TryRead(bytes[..BlockwiseRead.Read(file, bytes, 0, out var isComplete)], group, out kind, out problem);
-        if (!isComplete) kind = CorruptionKind.UnreadableEnd;
+        var header = TryRead(
+            bytes[..BlockwiseRead.Read(file, bytes, 0, out var isComplete)],
+            group,
+            out kind,
+            out problem
+        );
+        if (!isComplete)
+            kind = CorruptionKind.UnreadableEnd;
         return header;
     }
 
-    /// <summary>Parses a header. Returns null and the reason if it is invalid or does not belong to <paramref name="group"/>.</summary>
-    public static SegmentHeader? TryRead(ReadOnlySpan<byte> from, RaftGroupId group, out CorruptionKind kind, out string problem)
+    /// <summary>
+    /// Parses a header. Returns null and the reason if it is invalid or does not belong to <paramref name="group"/>.
+    /// </summary>
+    public static SegmentHeader? TryRead(
+        ReadOnlySpan<byte> from,
+        RaftGroupId group,
+        out CorruptionKind kind,
+        out string problem
+    )
     {
         (kind, problem) = (CorruptionKind.BadSegmentHeader, "");
-        if (from.Length < Length) return Reject(out problem, "the segment header is truncated");
-        if (!from[..8].SequenceEqual(Magic)) return Reject(out problem, "the segment header has an invalid magic number");
+        if (from.Length < Length)
+            return Reject(out problem, "the segment header is truncated");
+        if (!from[..8].SequenceEqual(Magic))
+            return Reject(out problem, "the segment header has an invalid magic number");
         if (Crc32C.Compute(from[12..Length]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..]))
             return Reject(out problem, "segment header CRC mismatch");
 
@@ -150,7 +185,9 @@ internal sealed record SegmentHeader
             PreviousBytes = BinaryPrimitives.ReadInt64LittleEndian(from[72..]),
             PreviousMaxTimestampMs = BinaryPrimitives.ReadInt64LittleEndian(from[80..]),
             PreviousLastAppendMs = BinaryPrimitives.ReadInt64LittleEndian(from[88..]),
-            PreviousLastUntimedMs = BinaryPrimitives.ReadInt64LittleEndian(from[96..]) is > 0 and var untimedMs ? untimedMs : -1,
+            PreviousLastUntimedMs = BinaryPrimitives.ReadInt64LittleEndian(from[96..]) is > 0 and var untimedMs
+                ? untimedMs
+                : -1,
             IsWithoutSnapshot = from[104] == 1,
             FollowsLostEnd = from[105] == 1,
             Rewrite = version == RewrittenVersion ? ReadRewrite(from) : null,
@@ -164,12 +201,15 @@ internal sealed record SegmentHeader
         return header;
     }
 
-    private static RaftGroupId GroupOf(ReadOnlySpan<byte> from) => new(new Guid(from[16..32], bigEndian: true), BinaryPrimitives.ReadInt32LittleEndian(from[32..]));
+    private static RaftGroupId GroupOf(ReadOnlySpan<byte> from) =>
+        new(new Guid(from[16..32], bigEndian: true), BinaryPrimitives.ReadInt32LittleEndian(from[32..]));
 
-    private static RewriteMark ReadRewrite(ReadOnlySpan<byte> from) => new(
-        BinaryPrimitives.ReadUInt32LittleEndian(from[108..]),
-        new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[112..])),
-        BinaryPrimitives.ReadInt64LittleEndian(from[120..]));
+    private static RewriteMark ReadRewrite(ReadOnlySpan<byte> from) =>
+        new(
+            BinaryPrimitives.ReadUInt32LittleEndian(from[108..]),
+            new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[112..])),
+            BinaryPrimitives.ReadInt64LittleEndian(from[120..])
+        );
 
     private static SegmentHeader? Reject(out string problem, string reason)
     {

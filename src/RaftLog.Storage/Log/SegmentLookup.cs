@@ -4,8 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Finds the position at which to start reading a segment. Uses the in-memory index for the active segment, and the index files for sealed segments.
-/// A missing or invalid index file is rebuilt with one scan of the segment.
+/// Finds the position at which to start reading a segment. Uses the in-memory index for the active segment, and the
+/// index files for sealed segments. A missing or invalid index file is rebuilt with one scan of the segment.
 /// </summary>
 internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
 {
@@ -45,22 +45,26 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
     {
         lock (state.Gate)
         {
-            if (segment.Index is { } inMemory) return inMemory.Ceiling(index);
+            if (segment.Index is { } inMemory)
+                return inMemory.Ceiling(index);
         }
 
         var path = files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix);
-        return IndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed) is { } file ? SparseIndex.FirstAfter(file.Rows, index) : null;
+        return IndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed) is { } file
+            ? SparseIndex.FirstAfter(file.Rows, index)
+            : null;
     }
 
     /// <summary>
-    /// Rebuilds a sealed segment's index after a row pointed to an invalid entry. Returns false if the index is already in memory, which means that
-    /// the entry itself is corrupt.
+    /// Rebuilds a sealed segment's index after a row pointed to an invalid entry. Returns false if the index is already
+    /// in memory, which means that the entry itself is corrupt.
     /// </summary>
     public bool RebuildUnlessInMemory(Segment segment, IDiskFile file)
     {
         lock (state.Gate)
         {
-            if (segment.Index is not null) return false;
+            if (segment.Index is not null)
+                return false;
         }
 
         Rebuild(segment, file);
@@ -68,8 +72,8 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
     }
 
     /// <summary>
-    /// Rebuilds a sealed segment's index by scanning. The rows stay in memory until the flusher writes them. Only the flusher may write an index
-    /// file, because the file also proves that the data was synced.
+    /// Rebuilds a sealed segment's index by scanning. The rows stay in memory until the flusher writes them. Only the
+    /// flusher may write an index file, because the file also proves that the data was synced.
     /// </summary>
     /// <remarks>Corrupt entries get no row, so a read can start after them.</remarks>
     public SparseIndex Rebuild(Segment segment, IDiskFile file)
@@ -77,14 +81,17 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         long rewrites;
         SparseRow? end;
         EpochTable terms;
-        lock (state.Gate) (rewrites, end, terms) = (state.Rewrites, state.EndOf(segment), state.Epochs);
+        lock (state.Gate)
+            (rewrites, end, terms) = (state.Rewrites, state.EndOf(segment), state.Epochs);
 
         // The segment was removed, and the file may belong to its replacement. The reader restarts.
-        if (end is null) return new SparseIndex();
+        if (end is null)
+            return new SparseIndex();
         var content = SegmentScan.LoadWhole(files, pool, options.Current, segment, file, end, terms);
         lock (state.Gate)
         {
-            if (state.Rewrites != rewrites || segment.Index is not null) return content.Index;
+            if (state.Rewrites != rewrites || segment.Index is not null)
+                return content.Index;
             segment.Index = content.Index;
             state.Rebuilt.Add((segment, content));
         }
@@ -96,16 +103,29 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
     {
         lock (state.Gate)
         {
-            if (segment.Index is { } index) return Floor(index, segment, value, byOffset);
+            if (segment.Index is { } index)
+                return Floor(index, segment, value, byOffset);
         }
 
         var path = files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix);
-        if (IndexFile.TryFindFloor(files.Disk, path, segment.FirstIndex, segment.ChainSeed, value, byOffset, out var floor))
+        if (
+            IndexFile.TryFindFloor(
+                files.Disk,
+                path,
+                segment.FirstIndex,
+                segment.ChainSeed,
+                value,
+                byOffset,
+                out var floor
+            )
+        )
         {
-            // A wrong row is normally detected by validating the entry at its position. An out-of-range position has no entry and must be rejected
-            // here. In particular, the end of the file would look like a completed read.
-            if (floor is not { } row) return segment.Start;
-            if (row.Position >= SegmentHeader.Length && row.Position < segment.WrittenBytes) return row;
+            // A wrong row is normally detected by validating the entry at its position. An out-of-range position has no
+            // entry and must be rejected here. In particular, the end of the file would look like a completed read.
+            if (floor is not { } row)
+                return segment.Start;
+            if (row.Position >= SegmentHeader.Length && row.Position < segment.WrittenBytes)
+                return row;
         }
 
         using var file = files.Acquire(segment);

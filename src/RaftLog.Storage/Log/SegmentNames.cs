@@ -13,7 +13,9 @@ internal static class SegmentNames
     public const string TimeIndexSuffix = ".timeindex";
     public const string SnapshotSuffix = ".snapshot";
 
-    /// <summary>A snapshot whose installation is committed. Recovery completes it, regardless of the other files in the folder.</summary>
+    /// <summary>
+    /// A snapshot whose installation is committed. Recovery completes it, regardless of the other files in the folder.
+    /// </summary>
     public const string ResetSuffix = ".reset";
 
     /// <summary>A state saved between segment rolls; valid only if the log holds the state's last entry.</summary>
@@ -37,8 +39,10 @@ internal static class SegmentNames
     public static bool TryParse(string name, string suffix, out LogIndex firstIndex)
     {
         firstIndex = LogIndex.Zero;
-        if (name.Length != Digits + suffix.Length || !name.EndsWith(suffix, StringComparison.Ordinal)) return false;
-        if (!long.TryParse(name.AsSpan(0, Digits), NumberStyles.None, CultureInfo.InvariantCulture, out var value)) return false;
+        if (name.Length != Digits + suffix.Length || !name.EndsWith(suffix, StringComparison.Ordinal))
+            return false;
+        if (!long.TryParse(name.AsSpan(0, Digits), NumberStyles.None, CultureInfo.InvariantCulture, out var value))
+            return false;
         firstIndex = new LogIndex(value);
         return value > 0;
     }

@@ -12,8 +12,9 @@ internal enum ReadStep : byte
 }
 
 /// <summary>
-/// Reads a segment's entries in order, with large reads. Validates the CRC chain, the continuity of indexes, offsets and terms, and optionally the
-/// payload. The buffers are pooled and reference-counted, so a caller may keep slices of them.
+/// Reads a segment's entries in order, with large reads. Validates the CRC chain, the continuity of indexes, offsets
+/// and terms, and optionally the payload. The buffers are pooled and reference-counted, so a caller may keep slices of
+/// them.
 /// </summary>
 internal sealed class SegmentReader : IDisposable
 {
@@ -47,7 +48,8 @@ internal sealed class SegmentReader : IDisposable
     public EntryHeader Header { get; private set; }
 
     /// <summary>
-    /// The current entry's file position. After <see cref="ReadStep.Bad"/> or <see cref="ReadStep.End"/>, the position at which reading stopped.
+    /// The current entry's file position. After <see cref="ReadStep.Bad"/> or <see cref="ReadStep.End"/>, the position
+    /// at which reading stopped.
     /// </summary>
     public long Position { get; private set; }
 
@@ -79,7 +81,8 @@ internal sealed class SegmentReader : IDisposable
     public SparseRow Row => new(Header.Index, Header.BaseOffset, Position, ChainBefore);
 
     /// <summary>
-    /// The position after the current entry. After <see cref="ReadStep.Bad"/> or <see cref="ReadStep.End"/>, the position of the expected entry.
+    /// The position after the current entry. After <see cref="ReadStep.Bad"/> or <see cref="ReadStep.End"/>, the
+    /// position of the expected entry.
     /// </summary>
     public SparseRow Following => new(_nextIndex, _nextOffset, _nextPosition, Chain);
 
@@ -89,14 +92,22 @@ internal sealed class SegmentReader : IDisposable
         Position = _nextPosition;
         ChainBefore = Chain;
         HasEntry = false;
-        if (Position == _end) return ReadStep.End;
-        if (_end - Position < EntryHeader.Length) return Bad("the entry header is truncated");
-        if (!TryFill(EntryHeader.Length)) return Bad("the file is truncated");
+        if (Position == _end)
+            return ReadStep.End;
+        if (_end - Position < EntryHeader.Length)
+            return Bad("the entry header is truncated");
+        if (!TryFill(EntryHeader.Length))
+            return Bad("the file is truncated");
         var bytes = Slice(0, EntryHeader.Length);
         if (!EntryHeader.IsChainedTo(bytes, Chain))
-            return Bad(_isComplete ? "entry header CRC mismatch: the header is corrupt or does not follow the previous entry" : "I/O error while reading the entry");
+            return Bad(
+                _isComplete
+                    ? "entry header CRC mismatch: the header is corrupt or does not follow the previous entry"
+                    : "I/O error while reading the entry"
+            );
         var header = EntryHeader.Read(bytes);
-        if (HeaderProblem(header) is { } problem) return Bad(problem);
+        if (HeaderProblem(header) is { } problem)
+            return Bad(problem);
         Header = header;
         HasEntry = true;
         Chain = header.HeaderCrc;
@@ -106,20 +117,26 @@ internal sealed class SegmentReader : IDisposable
     }
 
     /// <summary>
-    /// Reads the current entry's payload and compares it with the header; false (see <see cref="Problem"/>) when it differs.
+    /// Reads the current entry's payload and compares it with the header; false (see <see cref="Problem"/>) when it
+    /// differs.
     /// </summary>
     public bool LoadPayload(bool checkCrc)
     {
-        if (!TryFill((int)Header.EntryLength)) Problem = "the file is truncated";
-        else if (Header.PayloadProblem(PayloadSpan, checkCrc || !_isComplete) is { } problem) Problem = _isComplete ? problem : "I/O error while reading the entry";
-        else return true;
+        if (!TryFill((int)Header.EntryLength))
+            Problem = "the file is truncated";
+        else if (Header.PayloadProblem(PayloadSpan, checkCrc || !_isComplete) is { } problem)
+            Problem = _isComplete ? problem : "I/O error while reading the entry";
+        else
+            return true;
         return false;
     }
 
     /// <summary>The payload, once loaded; valid until the next call to <c>Next</c>.</summary>
     public ReadOnlySpan<byte> PayloadSpan => Slice(EntryHeader.Length, Header.PayloadLength);
 
-    /// <summary>The payload as a slice of <see cref="Buffer"/>. A caller that retains it must add a reference to the buffer.</summary>
+    /// <summary>
+    /// The payload as a slice of <see cref="Buffer"/>. A caller that retains it must add a reference to the buffer.
+    /// </summary>
     public ReadOnlyMemory<byte> PayloadMemory =>
         Buffer.Memory.Slice((int)(Position - _bufferStart) + EntryHeader.Length, Header.PayloadLength);
 
@@ -140,11 +157,16 @@ internal sealed class SegmentReader : IDisposable
             return $"entry format {header.Version}, kind {(byte)header.Kind} is not supported by this version";
         }
 
-        if (header.Index != _nextIndex) return $"the entry's index is {header.Index} instead of {_nextIndex}";
-        if (header.BaseOffset != _nextOffset) return $"the entry's base offset is {header.BaseOffset} instead of {_nextOffset}";
-        if (header.Term < _lastTerm) return $"the entry's term {header.Term} is lower than the previous entry's term {_lastTerm}";
-        if (header.IndexSpan < 1 || header.RecordSpan < 0 || header.SyncedIndex >= header.Index) return "the entry's index span, record span or synced index is invalid";
-        if (header.PayloadLength < 0 || header.EntryLength > int.MaxValue) return "the payload length is invalid";
+        if (header.Index != _nextIndex)
+            return $"the entry's index is {header.Index} instead of {_nextIndex}";
+        if (header.BaseOffset != _nextOffset)
+            return $"the entry's base offset is {header.BaseOffset} instead of {_nextOffset}";
+        if (header.Term < _lastTerm)
+            return $"the entry's term {header.Term} is lower than the previous entry's term {_lastTerm}";
+        if (header.IndexSpan < 1 || header.RecordSpan < 0 || header.SyncedIndex >= header.Index)
+            return "the entry's index span, record span or synced index is invalid";
+        if (header.PayloadLength < 0 || header.EntryLength > int.MaxValue)
+            return "the payload length is invalid";
         return header.EntryLength > _end - Position ? "the payload is truncated" : null;
     }
 
@@ -154,13 +176,15 @@ internal sealed class SegmentReader : IDisposable
         return ReadStep.Bad;
     }
 
-    private Span<byte> Slice(int offset, int length) => _buffer!.Span.Slice((int)(Position - _bufferStart) + offset, length);
+    private Span<byte> Slice(int offset, int length) =>
+        _buffer!.Span.Slice((int)(Position - _bufferStart) + offset, length);
 
     /// <summary>Buffers <paramref name="count"/> bytes, starting at <see cref="Position"/>.</summary>
     private bool TryFill(int count)
     {
         var offset = Position - _bufferStart;
-        if (_buffer is not null && offset >= 0 && offset + count <= _bufferLength) return true;
+        if (_buffer is not null && offset >= 0 && offset + count <= _bufferLength)
+            return true;
         var wanted = (int)Math.Min(_end - Position, Math.Max(count, _bufferBytes));
         var fresh = _pool.Rent(wanted);
         var kept = 0;

@@ -4,8 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Copies a corrupt segment into a draft, and stops at each corrupt range until the caller fills or discards it. The segment stays unchanged until
-/// <see cref="Commit"/>. Every call blocks, and any thread but the pump may make it.
+/// Copies a corrupt segment into a draft, and stops at each corrupt range until the caller fills or discards it. The
+/// segment stays unchanged until <see cref="Commit"/>. Every call blocks, and any thread but the pump may make it.
 /// </summary>
 public sealed class SegmentRepair : ISegmentReplacement
 {
@@ -37,45 +37,63 @@ public sealed class SegmentRepair : ISegmentReplacement
 
     private LogIndex NextIndex => Draft.Content.LastIndex + 1;
 
-    /// <summary>Copies about <paramref name="bytesMax"/> bytes. <see cref="RewriteStatus.Done"/> means that the draft is ready for <see cref="Commit"/>.</summary>
+    /// <summary>
+    /// Copies about <paramref name="bytesMax"/> bytes. <see cref="RewriteStatus.Done"/> means that the draft is ready
+    /// for <see cref="Commit"/>.
+    /// </summary>
     /// <exception cref="StorageFailedException">An I/O error. The repair is over, and the log is unchanged.</exception>
-    public RewriteStatus Step(long bytesMax) => Run(() =>
-    {
-        if (Missing is not null) return RewriteStatus.More;
-        var reached = _log.Reader.Scan(NextIndex, _end.Index, bytesMax, Copy, StopAt);
-        if (_hasLogChanged) return RewriteStatus.LogChanged;
-        if (Missing is not null || reached < _end.Index) return RewriteStatus.More;
-        if (NextIndex != _end.Index || Draft.Content.EndOffset != _end.Offset) return RewriteStatus.LogChanged;
-        Draft.Seal();
-        return RewriteStatus.Done;
-    });
-
-    /// <summary>Fills the start of <see cref="Missing"/>. The caller has checked the block with <see cref="Fits"/>.</summary>
-    /// <inheritdoc cref="Step" path="/exception"/>
-    public RewriteStatus Fill(EntryBlock block) => Run(() =>
-    {
-        var missing = Missing!;
-        Invariant.Check(Fits(block, missing));
-        foreach (var (entry, payload) in block.Entries) Draft.Add(Clip(entry, missing), payload.Span);
-        return Advance();
-    });
-
-    /// <summary>Replaces <see cref="Missing"/>, up to the end of <paramref name="range"/>, with one gap entry per term.</summary>
-    /// <inheritdoc cref="Step" path="/exception"/>
-    public RewriteStatus Discard(LogCorruption range, EpochTable epochs) => Run(() =>
-    {
-        var until = range.NextIndex < Missing!.NextIndex ? range : Missing;
-        foreach (var start in epochs.Rows)
+    public RewriteStatus Step(long bytesMax) =>
+        Run(() =>
         {
-            if (start.StartIndex > NextIndex && start.StartIndex < until.NextIndex) AddGap(epochs, start.StartIndex, start.StartOffset);
-        }
+            if (Missing is not null)
+                return RewriteStatus.More;
+            var reached = _log.Reader.Scan(NextIndex, _end.Index, bytesMax, Copy, StopAt);
+            if (_hasLogChanged)
+                return RewriteStatus.LogChanged;
+            if (Missing is not null || reached < _end.Index)
+                return RewriteStatus.More;
+            if (NextIndex != _end.Index || Draft.Content.EndOffset != _end.Offset)
+                return RewriteStatus.LogChanged;
+            Draft.Seal();
+            return RewriteStatus.Done;
+        });
 
-        AddGap(epochs, until.NextIndex, until.EndOffset);
-        return Advance();
-    });
+    /// <summary>
+    /// Fills the start of <see cref="Missing"/>. The caller has checked the block with <see cref="Fits"/>.
+    /// </summary>
+    /// <inheritdoc cref="Step" path="/exception"/>
+    public RewriteStatus Fill(EntryBlock block) =>
+        Run(() =>
+        {
+            var missing = Missing!;
+            Invariant.Check(Fits(block, missing));
+            foreach (var (entry, payload) in block.Entries)
+                Draft.Add(Clip(entry, missing), payload.Span);
+            return Advance();
+        });
+
+    /// <summary>
+    /// Replaces <see cref="Missing"/>, up to the end of <paramref name="range"/>, with one gap entry per term.
+    /// </summary>
+    /// <inheritdoc cref="Step" path="/exception"/>
+    public RewriteStatus Discard(LogCorruption range, EpochTable epochs) =>
+        Run(() =>
+        {
+            var until = range.NextIndex < Missing!.NextIndex ? range : Missing;
+            foreach (var start in epochs.Rows)
+            {
+                if (start.StartIndex > NextIndex && start.StartIndex < until.NextIndex)
+                    AddGap(epochs, start.StartIndex, start.StartOffset);
+            }
+
+            AddGap(epochs, until.NextIndex, until.EndOffset);
+            return Advance();
+        });
 
     /// <summary>Atomically replaces the segment with the sealed draft, and ends the repair.</summary>
-    /// <exception cref="StorageFailedException">An I/O error. Recovery finds either the old or the new segment.</exception>
+    /// <exception cref="StorageFailedException">
+    /// An I/O error. Recovery finds either the old or the new segment.
+    /// </exception>
     public RewriteStatus Commit()
     {
         var status = Run(() => _log.Swap(this));
@@ -94,17 +112,25 @@ public sealed class SegmentRepair : ISegmentReplacement
         }
     }
 
-    /// <summary>True if the block starts at the range's first entry, and has the indexes and offsets of the range. The caller checks the terms.</summary>
+    /// <summary>
+    /// True if the block starts at the range's first entry, and has the indexes and offsets of the range. The caller
+    /// checks the terms.
+    /// </summary>
     public static bool Fits(EntryBlock block, LogCorruption range)
     {
         ArgumentNullException.ThrowIfNull(block);
         ArgumentNullException.ThrowIfNull(range);
         var (first, last) = (block.Entries[0].Entry, block.Entries[^1].Entry);
-        if (first.LastIndex < range.Index || first.Index > range.Index || last.Index >= range.NextIndex) return false;
+        if (first.LastIndex < range.Index || first.Index > range.Index || last.Index >= range.NextIndex)
+            return false;
 
         // Only a gap can reach beyond the range.
-        var starts = first.Index == range.Index ? first.BaseOffset == range.Offset : first.BaseOffset <= range.Offset && first.EndOffset >= range.Offset;
-        var ends = last.LastIndex + 1 < range.NextIndex ? last.EndOffset <= range.EndOffset
+        var starts =
+            first.Index == range.Index
+                ? first.BaseOffset == range.Offset
+                : first.BaseOffset <= range.Offset && first.EndOffset >= range.Offset;
+        var ends =
+            last.LastIndex + 1 < range.NextIndex ? last.EndOffset <= range.EndOffset
             : last.LastIndex + 1 == range.NextIndex ? last.EndOffset == range.EndOffset
             : last.EndOffset >= range.EndOffset && last.BaseOffset <= range.EndOffset;
         return starts && ends;
@@ -113,13 +139,29 @@ public sealed class SegmentRepair : ISegmentReplacement
     private static LogEntry Clip(in LogEntry entry, LogCorruption range)
     {
         var (index, offset) = (LogIndex.Max(entry.Index, range.Index), Offset.Max(entry.BaseOffset, range.Offset));
-        var (nextIndex, endOffset) = (LogIndex.Min(entry.LastIndex + 1, range.NextIndex), Offset.Min(entry.EndOffset, range.EndOffset));
-        return entry with { Index = index, BaseOffset = offset, IndexSpan = (int)(nextIndex - index), RecordSpan = endOffset - offset };
+        var (nextIndex, endOffset) = (
+            LogIndex.Min(entry.LastIndex + 1, range.NextIndex),
+            Offset.Min(entry.EndOffset, range.EndOffset)
+        );
+        return entry with
+        {
+            Index = index,
+            BaseOffset = offset,
+            IndexSpan = (int)(nextIndex - index),
+            RecordSpan = endOffset - offset,
+        };
     }
 
     private RewriteStatus Advance()
     {
-        Missing = NextIndex < Missing!.NextIndex ? Missing with { Index = NextIndex, Offset = Draft.Content.EndOffset } : null;
+        Missing =
+            NextIndex < Missing!.NextIndex
+                ? Missing with
+                {
+                    Index = NextIndex,
+                    Offset = Draft.Content.EndOffset,
+                }
+                : null;
         return RewriteStatus.More;
     }
 
@@ -142,7 +184,8 @@ public sealed class SegmentRepair : ISegmentReplacement
     private bool Copy(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         _hasLogChanged = entry.Index != NextIndex;
-        if (!_hasLogChanged) Draft.Add(entry, payload);
+        if (!_hasLogChanged)
+            Draft.Add(entry, payload);
         return !_hasLogChanged;
     }
 
@@ -160,7 +203,8 @@ public sealed class SegmentRepair : ISegmentReplacement
             var status = RewriteStatus.LogChanged;
             try
             {
-                if (_draft is not null && _log.Holds(_source, _next)) status = step();
+                if (_draft is not null && _log.Holds(_source, _next))
+                    status = step();
                 return status;
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
@@ -173,7 +217,8 @@ public sealed class SegmentRepair : ISegmentReplacement
             }
             finally
             {
-                if (status is not (RewriteStatus.More or RewriteStatus.Done)) End();
+                if (status is not (RewriteStatus.More or RewriteStatus.Done))
+                    End();
             }
         }
     }

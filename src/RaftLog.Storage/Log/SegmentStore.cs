@@ -7,13 +7,19 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Performs the flusher's changes to the log's files. The steps of each change are ordered so that a crash leaves the old log, the new log, or an
-/// intermediate state that recovery recognises (docs/internals/log-format.md, Order of changes). Owned by the writer; state for readers is published
-/// under the gate.
+/// Performs the flusher's changes to the log's files. The steps of each change are ordered so that a crash leaves the
+/// old log, the new log, or an intermediate state that recovery recognises (docs/internals/log-format.md, Order of
+/// changes). Owned by the writer; state for readers is published under the gate.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "SegmentFiles owns the active file; this only writes to it.")]
 internal sealed class SegmentStore(
-    LogState state, SegmentFiles files, RaftGroupId group, LiveOptions options, LogServices services, Segment initial)
+    LogState state,
+    SegmentFiles files,
+    RaftGroupId group,
+    LiveOptions options,
+    LogServices services,
+    Segment initial
+)
 {
     /// <summary>The largest preallocation step. Small files grow in smaller steps, of at least one page.</summary>
     private const int GrowthBytesMax = EntryEncoder.PaddingBytesMax;
@@ -30,7 +36,9 @@ internal sealed class SegmentStore(
     /// <summary>The new segment of an unfinished roll.</summary>
     private Segment? _unfinished;
 
-    /// <summary>The rewritten segment of an unfinished swap. Readers already use it, but the old files may still exist.</summary>
+    /// <summary>
+    /// The rewritten segment of an unfinished swap. Readers already use it, but the old files may still exist.
+    /// </summary>
     private (Segment Segment, SegmentContent Content)? _swapped;
 
     /// <summary>The last index handed to the file system; changes under the gate.</summary>
@@ -45,7 +53,8 @@ internal sealed class SegmentStore(
     public bool IsActiveEvicted => _file?.File is CachedSegmentFile { IsEvicted: true };
 
     /// <summary>Schedules this log's writes and fsyncs fairly with other logs.</summary>
-    public LogFsyncPacer Pacer => field ??= new(services.Scheduler.FsyncScheduler, options, () => SyncFile(File.File, files.LogPath(Active)));
+    public LogFsyncPacer Pacer =>
+        field ??= new(services.Scheduler.FsyncScheduler, options, () => SyncFile(File.File, files.LogPath(Active)));
 
     private IDisk Disk => files.Disk;
 
@@ -66,18 +75,22 @@ internal sealed class SegmentStore(
     /// <summary>Makes the folder and the first segment of a log that has never been written.</summary>
     public void CreateFirstSegment()
     {
-        if (_created.Count > 0) return;
+        if (_created.Count > 0)
+            return;
         files.CreateDirectory();
         var first = initial;
-        Create(first, new SegmentHeader
-        {
-            Group = group,
-            FirstIndex = first.FirstIndex,
-            BaseOffset = first.BaseOffset,
-            PreviousTerm = first.PreviousTerm,
-            PreviousChain = 0,
-            CreatedTimeMs = first.CreatedTimeMs,
-        });
+        Create(
+            first,
+            new SegmentHeader
+            {
+                Group = group,
+                FirstIndex = first.FirstIndex,
+                BaseOffset = first.BaseOffset,
+                PreviousTerm = first.PreviousTerm,
+                PreviousChain = 0,
+                CreatedTimeMs = first.CreatedTimeMs,
+            }
+        );
         WrittenIndex = SyncedIndex = first.FirstIndex - 1;
     }
 
@@ -87,11 +100,13 @@ internal sealed class SegmentStore(
         var content = Content;
         var count = encoder.Encode(append.Entries, 0, SyncedIndex, content.Chain, Active.ChainSeed);
         Invariant.Check(count > 0 && append.Entries[0].Index == content.LastIndex + 1);
-        if (!TryWriteWithPadding(encoder, content.Bytes)) WriteEntries(encoder, content.Bytes);
+        if (!TryWriteWithPadding(encoder, content.Bytes))
+            WriteEntries(encoder, content.Bytes);
 
         lock (state.Gate)
         {
-            foreach (ref readonly var row in encoder.Rows) content.Observe(row.Header, row.MaxTimestampMs, options.Current.IndexIntervalBytes);
+            foreach (ref readonly var row in encoder.Rows)
+                content.Observe(row.Header, row.MaxTimestampMs, options.Current.IndexIntervalBytes);
             Active.WrittenBytes = content.Bytes;
             state.Queue.Written(append, count);
             state.DiskEnd = LogIndex.Min(content.LastIndex + 1, state.Queue.TruncationFloor);
@@ -100,8 +115,8 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Removes the leftovers of a failed write or roll. A roll must be cleaned up because a truncation may cancel it, and appends then continue in
-    /// the previous segment.
+    /// Removes the leftovers of a failed write or roll. A roll must be cleaned up because a truncation may cancel it,
+    /// and appends then continue in the previous segment.
     /// </summary>
     public void TruncatePartialWrite()
     {
@@ -113,14 +128,17 @@ internal sealed class SegmentStore(
             _unfinished = null;
         }
 
-        if (_file is null || _file.File.Length <= Content.Bytes) return;
+        if (_file is null || _file.File.Length <= Content.Bytes)
+            return;
         TruncatePadding();
 
         // Sync now: the next segment's header may record this length, and no other fsync is guaranteed before then.
         SyncFile(_file.File, files.LogPath(Active));
     }
 
-    /// <summary>Truncates the preallocated space after the last entry. The new length is not durable until the next fsync.</summary>
+    /// <summary>
+    /// Truncates the preallocated space after the last entry. The new length is not durable until the next fsync.
+    /// </summary>
     public void TruncatePadding()
     {
         File.File.SetLength(Content.Bytes);
@@ -145,20 +163,25 @@ internal sealed class SegmentStore(
     public void Sync(SyncPoint point)
     {
         SyncFile(point.File.File, files.LogPath(point.Segment));
-        if (point.Index is { } index) TryWriteIndex(point.Segment, index, durably: true);
+        if (point.Index is { } index)
+            TryWriteIndex(point.Segment, index, durably: true);
     }
 
     /// <summary>Publishes how far the log is durable, for the node's checkpoint.</summary>
     public void RecordSynced(LogCheckpoint checkpoint)
     {
         SyncedIndex = checkpoint.SyncedIndex;
-        lock (state.Gate) state.Synced = checkpoint;
+        lock (state.Gate)
+            state.Synced = checkpoint;
     }
 
-    /// <summary>Seals the active segment and starts the next. The caller has truncated the preallocated space and synced the segment.</summary>
+    /// <summary>
+    /// Seals the active segment and starts the next. The caller has truncated the preallocated space and synced the
+    /// segment.
+    /// </summary>
     /// <remarks>
-    /// One directory fsync covers both the snapshot and the new segment. Recovery treats an empty last segment without a snapshot as an unfinished
-    /// roll and deletes it, which is harmless even if the roll had finished.
+    /// One directory fsync covers both the snapshot and the new segment. Recovery treats an empty last segment without
+    /// a snapshot as an unfinished roll and deletes it, which is harmless even if the roll had finished.
     /// </remarks>
     public void Roll(RollOperation roll)
     {
@@ -166,22 +189,30 @@ internal sealed class SegmentStore(
         TryWriteIndex(sealing, Encode(sealing, Content), durably: sealing.HasLostHeader);
         _unfinished = roll.Next;
         if (roll.Snapshot is { } snapshot)
-            WholeFile.Replace(Disk, files.PathOf(roll.Next.FirstIndex, SegmentNames.SnapshotSuffix), snapshot.Encode(group), sync: true);
+            WholeFile.Replace(
+                Disk,
+                files.PathOf(roll.Next.FirstIndex, SegmentNames.SnapshotSuffix),
+                snapshot.Encode(group),
+                sync: true
+            );
         var content = Content;
-        Create(roll.Next, new SegmentHeader
-        {
-            Group = group,
-            FirstIndex = roll.Next.FirstIndex,
-            BaseOffset = roll.Next.BaseOffset,
-            PreviousTerm = roll.Next.PreviousTerm,
-            PreviousChain = content.Chain,
-            CreatedTimeMs = roll.Next.CreatedTimeMs,
-            PreviousBytes = content.Bytes,
-            PreviousMaxTimestampMs = content.MaxTimestampMs,
-            PreviousLastAppendMs = content.LastAppendTimeMs,
-            PreviousLastUntimedMs = content.LastUntimedMs,
-            IsWithoutSnapshot = roll.Snapshot is null,
-        });
+        Create(
+            roll.Next,
+            new SegmentHeader
+            {
+                Group = group,
+                FirstIndex = roll.Next.FirstIndex,
+                BaseOffset = roll.Next.BaseOffset,
+                PreviousTerm = roll.Next.PreviousTerm,
+                PreviousChain = content.Chain,
+                CreatedTimeMs = roll.Next.CreatedTimeMs,
+                PreviousBytes = content.Bytes,
+                PreviousMaxTimestampMs = content.MaxTimestampMs,
+                PreviousLastAppendMs = content.LastAppendTimeMs,
+                PreviousLastUntimedMs = content.LastUntimedMs,
+                IsWithoutSnapshot = roll.Snapshot is null,
+            }
+        );
         _unfinished = null;
         lock (state.Gate)
         {
@@ -193,19 +224,36 @@ internal sealed class SegmentStore(
         RecordSynced();
     }
 
-    /// <summary>Durably removes the entries at and after an index, before any replacement entries are written.</summary>
+    /// <summary>
+    /// Durably removes the entries at and after an index, before any replacement entries are written.
+    /// </summary>
     public void Truncate(TruncateOperation truncate)
     {
         InvalidateCheckpoint(truncate.From - 1);
-        while (Active.FirstIndex > truncate.From) DeleteLastSegment();
+        while (Active.FirstIndex > truncate.From)
+            DeleteLastSegment();
         var active = Active;
         Invariant.Check(active == truncate.Active);
-        if (_file is null) Reopen(active, truncate);
-        var content = new TruncationScan(files, _pool, options.Current).Of(active, File.File, Content, truncate.From, truncate.EndOffset);
+        if (_file is null)
+            Reopen(active, truncate);
+        var content = new TruncationScan(files, _pool, options.Current).Of(
+            active,
+            File.File,
+            Content,
+            truncate.From,
+            truncate.EndOffset
+        );
         if (content.EndOffset != truncate.EndOffset || content.LastIndex >= truncate.From)
         {
-            throw new LogCorruptException(new LogCorruption(
-                CorruptionKind.BadEntry, files.LogPath(active), content.Bytes, truncate.From, $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"));
+            throw new LogCorruptException(
+                new LogCorruption(
+                    CorruptionKind.BadEntry,
+                    files.LogPath(active),
+                    content.Bytes,
+                    truncate.From,
+                    $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"
+                )
+            );
         }
 
         var firstTimestampMs = SegmentScan.FirstTimestamp(File.File, active, content.Bytes);
@@ -217,8 +265,10 @@ internal sealed class SegmentStore(
             state.Rewrites++;
         }
 
-        if (content.MayHaveHole || active.HasLostHeader) PersistIndexForHole(active, content);
-        else DeleteIndexDurably(active);
+        if (content.MayHaveHole || active.HasLostHeader)
+            PersistIndexForHole(active, content);
+        else
+            DeleteIndexDurably(active);
         File.File.SetLength(content.Bytes);
         active.FileBytes = content.Bytes;
         SyncFile(File.File, files.LogPath(active));
@@ -240,7 +290,8 @@ internal sealed class SegmentStore(
         InvalidateCheckpoint(LogIndex.Zero);
         files.SetActive(null);
         (_file, _content) = (null, null);
-        foreach (var segment in _created) files.Forget(segment);
+        foreach (var segment in _created)
+            files.Forget(segment);
         _created.Clear();
         var createdTimeMs = reset.Next.CreatedTimeMs;
         files.CreateDirectory();
@@ -253,15 +304,16 @@ internal sealed class SegmentStore(
         lock (state.Gate)
         {
             WrittenIndex = SyncedIndex = reset.Snapshot.LastIndex;
-            if (state.Segments[0] == reset.Next) state.DiskEnd = reset.Next.FirstIndex;
+            if (state.Segments[0] == reset.Next)
+                state.DiskEnd = reset.Next.FirstIndex;
         }
 
         RecordSynced();
     }
 
     /// <summary>
-    /// Switches readers to a sealed draft. This precedes any deletion, so a reader that finds a file missing also sees that the log changed. Call
-    /// <see cref="FinishSwap"/> next.
+    /// Switches readers to a sealed draft. This precedes any deletion, so a reader that finds a file missing also sees
+    /// that the log changed. Call <see cref="FinishSwap"/> next.
     /// </summary>
     /// <returns>False if the source segments are no longer in the log.</returns>
     public bool TryBeginSwap(ISegmentReplacement merge)
@@ -271,50 +323,66 @@ internal sealed class SegmentStore(
         lock (state.Gate)
         {
             var at = state.PositionOf(merge);
-            if (at < 0) return false;
+            if (at < 0)
+                return false;
             files.SetSwapping(merge.Draft.DetachFile());
             state.Segments = [.. state.Segments.AsSpan(0, at), segment, .. state.Segments.AsSpan(at + sources.Count)];
-            if (state.TrimTarget == sources[0]) state.TrimTarget = segment;
+            if (state.TrimTarget == sources[0])
+                state.TrimTarget = segment;
             state.Rewrites++;
         }
 
         var position = _created.IndexOf(sources[0]);
         _created.RemoveRange(position, sources.Count);
         _created.Insert(position, segment);
-        foreach (var source in sources) files.Forget(source);
+        foreach (var source in sources)
+            files.Forget(source);
         _swapped = (segment, merge.Draft.Content);
         return true;
     }
 
-    /// <summary>Completes a pending swap on disk, if there is one. Must precede any other create, rename or delete in the folder.</summary>
+    /// <summary>
+    /// Completes a pending swap on disk, if there is one. Must precede any other create, rename or delete in the
+    /// folder.
+    /// </summary>
     public void FinishSwap()
     {
-        if (_swapped is not var (segment, content)) return;
+        if (_swapped is not var (segment, content))
+            return;
         SegmentSwap.Execute(files, segment.FirstIndex, content.LastIndex + 1);
         _swapped = null;
         files.SetSwapping(null);
-        if (!TryWriteIndex(segment, Encode(segment, content), durably: false)) return;
-        lock (state.Gate) segment.Index = null;
+        if (!TryWriteIndex(segment, Encode(segment, content), durably: false))
+            return;
+        lock (state.Gate)
+            segment.Index = null;
     }
 
     /// <summary>
-    /// Deletes trimmed segments, oldest first and each durably before the next, so that a crash always leaves a contiguous suffix. The snapshot at
-    /// the new log start has been durable since its roll. If that suffix begins with segments that have no snapshot, recovery deletes them too.
+    /// Deletes trimmed segments, oldest first and each durably before the next, so that a crash always leaves a
+    /// contiguous suffix. The snapshot at the new log start has been durable since its roll. If that suffix begins with
+    /// segments that have no snapshot, recovery deletes them too.
     /// </summary>
-    /// <param name="segmentsMax">The maximum number of segments to delete. Deleting a large file is slow and delays this log's writes.</param>
+    /// <param name="segmentsMax">
+    /// The maximum number of segments to delete. Deleting a large file is slow and delays this log's writes.
+    /// </param>
     /// <returns>The number of segments deleted.</returns>
     public int Trim(int segmentsMax = int.MaxValue)
     {
         FinishSwap();
         Segment? target;
-        lock (state.Gate) target = state.TrimTarget;
+        lock (state.Gate)
+            target = state.TrimTarget;
 
-        // Compare the segment object, not its first index: an older segment with the same index may still await truncation.
-        if (target is null || !_created.Contains(target)) return 0;
+        // Compare the segment object, not its first index: an older segment with the same index may still await
+        // truncation.
+        if (target is null || !_created.Contains(target))
+            return 0;
         var deleted = 0;
         while (_created[0] != target)
         {
-            if (deleted == segmentsMax) return deleted;
+            if (deleted == segmentsMax)
+                return deleted;
             var oldest = _created[0].FirstIndex;
             files.Forget(_created[0]);
             Disk.DeleteFile(files.PathOf(oldest, SegmentNames.LogSuffix));
@@ -328,15 +396,16 @@ internal sealed class SegmentStore(
 
         lock (state.Gate)
         {
-            if (state.TrimTarget == target) state.TrimTarget = null;
+            if (state.TrimTarget == target)
+                state.TrimTarget = null;
         }
 
         return deleted;
     }
 
     /// <summary>
-    /// Writes the active segment's index, so that recovery scans only later entries. All written data must be synced. On a full disk this does
-    /// nothing, and the next recovery scans more.
+    /// Writes the active segment's index, so that recovery scans only later entries. All written data must be synced.
+    /// On a full disk this does nothing, and the next recovery scans more.
     /// </summary>
     public void WriteActiveIndex()
     {
@@ -350,27 +419,39 @@ internal sealed class SegmentStore(
         List<(Segment Segment, SegmentContent Content)> rebuilt;
         lock (state.Gate)
         {
-            if (state.Rebuilt.Count == 0) return;
+            if (state.Rebuilt.Count == 0)
+                return;
             rebuilt = [.. state.Rebuilt];
             state.Rebuilt.Clear();
         }
 
         foreach (var (segment, content) in rebuilt)
         {
-            if (!_created.Contains(segment) || segment == Active || !TryWriteIndex(segment, Encode(segment, content), durably: true)) continue;
-            lock (state.Gate) segment.Index = null;
+            if (
+                !_created.Contains(segment)
+                || segment == Active
+                || !TryWriteIndex(segment, Encode(segment, content), durably: true)
+            )
+                continue;
+            lock (state.Gate)
+                segment.Index = null;
         }
     }
 
     /// <summary>
-    /// Writes entries that extend the file, padded with zeros to a round length. Later writes overwrite the zeros, so their fsyncs need not record a
-    /// new length or new blocks. The page cache also holds the file in fewer, larger units, which halves the cost of reading it.
+    /// Writes entries that extend the file, padded with zeros to a round length. Later writes overwrite the zeros, so
+    /// their fsyncs need not record a new length or new blocks. The page cache also holds the file in fewer, larger
+    /// units, which halves the cost of reading it.
     /// </summary>
-    /// <returns>False if the file is already long enough or the disk is full. The caller then writes the entries without padding.</returns>
+    /// <returns>
+    /// False if the file is already long enough or the disk is full. The caller then writes the entries without
+    /// padding.
+    /// </returns>
     private bool TryWriteWithPadding(EntryEncoder encoder, long position)
     {
         var end = position + encoder.Bytes;
-        if (end <= Active.FileBytes) return false;
+        if (end <= Active.FileBytes)
+            return false;
         var growth = (long)Math.Clamp(BitOperations.RoundUpToPowerOf2((ulong)end) / 2, GrowthBytesMin, GrowthBytesMax);
         Active.FileBytes = (end + growth - 1) / growth * growth;
         encoder.AddPadding((int)(Active.FileBytes - end));
@@ -386,7 +467,8 @@ internal sealed class SegmentStore(
         }
     }
 
-    private void WriteEntries(EntryEncoder encoder, long position) => Pacer.Write(File.File, encoder.Pieces, position, encoder.Bytes);
+    private void WriteEntries(EntryEncoder encoder, long position) =>
+        Pacer.Write(File.File, encoder.Pieces, position, encoder.Bytes);
 
     private void SyncFile(IDiskFile file, string path)
     {
@@ -407,18 +489,32 @@ internal sealed class SegmentStore(
     private LogCheckpoint CurrentCheckpoint()
     {
         var content = Content;
-        return new LogCheckpoint(content.LastIndex, Active.FirstIndex, content.Bytes, content.Chain, content.EndOffset, content.LastTerm);
+        return new LogCheckpoint(
+            content.LastIndex,
+            Active.FirstIndex,
+            content.Bytes,
+            content.Chain,
+            content.EndOffset,
+            content.LastTerm
+        );
     }
 
-    /// <summary>Invalidates the node's checkpoint, so that recovery after a crash does not expect the entries that are about to be dropped.</summary>
+    /// <summary>
+    /// Invalidates the node's checkpoint, so that recovery after a crash does not expect the entries that are about to
+    /// be dropped.
+    /// </summary>
     private void InvalidateCheckpoint(LogIndex newLastIndex)
     {
-        lock (state.Gate) state.Synced = null;
+        lock (state.Gate)
+            state.Synced = null;
         services.Checkpoint?.Forget(group, newLastIndex);
     }
 
     private static EncodedIndex Encode(Segment segment, SegmentContent content) =>
-        new(TimeIndexFile.Encode(segment.FirstIndex, segment.ChainSeed, content.Index.TimeRows), content.ToIndexFile(segment).Encode());
+        new(
+            TimeIndexFile.Encode(segment.FirstIndex, segment.ChainSeed, content.Index.TimeRows),
+            content.ToIndexFile(segment).Encode()
+        );
 
     private bool TryWriteIndex(Segment segment, EncodedIndex index, bool durably)
     {
@@ -438,7 +534,8 @@ internal sealed class SegmentStore(
         segment.HasIndexFile = true;
         WholeFile.Replace(Disk, files.PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix), index.Time, durably);
         WholeFile.Replace(Disk, files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix), index.Offset, durably);
-        if (durably) Disk.SyncDirectory(files.Directory);
+        if (durably)
+            Disk.SyncDirectory(files.Directory);
     }
 
     private void Create(Segment segment, SegmentHeader header)
@@ -479,13 +576,29 @@ internal sealed class SegmentStore(
         _file = new SharedFile(segment, Disk.Open(files.LogPath(segment), DiskOpenMode.ReadWrite));
         files.SetActive(_file);
         EpochTable terms;
-        lock (state.Gate) terms = state.Epochs.TruncatedFrom(truncate.From);
-        _content = SegmentScan.LoadIndexFiles(files, segment) is { } hints && hints.Bytes == segment.WrittenBytes
-            ? hints
-            : SegmentScan.LoadWhole(files, _pool, options.Current, segment, _file.File, _afterActive with { Position = segment.WrittenBytes }, terms);
+        lock (state.Gate)
+            terms = state.Epochs.TruncatedFrom(truncate.From);
+        _content =
+            SegmentScan.LoadIndexFiles(files, segment) is { } hints && hints.Bytes == segment.WrittenBytes
+                ? hints
+                : SegmentScan.LoadWhole(
+                    files,
+                    _pool,
+                    options.Current,
+                    segment,
+                    _file.File,
+                    _afterActive with
+                    {
+                        Position = segment.WrittenBytes,
+                    },
+                    terms
+                );
     }
 
-    /// <summary>Deletes the last segment durably before the previous segment is modified, so that a crash leaves a prefix of the segments.</summary>
+    /// <summary>
+    /// Deletes the last segment durably before the previous segment is modified, so that a crash leaves a prefix of the
+    /// segments.
+    /// </summary>
     private void DeleteLastSegment()
     {
         SidecarFile.Progress.Delete(files);
@@ -501,10 +614,13 @@ internal sealed class SegmentStore(
         _created.RemoveAt(_created.Count - 1);
     }
 
-    /// <summary>Durably deletes the index files before a truncation, because they claim that the covered bytes were synced.</summary>
+    /// <summary>
+    /// Durably deletes the index files before a truncation, because they claim that the covered bytes were synced.
+    /// </summary>
     private void DeleteIndexDurably(Segment segment)
     {
-        if (!segment.HasIndexFile) return;
+        if (!segment.HasIndexFile)
+            return;
         DeleteIndexFiles(segment);
         Disk.SyncDirectory(files.Directory);
         segment.HasIndexFile = false;
@@ -517,17 +633,22 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Writes an index of the retained part, which may have corrupt ranges. The truncation removes the later entries that prove those ranges were
-    /// synced. Without the index as proof, recovery would mistake them for a torn tail and truncate acknowledged entries.
+    /// Writes an index of the retained part, which may have corrupt ranges. The truncation removes the later entries
+    /// that prove those ranges were synced. Without the index as proof, recovery would mistake them for a torn tail and
+    /// truncate acknowledged entries.
     /// </summary>
     private void PersistIndexForHole(Segment segment, SegmentContent content)
     {
-        if (File.File.Length < content.Bytes) File.File.SetLength(content.Bytes);
+        if (File.File.Length < content.Bytes)
+            File.File.SetLength(content.Bytes);
         SyncFile(File.File, files.LogPath(segment));
         WriteIndex(segment, Encode(segment, content), durably: true);
     }
 
-    /// <summary>Recomputes the segment's size and timestamps from its written content plus the pending entries. Requires the gate.</summary>
+    /// <summary>
+    /// Recomputes the segment's size and timestamps from its written content plus the pending entries. Requires the
+    /// gate.
+    /// </summary>
     private void AddPending(Segment segment, SegmentContent content)
     {
         segment.LogicalBytes = content.Bytes;
@@ -536,7 +657,8 @@ internal sealed class SegmentStore(
         for (var i = Math.Max(0, state.Tail.FindIndex(content.LastIndex + 1)); i < state.Tail.Count; i++)
         {
             ref readonly var entry = ref state.Tail[i];
-            if (nextSegment is not null && entry.Index >= nextSegment.FirstIndex) break;
+            if (nextSegment is not null && entry.Index >= nextSegment.FirstIndex)
+                break;
             segment.TrackAppend(entry);
         }
     }

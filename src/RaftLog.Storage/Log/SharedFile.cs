@@ -3,7 +3,10 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>A reference-counted open file that readers and the writer share. Closed when the last reference is released. Thread-safe.</summary>
+/// <summary>
+/// A reference-counted open file that readers and the writer share. Closed when the last reference is released.
+/// Thread-safe.
+/// </summary>
 internal sealed class SharedFile(Segment segment, IDiskFile file) : IDisposable
 {
     private int _references = 1;
@@ -12,7 +15,9 @@ internal sealed class SharedFile(Segment segment, IDiskFile file) : IDisposable
 
     public IDiskFile File { get; } = file;
 
-    /// <summary>Adds a reference. The caller must already hold a reference, or hold the lock that protects one.</summary>
+    /// <summary>
+    /// Adds a reference. The caller must already hold a reference, or hold the lock that protects one.
+    /// </summary>
     public SharedFile Share()
     {
         Invariant.Check(Interlocked.Increment(ref _references) > 1);
@@ -22,6 +27,7 @@ internal sealed class SharedFile(Segment segment, IDiskFile file) : IDisposable
     /// <summary>Releases a reference.</summary>
     public void Dispose()
     {
-        if (Interlocked.Decrement(ref _references) == 0) File.Dispose();
+        if (Interlocked.Decrement(ref _references) == 0)
+            File.Dispose();
     }
 }

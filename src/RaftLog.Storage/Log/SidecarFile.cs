@@ -25,9 +25,11 @@ internal sealed class SidecarFile(string name, bool isDurable)
         content.CopyTo(bytes.AsSpan(CrcBytes));
         try
         {
-            if (isDurable) files.CreateDirectory();
+            if (isDurable)
+                files.CreateDirectory();
             WholeFile.Replace(files.Disk, PathOf(files), bytes, isDurable);
-            if (isDurable) files.Disk.SyncDirectory(files.Directory);
+            if (isDurable)
+                files.Disk.SyncDirectory(files.Directory);
             return true;
         }
         catch (DiskException)
@@ -40,11 +42,15 @@ internal sealed class SidecarFile(string name, bool isDurable)
     {
         try
         {
-            if (WholeFile.TryRead(files.Disk, PathOf(files)) is not { Length: > CrcBytes } bytes) return null;
+            if (WholeFile.TryRead(files.Disk, PathOf(files)) is not { Length: > CrcBytes } bytes)
+                return null;
 
             // The process may have crashed between the rename and the directory fsync.
-            if (isDurable) files.Disk.SyncDirectory(files.Directory);
-            return BinaryPrimitives.ReadUInt32LittleEndian(bytes) == Crc32C.Compute(bytes.AsSpan(CrcBytes)) ? bytes[CrcBytes..] : null;
+            if (isDurable)
+                files.Disk.SyncDirectory(files.Directory);
+            return BinaryPrimitives.ReadUInt32LittleEndian(bytes) == Crc32C.Compute(bytes.AsSpan(CrcBytes))
+                ? bytes[CrcBytes..]
+                : null;
         }
         catch (DiskException e)
         {
@@ -55,7 +61,8 @@ internal sealed class SidecarFile(string name, bool isDurable)
     /// <summary>Deletes the note durably, so that it cannot reappear and be applied to newer entries.</summary>
     public void Delete(SegmentFiles files)
     {
-        if (!files.Disk.FileExists(PathOf(files))) return;
+        if (!files.Disk.FileExists(PathOf(files)))
+            return;
         files.Disk.DeleteFile(PathOf(files));
         files.Disk.SyncDirectory(files.Directory);
     }

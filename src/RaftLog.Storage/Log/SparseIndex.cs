@@ -3,12 +3,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// A segment's sparse index of entry positions, with about one row per byte interval, and its time index. Both can be rebuilt from the entries.
-/// Guarded by the log's lock once the segment is in use.
+/// A segment's sparse index of entry positions, with about one row per byte interval, and its time index. Both can be
+/// rebuilt from the entries. Guarded by the log's lock once the segment is in use.
 /// </summary>
 /// <remarks>
-/// Every log keeps its active segment's index in memory, so the size is bounded: a full index drops every other row and doubles its interval. A
-/// lookup then scans at most about 2 × segment length / <see cref="RowsMax"/> extra bytes.
+/// Every log keeps its active segment's index in memory, so the size is bounded: a full index drops every other row and
+/// doubles its interval. A lookup then scans at most about 2 × segment length / <see cref="RowsMax"/> extra bytes.
 /// </remarks>
 internal sealed class SparseIndex
 {
@@ -25,7 +25,8 @@ internal sealed class SparseIndex
     public List<TimeRow> TimeRows => _timeRows;
 
     /// <summary>Bytes the index takes on disk.</summary>
-    public long EncodedBytes => ((long)_rows.Count * IndexFile.RowLength) + ((long)_timeRows.Count * TimeIndexFile.RowLength);
+    public long EncodedBytes =>
+        ((long)_rows.Count * IndexFile.RowLength) + ((long)_timeRows.Count * TimeIndexFile.RowLength);
 
     public void Add(in SparseRow row)
     {
@@ -38,22 +39,29 @@ internal sealed class SparseIndex
     /// <summary>Adds a row for a written or scanned entry, if the interval has elapsed.</summary>
     public void Observe(in SparseRow row, long maxTimestampBeforeMs, int intervalBytes)
     {
-        if (row.Position - _lastRowPosition < (long)intervalBytes << _doublings) return;
-        if (_rows.Count >= RowsMax) Thin();
+        if (row.Position - _lastRowPosition < (long)intervalBytes << _doublings)
+            return;
+        if (_rows.Count >= RowsMax)
+            Thin();
         Add(row);
         if (maxTimestampBeforeMs > (_timeRows.Count == 0 ? -1 : _timeRows[^1].MaxTimestampMs))
             _timeRows.Add(new TimeRow(maxTimestampBeforeMs, row.Offset, row.Index));
     }
 
-    /// <summary>The last row at or before <paramref name="index"/>; <paramref name="start"/> when there is none.</summary>
+    /// <summary>
+    /// The last row at or before <paramref name="index"/>; <paramref name="start"/> when there is none.
+    /// </summary>
     public SparseRow Floor(LogIndex index, in SparseRow start)
     {
-        int low = 0, high = _rows.Count;
+        int low = 0,
+            high = _rows.Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (_rows[middle].Index <= index) low = middle + 1;
-            else high = middle;
+            if (_rows[middle].Index <= index)
+                low = middle + 1;
+            else
+                high = middle;
         }
 
         return low == 0 ? start : _rows[low - 1];
@@ -67,37 +75,47 @@ internal sealed class SparseIndex
     {
         foreach (var row in rows)
         {
-            if (row.Index > index) return row;
+            if (row.Index > index)
+                return row;
         }
 
         return null;
     }
 
     /// <summary>
-    /// The last row whose offset is at or before <paramref name="offset"/>; <paramref name="start"/> when there is none.
+    /// The last row whose offset is at or before <paramref name="offset"/>; <paramref name="start"/> when there is
+    /// none.
     /// </summary>
     public SparseRow Floor(Offset offset, in SparseRow start)
     {
-        int low = 0, high = _rows.Count;
+        int low = 0,
+            high = _rows.Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (_rows[middle].Offset <= offset) low = middle + 1;
-            else high = middle;
+            if (_rows[middle].Offset <= offset)
+                low = middle + 1;
+            else
+                high = middle;
         }
 
         return low == 0 ? start : _rows[low - 1];
     }
 
-    /// <summary>The row at which a search for <paramref name="timestampMs"/> starts; null for the segment's start.</summary>
+    /// <summary>
+    /// The row at which a search for <paramref name="timestampMs"/> starts; null for the segment's start.
+    /// </summary>
     public TimeRow? FloorTime(long timestampMs)
     {
-        int low = 0, high = _timeRows.Count;
+        int low = 0,
+            high = _timeRows.Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (_timeRows[middle].MaxTimestampMs < timestampMs) low = middle + 1;
-            else high = middle;
+            if (_timeRows[middle].MaxTimestampMs < timestampMs)
+                low = middle + 1;
+            else
+                high = middle;
         }
 
         return low == 0 ? null : _timeRows[low - 1];
@@ -109,14 +127,18 @@ internal sealed class SparseIndex
         var max = -1L;
         foreach (var row in _timeRows)
         {
-            if (row.Index > index) break;
+            if (row.Index > index)
+                break;
             max = row.MaxTimestampMs;
         }
 
         return max;
     }
 
-    /// <summary>Drops every other row. Each remaining row keeps the largest timestamp before it, which a truncation to that row relies on.</summary>
+    /// <summary>
+    /// Drops every other row. Each remaining row keeps the largest timestamp before it, which a truncation to that row
+    /// relies on.
+    /// </summary>
     private void Thin()
     {
         var (kept, step, keptSteps) = (0, -1, 0);
@@ -124,8 +146,13 @@ internal sealed class SparseIndex
         {
             var row = _rows[i];
             _rows[kept++] = row;
-            while (step + 1 < _timeRows.Count && _timeRows[step + 1].Index <= row.Index) step++;
-            if (step < 0 || (keptSteps > 0 && _timeRows[step].MaxTimestampMs <= _timeRows[keptSteps - 1].MaxTimestampMs)) continue;
+            while (step + 1 < _timeRows.Count && _timeRows[step + 1].Index <= row.Index)
+                step++;
+            if (
+                step < 0
+                || (keptSteps > 0 && _timeRows[step].MaxTimestampMs <= _timeRows[keptSteps - 1].MaxTimestampMs)
+            )
+                continue;
             _timeRows[keptSteps++] = new TimeRow(_timeRows[step].MaxTimestampMs, row.Offset, row.Index);
         }
 

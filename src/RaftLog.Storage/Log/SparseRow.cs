@@ -10,7 +10,9 @@ namespace RaftLog.Storage.Log;
 internal readonly record struct SparseRow(LogIndex Index, Offset Offset, long Position, uint Chain);
 
 /// <summary>A time index row, which marks an increase in the segment's largest timestamp.</summary>
-/// <param name="MaxTimestampMs">The largest timestamp of all records in the segment before <paramref name="Index"/>.</param>
+/// <param name="MaxTimestampMs">
+/// The largest timestamp of all records in the segment before <paramref name="Index"/>.
+/// </param>
 /// <param name="Offset">The base offset of the entry at that index.</param>
 /// <param name="Index">The index at which a search for a later timestamp may start.</param>
 internal readonly record struct TimeRow(long MaxTimestampMs, Offset Offset, LogIndex Index);

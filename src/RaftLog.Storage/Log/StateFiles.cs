@@ -4,12 +4,13 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Snapshots of a group's state at an entry within the active segment. Two files are written alternately, so that a truncation rarely invalidates
-/// both.
+/// Snapshots of a group's state at an entry within the active segment. Two files are written alternately, so that a
+/// truncation rarely invalidates both.
 /// </summary>
 /// <remarks>
-/// The files are hints: never synced, and valid only if the log holds an entry with the same index and term. All earlier entries then match too (log
-/// matching, Raft §5.3), despite any truncation, data loss or snapshot installation since. One writer at a time.
+/// The files are hints: never synced, and valid only if the log holds an entry with the same index and term. All
+/// earlier entries then match too (log matching, Raft §5.3), despite any truncation, data loss or snapshot installation
+/// since. One writer at a time.
 /// </remarks>
 internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
 {
@@ -38,7 +39,8 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
     /// <summary>Deletes both files. The caller syncs the folder.</summary>
     public void Delete()
     {
-        foreach (var name in Names) files.Disk.DeleteFile($"{files.Directory}/{name}");
+        foreach (var name in Names)
+            files.Disk.DeleteFile($"{files.Directory}/{name}");
     }
 
     /// <summary>The newest state that <paramref name="fits"/>; null when there is none.</summary>
@@ -47,7 +49,12 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
         LogSnapshot? newest = null;
         for (var i = 0; i < Names.Length; i++)
         {
-            if (TryRead(Names[i]) is not { } found || !fits(found) || found.LastIndex <= (newest?.LastIndex ?? LogIndex.Zero)) continue;
+            if (
+                TryRead(Names[i]) is not { } found
+                || !fits(found)
+                || found.LastIndex <= (newest?.LastIndex ?? LogIndex.Zero)
+            )
+                continue;
             newest = found;
             _next = 1 - i;
         }
@@ -59,7 +66,9 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
     {
         try
         {
-            return WholeFile.TryRead(files.Disk, $"{files.Directory}/{name}") is { } bytes ? LogSnapshot.TryDecode(bytes, group, out _) : null;
+            return WholeFile.TryRead(files.Disk, $"{files.Directory}/{name}") is { } bytes
+                ? LogSnapshot.TryDecode(bytes, group, out _)
+                : null;
         }
         catch (DiskException)
         {

@@ -4,7 +4,10 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Records the corrupt entries that a replay has skipped, and replaces the stored states after those entries are repaired.</summary>
+/// <summary>
+/// Records the corrupt entries that a replay has skipped, and replaces the stored states after those entries are
+/// repaired.
+/// </summary>
 public sealed class StateRepair
 {
     private readonly PartitionLog _log;
@@ -13,14 +16,18 @@ public sealed class StateRepair
     internal StateRepair(PartitionLog log, SegmentFiles files) => (_log, _files) = (log, files);
 
     /// <summary>
-    /// The first index of each corrupt range that a replay has skipped. Snapshots and saved states after such an index lack its entries, and have to be
-    /// rebuilt once it is repaired. Blocks.
+    /// The first index of each corrupt range that a replay has skipped. Snapshots and saved states after such an index
+    /// lack its entries, and have to be rebuilt once it is repaired. Blocks.
     /// </summary>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public IReadOnlyList<LogIndex> ReadSkipped()
     {
         var note = SidecarFile.SkippedInReplay.TryRead(_files) ?? [];
-        return [.. note.Chunk(sizeof(long)).Select(static bytes => new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes)))];
+        return
+        [
+            .. note.Chunk(sizeof(long))
+                .Select(static bytes => new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes))),
+        ];
     }
 
     /// <summary>Durably replaces the list of <see cref="ReadSkipped"/>. Blocks.</summary>
@@ -29,7 +36,8 @@ public sealed class StateRepair
     {
         ArgumentNullException.ThrowIfNull(indexes);
         var note = new byte[indexes.Count * sizeof(long)];
-        for (var i = 0; i < indexes.Count; i++) BinaryPrimitives.WriteInt64LittleEndian(note.AsSpan(i * sizeof(long)), indexes[i].Value);
+        for (var i = 0; i < indexes.Count; i++)
+            BinaryPrimitives.WriteInt64LittleEndian(note.AsSpan(i * sizeof(long)), indexes[i].Value);
         return SidecarFile.SkippedInReplay.TryWrite(_files, note);
     }
 
@@ -37,8 +45,16 @@ public sealed class StateRepair
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public void ReplaceSnapshotState(LogIndex firstIndex, ReadOnlyMemory<byte> state)
     {
-        if (_log.ReadSnapshot(firstIndex) is not { } snapshot) return;
-        ChangeFiles(() => WholeFile.Replace(_files.Disk, _files.PathOf(firstIndex, SegmentNames.SnapshotSuffix), (snapshot with { State = state }).Encode(_log.Group), sync: true));
+        if (_log.ReadSnapshot(firstIndex) is not { } snapshot)
+            return;
+        ChangeFiles(() =>
+            WholeFile.Replace(
+                _files.Disk,
+                _files.PathOf(firstIndex, SegmentNames.SnapshotSuffix),
+                (snapshot with { State = state }).Encode(_log.Group),
+                sync: true
+            )
+        );
     }
 
     /// <summary>Durably deletes the saved states. Blocks; only before the first append.</summary>

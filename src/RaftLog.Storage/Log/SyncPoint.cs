@@ -8,7 +8,13 @@ namespace RaftLog.Storage.Log;
 /// <param name="Checkpoint">The written end of the log when the fsync began.</param>
 /// <param name="Bytes">The number of unsynced bytes when the fsync began.</param>
 /// <param name="Index">The segment's index, if it must be written after the fsync; otherwise null.</param>
-internal sealed record SyncPoint(SharedFile File, Segment Segment, LogCheckpoint Checkpoint, long Bytes, EncodedIndex? Index);
+internal sealed record SyncPoint(
+    SharedFile File,
+    Segment Segment,
+    LogCheckpoint Checkpoint,
+    long Bytes,
+    EncodedIndex? Index
+);
 
 /// <summary>The two index files of a segment.</summary>
 /// <param name="Time">The content of the <c>.timeindex</c> file.</param>

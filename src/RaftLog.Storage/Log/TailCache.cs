@@ -3,7 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// A ring buffer of a log's newest entries, contiguous up to the log end. Holds a reference to each payload. Guarded by the log's lock.
+/// A ring buffer of a log's newest entries, contiguous up to the log end. Holds a reference to each payload. Guarded by
+/// the log's lock.
 /// </summary>
 internal sealed class TailCache
 {
@@ -27,7 +28,8 @@ internal sealed class TailCache
 
     public void Add(in LogEntry entry)
     {
-        if (Count == _ring.Length) Resize(_ring.Length * 2);
+        if (Count == _ring.Length)
+            Resize(_ring.Length * 2);
         entry.Payload?.AddReference();
         _ring[(_start + Count) & (_ring.Length - 1)] = entry;
         Count++;
@@ -45,7 +47,8 @@ internal sealed class TailCache
         }
 
         // Shrink, so that one burst of small entries does not leave every log with a large ring permanently.
-        if (_ring.Length > RingLengthKept && Count < _ring.Length / 8) Resize(_ring.Length / 4);
+        if (_ring.Length > RingLengthKept && Count < _ring.Length / 8)
+            Resize(_ring.Length / 4);
         return before - Bytes;
     }
 
@@ -53,22 +56,28 @@ internal sealed class TailCache
     public long TruncateFrom(LogIndex index)
     {
         var before = Bytes;
-        while (Count > 0 && this[Count - 1].Index >= index) Drop((_start + Count - 1) & (_ring.Length - 1));
+        while (Count > 0 && this[Count - 1].Index >= index)
+            Drop((_start + Count - 1) & (_ring.Length - 1));
         return before - Bytes;
     }
 
     /// <summary>
-    /// The position of the entry that occupies <paramref name="index"/>; -1 if the index precedes the cache, <see cref="Count"/> if it follows.
+    /// The position of the entry that occupies <paramref name="index"/>; -1 if the index precedes the cache,
+    /// <see cref="Count"/> if it follows.
     /// </summary>
     public int FindIndex(LogIndex index)
     {
-        if (Count > 0 && index < this[0].Index) return -1;
-        int low = 0, high = Count;
+        if (Count > 0 && index < this[0].Index)
+            return -1;
+        int low = 0,
+            high = Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (this[middle].LastIndex < index) low = middle + 1;
-            else high = middle;
+            if (this[middle].LastIndex < index)
+                low = middle + 1;
+            else
+                high = middle;
         }
 
         return low;
@@ -79,12 +88,15 @@ internal sealed class TailCache
     /// </summary>
     public int FindOffset(Offset offset)
     {
-        int low = 0, high = Count;
+        int low = 0,
+            high = Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (this[middle].EndOffset <= offset) low = middle + 1;
-            else high = middle;
+            if (this[middle].EndOffset <= offset)
+                low = middle + 1;
+            else
+                high = middle;
         }
 
         return low;
@@ -101,7 +113,8 @@ internal sealed class TailCache
     private void Resize(int length)
     {
         var ring = new LogEntry[length];
-        for (var i = 0; i < Count; i++) ring[i] = this[i];
+        for (var i = 0; i < Count; i++)
+            ring[i] = this[i];
         (_ring, _start) = (ring, 0);
     }
 }

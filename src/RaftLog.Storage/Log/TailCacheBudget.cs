@@ -4,13 +4,15 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Limits the total size of a node's tail caches by evicting the oldest entries of any log. Unwritten entries cannot be evicted, so they may exceed
-/// the limit; the Raft groups bound them separately. Thread-safe.
+/// Limits the total size of a node's tail caches by evicting the oldest entries of any log. Unwritten entries cannot be
+/// evicted, so they may exceed the limit; the Raft groups bound them separately. Thread-safe.
 /// </summary>
 /// <param name="bytesMax">The bound in bytes.</param>
 public sealed class TailCacheBudget(long bytesMax)
 {
-    /// <summary>The maximum number of tracked appends. Above it, the oldest are evicted even if the byte limit is not reached.</summary>
+    /// <summary>
+    /// The maximum number of tracked appends. Above it, the oldest are evicted even if the byte limit is not reached.
+    /// </summary>
     private const int TicketsMax = 1 << 18;
 
     private readonly ConcurrentQueue<(Owner Owner, LogIndex End)> _byAge = new();
@@ -30,16 +32,21 @@ public sealed class TailCacheBudget(long bytesMax)
         EvictOldest();
     }
 
-    /// <summary>Evicts until the limit is met. Also called after a flush, which makes entries evictable. No lock may be held.</summary>
+    /// <summary>
+    /// Evicts until the limit is met. Also called after a flush, which makes entries evictable. No lock may be held.
+    /// </summary>
     internal void EvictOldest() => EvictDownTo(bytesMax);
 
-    /// <summary>Evicts the oldest written entries until at most <paramref name="bytes"/> remain. No lock may be held.</summary>
+    /// <summary>
+    /// Evicts the oldest written entries until at most <paramref name="bytes"/> remain. No lock may be held.
+    /// </summary>
     public void EvictDownTo(long bytes)
     {
         while ((Bytes > bytes || Volatile.Read(ref _tickets) > TicketsMax) && _byAge.TryDequeue(out var oldest))
         {
             Interlocked.Decrement(ref _tickets);
-            if (oldest.Owner.Log?.EvictTailBelow(oldest.End) ?? true) continue;
+            if (oldest.Owner.Log?.EvictTailBelow(oldest.End) ?? true)
+                continue;
 
             // Not written yet, so it cannot be evicted. Requeue it and stop: pending entries are bounded elsewhere.
             Enqueue(oldest.Owner, oldest.End);
@@ -55,7 +62,9 @@ public sealed class TailCacheBudget(long bytesMax)
         Interlocked.Increment(ref _tickets);
     }
 
-    /// <summary>A reference to a log that is cleared on close, so that the eviction queue does not keep a closed log in memory.</summary>
+    /// <summary>
+    /// A reference to a log that is cleared on close, so that the eviction queue does not keep a closed log in memory.
+    /// </summary>
     internal sealed class Owner(PartitionLog log)
     {
         private volatile PartitionLog? _log = log;

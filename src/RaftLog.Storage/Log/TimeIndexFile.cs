@@ -6,8 +6,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The <c>.timeindex</c> file of a segment (docs/internals/log-format.md, Index files), always read whole since a wrong row would skip
-/// records:
+/// The <c>.timeindex</c> file of a segment (docs/internals/log-format.md, Index files), always read whole since a wrong
+/// row would skip records:
 /// </summary>
 /// <remarks>
 /// <code>
@@ -42,17 +42,25 @@ internal static class TimeIndexFile
         return bytes;
     }
 
-    /// <summary>Reads the rows, oldest first. Returns null if the file is missing, invalid or from another segment.</summary>
+    /// <summary>
+    /// Reads the rows, oldest first. Returns null if the file is missing, invalid or from another segment.
+    /// </summary>
     public static TimeRow[]? TryLoad(IDisk disk, string path, LogIndex firstIndex, uint chainSeed)
     {
-        if (WholeFile.TryRead(disk, path) is not { } bytes || bytes.Length < HeaderLength) return null;
+        if (WholeFile.TryRead(disk, path) is not { } bytes || bytes.Length < HeaderLength)
+            return null;
         ReadOnlySpan<byte> from = bytes;
-        if (!from[..8].SequenceEqual(Magic)) return null;
-        if (Crc32C.Compute(from[12..]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..])) return null;
-        if (BinaryPrimitives.ReadInt64LittleEndian(from[16..]) != firstIndex.Value) return null;
-        if (BinaryPrimitives.ReadUInt32LittleEndian(from[24..]) != chainSeed) return null;
+        if (!from[..8].SequenceEqual(Magic))
+            return null;
+        if (Crc32C.Compute(from[12..]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..]))
+            return null;
+        if (BinaryPrimitives.ReadInt64LittleEndian(from[16..]) != firstIndex.Value)
+            return null;
+        if (BinaryPrimitives.ReadUInt32LittleEndian(from[24..]) != chainSeed)
+            return null;
         var count = BinaryPrimitives.ReadInt32LittleEndian(from[12..]);
-        if (count < 0 || count * (long)RowLength != from.Length - HeaderLength) return null;
+        if (count < 0 || count * (long)RowLength != from.Length - HeaderLength)
+            return null;
         var rows = new TimeRow[count];
         for (var i = 0; i < count; i++)
         {
@@ -60,7 +68,8 @@ internal static class TimeIndexFile
             rows[i] = new TimeRow(
                 BinaryPrimitives.ReadInt64LittleEndian(row),
                 new Offset(BinaryPrimitives.ReadInt64LittleEndian(row[8..])),
-                new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(row[16..])));
+                new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(row[16..]))
+            );
         }
 
         return rows;

@@ -4,29 +4,39 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Distinguishes a torn tail from corruption in the last segment. Unsynced pages reach the disk in any order, so after a power failure intact entries
-/// may follow a bad entry. That is corruption only if a later entry's header records that the bad entry had already been synced
-/// (docs/internals/log-format.md, Torn tail or corruption).
+/// Distinguishes a torn tail from corruption in the last segment. Unsynced pages reach the disk in any order, so after
+/// a power failure intact entries may follow a bad entry. That is corruption only if a later entry's header records
+/// that the bad entry had already been synced (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal static class TornTailScan
 {
     private const int BlankChunkBytes = 16 << 10;
 
-    /// <summary>True when there is nothing but zeros from <paramref name="position"/> to <paramref name="end"/>.</summary>
+    /// <summary>
+    /// True when there is nothing but zeros from <paramref name="position"/> to <paramref name="end"/>.
+    /// </summary>
     public static bool IsBlank(IDiskFile file, long position, long end)
     {
         Span<byte> buffer = stackalloc byte[BlankChunkBytes];
         while (position < end)
         {
-            var length = BlockwiseRead.Read(file, buffer[..(int)Math.Min(buffer.Length, end - position)], position, out var isComplete);
-            if (length == 0 || !isComplete || buffer[..length].ContainsAnyExcept((byte)0)) return false;
+            var length = BlockwiseRead.Read(
+                file,
+                buffer[..(int)Math.Min(buffer.Length, end - position)],
+                position,
+                out var isComplete
+            );
+            if (length == 0 || !isComplete || buffer[..length].ContainsAnyExcept((byte)0))
+                return false;
             position += length;
         }
 
         return true;
     }
 
-    /// <summary>Returns the position of a later entry that proves that the bad entry was synced; null if there is none.</summary>
+    /// <summary>
+    /// Returns the position of a later entry that proves that the bad entry was synced; null if there is none.
+    /// </summary>
     /// <param name="file">The segment.</param>
     /// <param name="bad">The bad entry's position, and its expected index and offset.</param>
     /// <param name="lastTerm">The term of the previous entry.</param>
@@ -37,20 +47,25 @@ internal static class TornTailScan
         var search = new HeaderSearch(file, bad, segmentSeed, PositionAfter(file, bad), end);
         while (search.MoveNext(syncedMin: bad.Index))
         {
-            if (search.Term >= lastTerm) return search.Found.Position;
+            if (search.Term >= lastTerm)
+                return search.Found.Position;
         }
 
         return null;
     }
 
     /// <summary>
-    /// Returns the position at which the search starts. If the bad entry's header is valid, its payload is skipped, because client data may look like
-    /// entry headers.
+    /// Returns the position at which the search starts. If the bad entry's header is valid, its payload is skipped,
+    /// because client data may look like entry headers.
     /// </summary>
     private static long PositionAfter(IDiskFile file, in SparseRow bad)
     {
         Span<byte> bytes = stackalloc byte[EntryHeader.Length];
-        var isValid = BlockwiseRead.Read(file, bytes, bad.Position, out _) == bytes.Length && EntryHeader.IsChainedTo(bytes, bad.Chain);
-        return isValid ? bad.Position + Math.Max(EntryHeader.Read(bytes).EntryLength, EntryHeader.Length) : bad.Position + 1;
+        var isValid =
+            BlockwiseRead.Read(file, bytes, bad.Position, out _) == bytes.Length
+            && EntryHeader.IsChainedTo(bytes, bad.Chain);
+        return isValid
+            ? bad.Position + Math.Max(EntryHeader.Read(bytes).EntryLength, EntryHeader.Length)
+            : bad.Position + 1;
     }
 }

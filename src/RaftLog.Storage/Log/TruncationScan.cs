@@ -9,7 +9,9 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
 {
     private readonly CorruptRangeFinder _rangeFinder = new(files, pool);
 
-    /// <summary>Summarises the part of a segment before an index, by scanning from the nearest sparse index row.</summary>
+    /// <summary>
+    /// Summarises the part of a segment before an index, by scanning from the nearest sparse index row.
+    /// </summary>
     /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
     /// <param name="content">The summary of the whole segment.</param>
@@ -21,15 +23,40 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
         var kept = content.UpTo(content.Index.Floor(from - 1, segment.Start), segment);
         while (kept.LastIndex + 1 < from)
         {
-            using var reader = new SegmentReader(file, pool, 2 * options.IndexIntervalBytes, kept.End, kept.LastTerm, content.Bytes);
+            using var reader = new SegmentReader(
+                file,
+                pool,
+                2 * options.IndexIntervalBytes,
+                kept.End,
+                kept.LastTerm,
+                content.Bytes
+            );
             while (kept.LastIndex + 1 < from && reader.Next() == ReadStep.Entry && reader.LoadPayload(checkCrc: true))
                 kept.Observe(reader.Header, SegmentScan.MaxTimestampOf(reader), options.IndexIntervalBytes);
-            if (kept.LastIndex + 1 >= from) break;
+            if (kept.LastIndex + 1 >= from)
+                break;
             if (reader.IsUnsupported)
-                throw new LogCorruptException(new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
-            var (_, nextIntact) = _rangeFinder.Examine(segment, file, reader, content.Index.Ceiling(kept.LastIndex + 1), content.End);
+                throw new LogCorruptException(
+                    new LogCorruption(
+                        CorruptionKind.UnsupportedFormat,
+                        files.LogPath(segment),
+                        reader.Position,
+                        reader.NextIndex,
+                        reader.Problem
+                    )
+                );
+            var (_, nextIntact) = _rangeFinder.Examine(
+                segment,
+                file,
+                reader,
+                content.Index.Ceiling(kept.LastIndex + 1),
+                content.End
+            );
             var isKept = nextIntact?.Index < from;
-            var next = nextIntact is { } found && found.Index <= from ? found : RowAfterHole(from, endOffset, kept, nextIntact ?? content.End);
+            var next =
+                nextIntact is { } found && found.Index <= from
+                    ? found
+                    : RowAfterHole(from, endOffset, kept, nextIntact ?? content.End);
             SkippedTerms.Recover(kept, reader, file, next, content.Epochs);
             kept.SkipTo(next, isFound: isKept && !reader.HasEntry);
         }
@@ -38,9 +65,13 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
     }
 
     /// <summary>
-    /// Returns the append position for a truncation inside a corrupt range. The position is after the whole range. It is never the range's start,
-    /// where the new entry would be mistaken for the first corrupt entry.
+    /// Returns the append position for a truncation inside a corrupt range. The position is after the whole range. It
+    /// is never the range's start, where the new entry would be mistaken for the first corrupt entry.
     /// </summary>
-    private static SparseRow RowAfterHole(LogIndex index, Offset offset, SegmentContent before, in SparseRow nextIntact) =>
-        new(index, offset, Math.Max(nextIntact.Position, before.Bytes + EntryHeader.Length), nextIntact.Chain);
+    private static SparseRow RowAfterHole(
+        LogIndex index,
+        Offset offset,
+        SegmentContent before,
+        in SparseRow nextIntact
+    ) => new(index, offset, Math.Max(nextIntact.Position, before.Bytes + EntryHeader.Length), nextIntact.Chain);
 }

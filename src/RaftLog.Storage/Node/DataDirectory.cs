@@ -5,10 +5,12 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// A node's data directory: its identity, exclusive lock, clean-shutdown marker and trash. Missing metadata is never recreated: a directory that has
-/// data but no identity file is rejected.
+/// A node's data directory: its identity, exclusive lock, clean-shutdown marker and trash. Missing metadata is never
+/// recreated: a directory that has data but no identity file is rejected.
 /// </summary>
-/// <remarks>Not thread-safe, except <see cref="MoveToTrash"/>, <see cref="Quarantine"/> and <see cref="PurgeTrash"/>.</remarks>
+/// <remarks>
+/// Not thread-safe, except <see cref="MoveToTrash"/>, <see cref="Quarantine"/> and <see cref="PurgeTrash"/>.
+/// </remarks>
 public sealed class DataDirectory : IDisposable
 {
     /// <summary>The identity file.</summary>
@@ -17,10 +19,14 @@ public sealed class DataDirectory : IDisposable
     /// <summary>The folder that deleted replicas are renamed into.</summary>
     public const string TrashDirectory = "trash";
 
-    /// <summary>The folder that corrupt replicas are renamed into before they are refilled from their leaders.</summary>
+    /// <summary>
+    /// The folder that corrupt replicas are renamed into before they are refilled from their leaders.
+    /// </summary>
     public const string QuarantineDirectory = "quarantine";
 
-    /// <summary>The clean-shutdown marker, which exists from a clean shutdown until the next successful startup.</summary>
+    /// <summary>
+    /// The clean-shutdown marker, which exists from a clean shutdown until the next successful startup.
+    /// </summary>
     public const string CleanStopPath = "clean-stop";
 
     /// <summary>The lock file.</summary>
@@ -64,21 +70,25 @@ public sealed class DataDirectory : IDisposable
     /// <summary>The cluster id; null until the node has joined a cluster.</summary>
     public string? ClusterId => _meta.ClusterId;
 
-    /// <summary>The cluster's bootstrap record; null before bootstrap, or if the directory was bound to a cluster without such a record.</summary>
+    /// <summary>
+    /// The cluster's bootstrap record; null before bootstrap, or if the directory was bound to a cluster without such a
+    /// record.
+    /// </summary>
     public Formation? Formation => _meta.Formation?.ToFormation();
 
     /// <summary>True when the previous run ended with <see cref="MarkCleanStop"/>.</summary>
     public bool WasStoppedCleanly { get; private init; }
 
     /// <summary>
-    /// True if the last run did not shut down cleanly and the machine has rebooted since. Writes acknowledged from memory may then be lost. Stays
-    /// true across restarts until <see cref="RecordBoot"/>.
+    /// True if the last run did not shut down cleanly and the machine has rebooted since. Writes acknowledged from
+    /// memory may then be lost. Stays true across restarts until <see cref="RecordBoot"/>.
     /// </summary>
     public bool MayHaveLostUnsynced => !WasStoppedCleanly && _meta.BootId != _bootId;
 
     /// <summary>
-    /// Opens the directory, or initialises it if it is empty. An existing directory is not modified before <see cref="RecordBoot"/>, so a failed
-    /// startup leaves it unchanged. The only exception is completing an interrupted replace of <c>meta.json</c>.
+    /// Opens the directory, or initialises it if it is empty. An existing directory is not modified before
+    /// <see cref="RecordBoot"/>, so a failed startup leaves it unchanged. The only exception is completing an
+    /// interrupted replace of <c>meta.json</c>.
     /// </summary>
     /// <exception cref="DataDirectoryException">
     /// The directory is in use, belongs to another node or cluster, is corrupt, or is not writable.
@@ -106,7 +116,9 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Opens the directory of any node for an offline tool. It never creates a directory.</summary>
-    /// <exception cref="DataDirectoryException">The directory is in use, has no identity, is corrupt, or cannot be written.</exception>
+    /// <exception cref="DataDirectoryException">
+    /// The directory is in use, has no identity, is corrupt, or cannot be written.
+    /// </exception>
     public static DataDirectory OpenExisting(IDisk disk, string location)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -114,18 +126,30 @@ public sealed class DataDirectory : IDisposable
 
         // Open reports why an identity cannot be decoded.
         var meta = NodeMeta.TryDecode(content, out _);
-        return Open(disk, new DataDirectoryOptions { Location = location, NodeId = new NodeId(meta?.NodeId ?? 0), BootId = meta?.BootId ?? "", CreatedBy = "" });
+        return Open(
+            disk,
+            new DataDirectoryOptions
+            {
+                Location = location,
+                NodeId = new NodeId(meta?.NodeId ?? 0),
+                BootId = meta?.BootId ?? "",
+                CreatedBy = "",
+            }
+        );
     }
 
     /// <summary>
-    /// Starts a run: records the current boot id and deletes the clean-shutdown marker. Call this after all startup checks have passed and the
-    /// replicas affected by <see cref="MayHaveLostUnsynced"/> are durably marked suspect, but before any log is written. Durable on return.
+    /// Starts a run: records the current boot id and deletes the clean-shutdown marker. Call this after all startup
+    /// checks have passed and the replicas affected by <see cref="MayHaveLostUnsynced"/> are durably marked suspect,
+    /// but before any log is written. Durable on return.
     /// </summary>
     public void RecordBoot()
     {
         // In this order, a crash between the steps is harmless: either the marker or the current boot id is on disk.
-        if (_meta.BootId != _bootId) Rewrite(_meta with { BootId = _bootId });
-        if (WasStoppedCleanly) AtomicFile.Delete(Disk, CleanStopPath);
+        if (_meta.BootId != _bootId)
+            Rewrite(_meta with { BootId = _bootId });
+        if (WasStoppedCleanly)
+            AtomicFile.Delete(Disk, CleanStopPath);
         DeleteLeftovers();
     }
 
@@ -134,22 +158,28 @@ public sealed class DataDirectory : IDisposable
     public void BindToCluster(string clusterId)
     {
         ArgumentException.ThrowIfNullOrEmpty(clusterId);
-        if (_meta.ClusterId == clusterId) return;
-        if (_meta.ClusterId is { } other) throw DataDirectoryErrors.ForeignCluster(_location, other, clusterId);
+        if (_meta.ClusterId == clusterId)
+            return;
+        if (_meta.ClusterId is { } other)
+            throw DataDirectoryErrors.ForeignCluster(_location, other, clusterId);
         Rewrite(_meta with { ClusterId = clusterId });
     }
 
     /// <summary>
-    /// Stores the cluster's bootstrap record; durable on return. A complete record permanently binds the directory to its cluster. An incomplete
-    /// record can only be replaced by its completed version, or by a record that supersedes it.
+    /// Stores the cluster's bootstrap record; durable on return. A complete record permanently binds the directory to
+    /// its cluster. An incomplete record can only be replaced by its completed version, or by a record that supersedes
+    /// it.
     /// </summary>
-    /// <exception cref="DataDirectoryException">The directory belongs to another cluster, or takes part in bootstrapping another cluster.</exception>
+    /// <exception cref="DataDirectoryException">
+    /// The directory belongs to another cluster, or takes part in bootstrapping another cluster.
+    /// </exception>
     public void SaveFormation(Formation formation)
     {
         ArgumentNullException.ThrowIfNull(formation);
         if (Formation is { } stored)
         {
-            if (stored == formation || (stored.IsComplete && stored.IsSameAs(formation))) return;
+            if (stored == formation || (stored.IsComplete && stored.IsSameAs(formation)))
+                return;
             if (!stored.IsSameAs(formation) && !formation.Supersedes(stored))
             {
                 throw DataDirectoryErrors.ForeignCluster(_location, stored.ClusterId, formation.ClusterId);
@@ -161,11 +191,13 @@ public sealed class DataDirectory : IDisposable
             throw DataDirectoryErrors.ForeignCluster(_location, other, formation.ClusterId);
         }
 
-        Rewrite(_meta with
-        {
-            Formation = NodeFormation.Of(formation),
-            ClusterId = formation.IsComplete ? formation.ClusterId : _meta.ClusterId,
-        });
+        Rewrite(
+            _meta with
+            {
+                Formation = NodeFormation.Of(formation),
+                ClusterId = formation.IsComplete ? formation.ClusterId : _meta.ClusterId,
+            }
+        );
     }
 
     /// <summary>Durably writes a small file for external tools, unless it already has this content.</summary>
@@ -176,15 +208,16 @@ public sealed class DataDirectory : IDisposable
         {
             using var file = Disk.Open(name, DiskOpenMode.Read);
             var stored = new byte[content.Length];
-            if (file.Length == content.Length && file.Read(stored, 0) == stored.Length && content.SequenceEqual(stored)) return;
+            if (file.Length == content.Length && file.Read(stored, 0) == stored.Length && content.SequenceEqual(stored))
+                return;
         }
 
         AtomicFile.Write(Disk, name, content);
     }
 
     /// <summary>
-    /// Writes the clean-shutdown marker, as the last step of a shutdown. All writers must have stopped and all data must be durable, because
-    /// memory-mode replicas are trusted on the basis of this marker.
+    /// Writes the clean-shutdown marker, as the last step of a shutdown. All writers must have stopped and all data
+    /// must be durable, because memory-mode replicas are trusted on the basis of this marker.
     /// </summary>
     public void MarkCleanStop()
     {
@@ -193,33 +226,44 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Durably renames replica folders into the trash, where <see cref="PurgeTrash"/> deletes them later. Missing folders are ignored. The number of
-    /// fsyncs does not grow with the number of folders.
+    /// Durably renames replica folders into the trash, where <see cref="PurgeTrash"/> deletes them later. Missing
+    /// folders are ignored. The number of fsyncs does not grow with the number of folders.
     /// </summary>
     public void MoveToTrash(params IReadOnlyCollection<string> directories)
     {
         ArgumentNullException.ThrowIfNull(directories);
-        foreach (var directory in directories) DiskPath.Check(directory);
-        lock (_trashGate) Reserve.RunWithReserve(() => MoveInto(TrashDirectory, directories));
+        foreach (var directory in directories)
+            DiskPath.Check(directory);
+        lock (_trashGate)
+            Reserve.RunWithReserve(() => MoveInto(TrashDirectory, directories));
     }
 
     /// <summary>
-    /// Durably renames a corrupt replica's folder into quarantine, if the folder exists. Quarantined folders stay until the operator deletes them,
-    /// because each may hold the last copy of some records.
+    /// Durably renames a corrupt replica's folder into quarantine, if the folder exists. Quarantined folders stay until
+    /// the operator deletes them, because each may hold the last copy of some records.
     /// </summary>
     public void Quarantine(string directory)
     {
         DiskPath.Check(directory);
-        lock (_trashGate) MoveInto(QuarantineDirectory, [directory]);
+        lock (_trashGate)
+            MoveInto(QuarantineDirectory, [directory]);
     }
 
-    /// <summary>Lists the folders that <see cref="Quarantine"/> has created for a replica; empty after an I/O error. Thread-safe.</summary>
+    /// <summary>
+    /// Lists the folders that <see cref="Quarantine"/> has created for a replica; empty after an I/O error.
+    /// Thread-safe.
+    /// </summary>
     public IReadOnlyList<string> ListQuarantined(string directory)
     {
         try
         {
             var prefix = DiskPath.NameOf(directory) + ".";
-            return [.. Disk.ListDirectories(QuarantineDirectory).Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(static name => DiskPath.Combine(QuarantineDirectory, name))];
+            return
+            [
+                .. Disk.ListDirectories(QuarantineDirectory)
+                    .Where(name => name.StartsWith(prefix, StringComparison.Ordinal))
+                    .Select(static name => DiskPath.Combine(QuarantineDirectory, name)),
+            ];
         }
         catch (DiskException)
         {
@@ -228,13 +272,14 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Deletes the contents of the trash. Blocks, so run it on an I/O worker. A concurrent call returns immediately and leaves its work to the
-    /// running purge. <see cref="MoveToTrash"/> never waits for a purge.
+    /// Deletes the contents of the trash. Blocks, so run it on an I/O worker. A concurrent call returns immediately and
+    /// leaves its work to the running purge. <see cref="MoveToTrash"/> never waits for a purge.
     /// </summary>
     /// <returns>The number of folders deleted.</returns>
     public int PurgeTrash()
     {
-        if (Interlocked.Increment(ref _purges) > 1) return 0;
+        if (Interlocked.Increment(ref _purges) > 1)
+            return 0;
         var deleted = 0;
         var requests = 0;
         try
@@ -245,14 +290,15 @@ public sealed class DataDirectory : IDisposable
                 var names = Disk.ListDirectories(TrashDirectory);
                 foreach (var name in names)
                 {
-                    if (_isPurgeStopped) return deleted;
+                    if (_isPurgeStopped)
+                        return deleted;
                     Disk.DeleteDirectory(DiskPath.Combine(TrashDirectory, name));
                     deleted++;
                 }
 
-                if (names.Count > 0) Disk.SyncDirectory(TrashDirectory);
-            }
-            while (Interlocked.CompareExchange(ref _purges, 0, requests) != requests);
+                if (names.Count > 0)
+                    Disk.SyncDirectory(TrashDirectory);
+            } while (Interlocked.CompareExchange(ref _purges, 0, requests) != requests);
         }
         catch
         {
@@ -263,7 +309,9 @@ public sealed class DataDirectory : IDisposable
         return deleted;
     }
 
-    /// <summary>Stops a running purge after its current folder, so that shutdown is not delayed. The next run deletes the rest.</summary>
+    /// <summary>
+    /// Stops a running purge after its current folder, so that shutdown is not delayed. The next run deletes the rest.
+    /// </summary>
     public void EndPurge() => _isPurgeStopped = true;
 
     /// <summary>Releases the directory lock. Does not write the clean-shutdown marker.</summary>
@@ -271,13 +319,17 @@ public sealed class DataDirectory : IDisposable
 
     private void MoveInto(string folder, IReadOnlyCollection<string> directories)
     {
-        foreach (var directory in directories) Folders.Forget(directory);
+        foreach (var directory in directories)
+            Folders.Forget(directory);
         var parents = directories.Select(DiskPath.DirectoryOf).Distinct(StringComparer.Ordinal).ToList();
-        var existing = parents.SelectMany(parent => Disk.ListDirectories(parent).Select(name => DiskPath.Combine(parent, name))).ToHashSet(StringComparer.Ordinal);
+        var existing = parents
+            .SelectMany(parent => Disk.ListDirectories(parent).Select(name => DiskPath.Combine(parent, name)))
+            .ToHashSet(StringComparer.Ordinal);
         var moved = directories.Where(existing.Remove).ToList();
 
         // An earlier call may have renamed these folders, and then failed to sync.
-        if (moved.Count == 0 && !_unsyncedFolders.Contains(folder)) return;
+        if (moved.Count == 0 && !_unsyncedFolders.Contains(folder))
+            return;
         Disk.CreateDirectory(folder);
         Disk.SyncDirectory(""); // otherwise a power failure could lose the folder and its contents
         var taken = Disk.ListDirectories(folder).ToHashSet(StringComparer.Ordinal);
@@ -291,9 +343,11 @@ public sealed class DataDirectory : IDisposable
             Disk.Rename(directory, DiskPath.Combine(folder, target));
         }
 
-        // Sync the target first: if the rename is not crash-atomic, the folder may end up with two names, but never with none.
+        // Sync the target first: if the rename is not crash-atomic, the folder may end up with two names, but never
+        // with none.
         Disk.SyncDirectory(folder);
-        foreach (var parent in parents) Disk.SyncDirectory(parent);
+        foreach (var parent in parents)
+            Disk.SyncDirectory(parent);
         _unsyncedFolders.Remove(folder);
     }
 
@@ -303,9 +357,11 @@ public sealed class DataDirectory : IDisposable
         disk.SyncDirectory("");
         var content = ReadMeta(disk, options.Location);
         var isNew = content is null;
-        if (isNew) RejectDataWithoutIdentity(disk, options.Location);
+        if (isNew)
+            RejectDataWithoutIdentity(disk, options.Location);
         var meta = content is null ? NewMeta(options) : Decode(content, options);
-        if (isNew) AtomicFile.Write(disk, MetaPath, meta.Encode());
+        if (isNew)
+            AtomicFile.Write(disk, MetaPath, meta.Encode());
         if (!meta.IsComplete)
         {
             // Once IsComplete is written, a missing journal means corruption rather than a new directory.
@@ -314,21 +370,27 @@ public sealed class DataDirectory : IDisposable
             AtomicFile.Write(disk, MetaPath, meta.Encode());
         }
 
-        var directory = new DataDirectory(disk, options, heldLock, meta) { IsNew = isNew, WasStoppedCleanly = disk.FileExists(CleanStopPath) };
-        if (options.ClusterId is { } clusterId && meta.ClusterId is not null) directory.BindToCluster(clusterId);
+        var directory = new DataDirectory(disk, options, heldLock, meta)
+        {
+            IsNew = isNew,
+            WasStoppedCleanly = disk.FileExists(CleanStopPath),
+        };
+        if (options.ClusterId is { } clusterId && meta.ClusterId is not null)
+            directory.BindToCluster(clusterId);
         return directory;
     }
 
-    private static NodeMeta NewMeta(DataDirectoryOptions options) => new()
-    {
-        FormatVersion = NodeMeta.CurrentFormat,
-        NodeId = options.NodeId.Value,
-        NodeUuid = options.NewNodeUuid(),
-        ClusterId = null,
-        BootId = options.BootId,
-        CreatedBy = options.CreatedBy,
-        IsComplete = false,
-    };
+    private static NodeMeta NewMeta(DataDirectoryOptions options) =>
+        new()
+        {
+            FormatVersion = NodeMeta.CurrentFormat,
+            NodeId = options.NodeId.Value,
+            NodeUuid = options.NewNodeUuid(),
+            ClusterId = null,
+            BootId = options.BootId,
+            CreatedBy = options.CreatedBy,
+            IsComplete = false,
+        };
 
     private static byte[]? ReadMeta(IDisk disk, string location)
     {
@@ -336,7 +398,9 @@ public sealed class DataDirectory : IDisposable
         {
             // An incomplete meta.json is the first version ever written, so it did not replace anything.
             AtomicFile.FinishReplacing(disk, MetaPath, temporary =>
-                AtomicFile.TryRead(disk, temporary, NodeMeta.BytesMax) is { } next && NodeMeta.TryDecode(next, out _) is { IsComplete: true });
+                AtomicFile.TryRead(disk, temporary, NodeMeta.BytesMax) is { } next
+                && NodeMeta.TryDecode(next, out _) is { IsComplete: true }
+            );
             return AtomicFile.TryRead(disk, MetaPath, NodeMeta.BytesMax);
         }
         catch (DiskException e) when (e.Failure is DiskFailure.Io or DiskFailure.Resources)
@@ -352,8 +416,10 @@ public sealed class DataDirectory : IDisposable
             throw DataDirectoryErrors.NewerFormat(options.Location, format);
         }
 
-        var meta = NodeMeta.TryDecode(content, out var problem) ?? throw DataDirectoryErrors.Corrupt(options.Location, problem);
-        if (meta.NodeId != options.NodeId.Value) throw DataDirectoryErrors.WrongNode(options.Location, meta.NodeId, options.NodeId);
+        var meta = NodeMeta.TryDecode(content, out var problem)
+            ?? throw DataDirectoryErrors.Corrupt(options.Location, problem);
+        if (meta.NodeId != options.NodeId.Value)
+            throw DataDirectoryErrors.WrongNode(options.Location, meta.NodeId, options.NodeId);
         if (options.ClusterId is { } configured && meta.ClusterId is { } own && own != configured)
         {
             throw DataDirectoryErrors.ForeignCluster(options.Location, own, configured);
@@ -363,14 +429,19 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Rejects a non-empty directory without <c>meta.json</c>. Ignores the lock file, the reserve, an unfinished <c>meta.json</c> and
-    /// <c>lost+found</c>.
+    /// Rejects a non-empty directory without <c>meta.json</c>. Ignores the lock file, the reserve, an unfinished
+    /// <c>meta.json</c> and <c>lost+found</c>.
     /// </summary>
     private static void RejectDataWithoutIdentity(IDisk disk, string location)
     {
         var found = disk.ListDirectories("").FirstOrDefault(name => name != "lost+found")
-            ?? disk.ListFiles("").FirstOrDefault(name => name is not (LockPath or DiskReserve.Path or MetaPath + AtomicFile.TemporarySuffix) && !AtomicFile.IsLeftover(disk, name));
-        if (found is not null) throw DataDirectoryErrors.IdentityMissing(location, found);
+            ?? disk.ListFiles("")
+                .FirstOrDefault(name =>
+                    name is not (LockPath or DiskReserve.Path or MetaPath + AtomicFile.TemporarySuffix)
+                    && !AtomicFile.IsLeftover(disk, name)
+                );
+        if (found is not null)
+            throw DataDirectoryErrors.IdentityMissing(location, found);
     }
 
     private void DeleteLeftovers()

@@ -25,7 +25,10 @@ public enum DataDirectoryProblem
     IdentityMissing,
 }
 
-/// <summary>The data directory is unusable, so the broker does not start. The message names the problem, the location and the fix.</summary>
+/// <summary>
+/// The data directory is unusable, so the broker does not start. The message names the problem, the location and the
+/// fix.
+/// </summary>
 public sealed class DataDirectoryException(DataDirectoryProblem problem, string message, Exception? inner = null)
     : Exception(message, inner)
 {

@@ -3,9 +3,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Maintains <c>age.json</c>, which detects a data directory that was rolled back and has lost votes and acknowledged records. The directory's
-/// generation ("age") increases with every startup, and each broker records the highest generation seen from every peer. The file also stores its own
-/// inode and birth time, which do not match in a copy.
+/// Maintains <c>age.json</c>, which detects a data directory that was rolled back and has lost votes and acknowledged
+/// records. The directory's generation ("age") increases with every startup, and each broker records the highest
+/// generation seen from every peer. The file also stores its own inode and birth time, which do not match in a copy.
 /// </summary>
 /// <remarks>Thread-safe. Writes are serialised, and each blocks until it is durable.</remarks>
 public sealed class DirectoryGeneration
@@ -13,7 +13,10 @@ public sealed class DirectoryGeneration
     /// <summary>The file's name in the data directory.</summary>
     public const string Path = "age.json";
 
-    /// <summary>Limits the recorded peer directories, including those no longer in use. The least recently updated record is dropped first.</summary>
+    /// <summary>
+    /// Limits the recorded peer directories, including those no longer in use. The least recently updated record is
+    /// dropped first.
+    /// </summary>
     private const int PeersMax = 1000;
 
     private readonly Lock _gate = new();
@@ -30,15 +33,17 @@ public sealed class DirectoryGeneration
     public string? RollbackEvidence { get; private set; }
 
     /// <summary>
-    /// True from a rollback until <see cref="ClearRollback"/>. Whole replicas may have been lost, so a replica that is missing from the state journal is not
-    /// necessarily new.
+    /// True from a rollback until <see cref="ClearRollback"/>. Whole replicas may have been lost, so a replica that is
+    /// missing from the state journal is not necessarily new.
     /// </summary>
     public bool MayHaveLostReplicas { get; private set; }
 
     /// <summary>False if the file system does not report birth times, so a copy cannot be detected.</summary>
     public bool CanDetectCopies { get; private set; } = true;
 
-    /// <summary>Reads the file. A missing file, as in a directory from an earlier release, does not indicate a rollback.</summary>
+    /// <summary>
+    /// Reads the file. A missing file, as in a directory from an earlier release, does not indicate a rollback.
+    /// </summary>
     public static DirectoryGeneration Load(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -46,8 +51,11 @@ public sealed class DirectoryGeneration
         try
         {
             AtomicFile.FinishReplacing(disk, Path, temporary =>
-                AtomicFile.TryRead(disk, temporary, int.MaxValue) is { } next && GenerationFile.TryDecode(next, out _) is not null);
-            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content) generation.LoadContent(content, disk.Identify(Path));
+                AtomicFile.TryRead(disk, temporary, int.MaxValue) is { } next
+                && GenerationFile.TryDecode(next, out _) is not null
+            );
+            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content)
+                generation.LoadContent(content, disk.Identify(Path));
         }
         catch (DiskException e)
         {
@@ -58,13 +66,14 @@ public sealed class DirectoryGeneration
     }
 
     /// <summary>
-    /// Increments the generation, at startup or periodically. Durable on return, unless the disk is full. Clears <c>RollbackEvidence</c>, so the caller must
-    /// first persist the consequences of a suspected rollback.
+    /// Increments the generation, at startup or periodically. Durable on return, unless the disk is full. Clears
+    /// <c>RollbackEvidence</c>, so the caller must first persist the consequences of a suspected rollback.
     /// </summary>
     /// <param name="above">A generation that a peer has recorded, which the new generation must exceed.</param>
     /// <param name="wasRolledBack">True if the peer's record revealed a rollback.</param>
     /// <param name="mayWait">
-    /// True to keep the old generation on a full disk. Peers must not see a generation that the next startup will not find.
+    /// True to keep the old generation on a full disk. Peers must not see a generation that the next startup will not
+    /// find.
     /// </param>
     /// <returns>The resulting generation.</returns>
     /// <exception cref="DiskException">An I/O error.</exception>
@@ -80,9 +89,10 @@ public sealed class DirectoryGeneration
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
-                // A broker must start even on a full disk. At worst a peer records a higher generation than this file, and replicas are checked
-                // needlessly.
-                if (mayWait) next = _current;
+                // A broker must start even on a full disk. At worst a peer records a higher generation than this file,
+                // and replicas are checked needlessly.
+                if (mayWait)
+                    next = _current;
             }
 
             // Handshakes read it without the lock, so it is published only now.
@@ -93,49 +103,63 @@ public sealed class DirectoryGeneration
     }
 
     /// <summary>
-    /// Clears <c>MayHaveLostReplicas</c> once all of this broker's former replicas are in the state journal again. Later replicas count as new.
+    /// Clears <c>MayHaveLostReplicas</c> once all of this broker's former replicas are in the state journal again.
+    /// Later replicas count as new.
     /// </summary>
     /// <exception cref="DiskException">An I/O error. The next startup must repeat this call.</exception>
     public void ClearRollback()
     {
         lock (_gate)
         {
-            if (!MayHaveLostReplicas) return;
+            if (!MayHaveLostReplicas)
+                return;
             MayHaveLostReplicas = false;
             Write(_current);
         }
     }
 
-    /// <summary>Returns the highest generation reported by a peer's incarnations other than the given one; 0 if none.</summary>
+    /// <summary>
+    /// Returns the highest generation reported by a peer's incarnations other than the given one; 0 if none.
+    /// </summary>
     /// <param name="nodeUuid">The uuid of the peer's directory.</param>
     /// <param name="incarnation">The peer's current incarnation.</param>
     public long HighestBefore(Guid nodeUuid, Guid incarnation)
     {
         lock (_gate)
         {
-            return _peers.Find(p => p.NodeUuid == nodeUuid) is not { } known ? 0 : known.Incarnation == incarnation ? known.Before : known.Age;
+            return _peers.Find(p => p.NodeUuid == nodeUuid) is not { } known ? 0
+                : known.Incarnation == incarnation ? known.Before
+                : known.Age;
         }
     }
 
     /// <summary>
-    /// Records the generation of a peer's directory, if it is higher than the recorded value. Durable on return. After an I/O error, the value is
-    /// kept only in memory.
+    /// Records the generation of a peer's directory, if it is higher than the recorded value. Durable on return. After
+    /// an I/O error, the value is kept only in memory.
     /// </summary>
     public void RecordPeer(Guid nodeUuid, Guid incarnation, long generation)
     {
         lock (_gate)
         {
             var known = _peers.Find(p => p.NodeUuid == nodeUuid);
-            if (known is not null && known.Age >= generation) return;
-            if (known is not null) _peers.Remove(known);
-            else if (_peers.Count == PeersMax) _peers.RemoveAt(0);
-            _peers.Add(new PeerGeneration
-            {
-                NodeUuid = nodeUuid,
-                Incarnation = incarnation,
-                Age = generation,
-                Before = known is null ? 0 : known.Incarnation == incarnation ? known.Before : known.Age,
-            });
+            if (known is not null && known.Age >= generation)
+                return;
+            if (known is not null)
+                _peers.Remove(known);
+            else if (_peers.Count == PeersMax)
+                _peers.RemoveAt(0);
+            _peers.Add(
+                new PeerGeneration
+                {
+                    NodeUuid = nodeUuid,
+                    Incarnation = incarnation,
+                    Age = generation,
+                    Before =
+                        known is null ? 0
+                        : known.Incarnation == incarnation ? known.Before
+                        : known.Age,
+                }
+            );
             try
             {
                 Write(_current);
@@ -162,11 +186,19 @@ public sealed class DirectoryGeneration
             RollbackEvidence = $"its file {Path} is a copy of the file that the broker wrote";
     }
 
-    private void Write(long generation) => AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, identity));
+    private void Write(long generation) =>
+        AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, identity));
 
     private byte[] Encode(long generation, FileIdentity? identity)
     {
         CanDetectCopies = identity is not null;
-        return new GenerationFile { Age = generation, IsForgetful = MayHaveLostReplicas, Inode = identity?.Inode, BornAt = identity?.BornAt, Peers = [.. _peers] }.Encode();
+        return new GenerationFile
+        {
+            Age = generation,
+            IsForgetful = MayHaveLostReplicas,
+            Inode = identity?.Inode,
+            BornAt = identity?.BornAt,
+            Peers = [.. _peers],
+        }.Encode();
     }
 }

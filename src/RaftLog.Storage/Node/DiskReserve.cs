@@ -3,15 +3,21 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// A preallocated file without content. On a full disk it shrinks for the writes that trim, retention and topic deletion depend on. Thread-safe.
+/// A preallocated file without content. On a full disk it shrinks for the writes that trim, retention and topic
+/// deletion depend on. Thread-safe.
 /// </summary>
-/// <remarks>It shrinks by one write at a time, because records or another process would use up any space that was released in advance.</remarks>
+/// <remarks>
+/// It shrinks by one write at a time, because records or another process would use up any space that was released in
+/// advance.
+/// </remarks>
 public sealed class DiskReserve
 {
     /// <summary>The file's name in the data directory.</summary>
     public const string Path = "disk.reserve";
 
-    /// <summary>Extra space released with each write, for partial blocks, a new segment's files and directory entries.</summary>
+    /// <summary>
+    /// Extra space released with each write, for partial blocks, a new segment's files and directory entries.
+    /// </summary>
     private const int OverheadBytes = 32 << 10;
 
     private readonly Lock _gate = new();
@@ -25,7 +31,8 @@ public sealed class DiskReserve
     internal DiskReserve(IDisk disk)
     {
         _disk = disk;
-        if (disk.FileExists(Path)) TryChange(static _ => { });
+        if (disk.FileExists(Path))
+            TryChange(static _ => { });
     }
 
     /// <summary>The size that <see cref="Refill"/> aims at; 0 leaves the file as it is.</summary>
@@ -34,16 +41,20 @@ public sealed class DiskReserve
     /// <summary>The current size. Does not block.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>True from a release until the reserve is refilled. Produces are rejected meanwhile. Does not block.</summary>
+    /// <summary>
+    /// True from a release until the reserve is refilled. Produces are rejected meanwhile. Does not block.
+    /// </summary>
     public bool IsInUse => _isInUse && Bytes < TargetBytes;
 
     /// <summary>True if the reserve can cover a write of this size. Does not block.</summary>
-    public bool CanRelease(long bytes, ReservePriority priority) => priority switch
-    {
-        ReservePriority.Records => Bytes - bytes - OverheadBytes >= Math.Max(TargetBytes, Volatile.Read(ref _largestBytes)) / 2,
-        ReservePriority.Command => Bytes - bytes - OverheadBytes >= Volatile.Read(ref _largestBytes) / 8,
-        _ => Bytes > 0,
-    };
+    public bool CanRelease(long bytes, ReservePriority priority) =>
+        priority switch
+        {
+            ReservePriority.Records => Bytes - bytes - OverheadBytes
+                >= Math.Max(TargetBytes, Volatile.Read(ref _largestBytes)) / 2,
+            ReservePriority.Command => Bytes - bytes - OverheadBytes >= Volatile.Read(ref _largestBytes) / 8,
+            _ => Bytes > 0,
+        };
 
     /// <summary>Frees space for a write that has failed with <see cref="DiskFailure.Full"/>. Blocks.</summary>
     /// <returns>True when the caller should retry the write.</returns>
@@ -51,13 +62,16 @@ public sealed class DiskReserve
     {
         lock (_gate)
         {
-            if (!CanRelease(bytes, priority)) return false;
+            if (!CanRelease(bytes, priority))
+                return false;
             _isInUse = true;
             return TryChange(file => file.SetLength(Math.Max(0, _bytes - bytes - OverheadBytes)));
         }
     }
 
-    /// <summary>Runs an idempotent write. While it fails because the disk is full, releases reserved space and retries. Blocks.</summary>
+    /// <summary>
+    /// Runs an idempotent write. While it fails because the disk is full, releases reserved space and retries. Blocks.
+    /// </summary>
     public void RunWithReserve(Action write)
     {
         ArgumentNullException.ThrowIfNull(write);
@@ -70,30 +84,38 @@ public sealed class DiskReserve
             }
             catch (DiskException e) when (e.Failure == DiskFailure.Full)
             {
-                if (!TryRelease()) throw;
+                if (!TryRelease())
+                    throw;
             }
         }
     }
 
-    /// <summary>Grows the file towards <see cref="TargetBytes"/>, by at most <paramref name="spareBytes"/>. Blocks.</summary>
+    /// <summary>
+    /// Grows the file towards <see cref="TargetBytes"/>, by at most <paramref name="spareBytes"/>. Blocks.
+    /// </summary>
     /// <returns>The number of bytes that it has grown.</returns>
     public long Refill(long spareBytes)
     {
         lock (_gate)
         {
-            if (TargetBytes == 0 || spareBytes <= 0) return 0;
-            if (_bytes > 0 && !_disk.FileExists(Path)) Volatile.Write(ref _bytes, 0);
+            if (TargetBytes == 0 || spareBytes <= 0)
+                return 0;
+            if (_bytes > 0 && !_disk.FileExists(Path))
+                Volatile.Write(ref _bytes, 0);
 
             // The file of an earlier run is allocated again, because a restored copy may be sparse.
-            if (_bytes == TargetBytes && _isAllocated) return 0;
+            if (_bytes == TargetBytes && _isAllocated)
+                return 0;
             var before = _bytes;
             var length = before + Math.Min(TargetBytes - before, spareBytes);
             _isAllocated = TryChange(file =>
             {
-                if (length < before) file.SetLength(length);
+                if (length < before)
+                    file.SetLength(length);
                 file.Allocate(length);
             });
-            if (length < before) Volatile.Write(ref _largestBytes, _bytes);
+            if (length < before)
+                Volatile.Write(ref _largestBytes, _bytes);
             _isInUse &= _bytes < TargetBytes;
             return _bytes - before;
         }

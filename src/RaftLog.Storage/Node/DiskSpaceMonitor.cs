@@ -3,12 +3,12 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Decides whether produce requests are accepted while a disk fills up. Does no I/O: the caller polls the free space. Not thread-safe, except for
-/// reading <see cref="AcceptsProduces"/>.
+/// Decides whether produce requests are accepted while a disk fills up. Does no I/O: the caller polls the free space.
+/// Not thread-safe, except for reading <see cref="AcceptsProduces"/>.
 /// </summary>
 /// <param name="minFreeBytes">
-/// The free space below which produce requests are rejected, capped at 5% of the file system so that small disks stay usable. The remaining space is
-/// for votes, configuration changes, deletions and coordinator writes.
+/// The free space below which produce requests are rejected, capped at 5% of the file system so that small disks stay
+/// usable. The remaining space is for votes, configuration changes, deletions and coordinator writes.
 /// </param>
 public sealed class DiskSpaceMonitor(long minFreeBytes)
 {
@@ -17,11 +17,15 @@ public sealed class DiskSpaceMonitor(long minFreeBytes)
     /// <summary>True while there is room for produces.</summary>
     public bool AcceptsProduces => _accepts;
 
-    /// <summary>Returns the free space below which produce requests are rejected, on a file system of <paramref name="totalBytes"/>.</summary>
+    /// <summary>
+    /// Returns the free space below which produce requests are rejected, on a file system of
+    /// <paramref name="totalBytes"/>.
+    /// </summary>
     public long RejectBelow(long totalBytes) => Math.Min(minFreeBytes, totalBytes / 20);
 
     /// <summary>
-    /// Returns the free space at which produce requests are accepted again: 25% above the rejection threshold, to prevent flapping.
+    /// Returns the free space at which produce requests are accepted again: 25% above the rejection threshold, to
+    /// prevent flapping.
     /// </summary>
     public long ResumeFrom(long totalBytes)
     {
@@ -35,7 +39,8 @@ public sealed class DiskSpaceMonitor(long minFreeBytes)
         SetAccepts(_accepts ? space.Free >= RejectBelow(space.Total) : space.Free >= ResumeFrom(space.Total));
 
     /// <summary>
-    /// Records a write that failed with <see cref="DiskFailure.Full"/>. This can happen despite free space, for example with a quota.
+    /// Records a write that failed with <see cref="DiskFailure.Full"/>. This can happen despite free space, for example
+    /// with a quota.
     /// </summary>
     /// <returns>True when <see cref="AcceptsProduces"/> changed.</returns>
     public bool ObserveFullWrite() => SetAccepts(false);

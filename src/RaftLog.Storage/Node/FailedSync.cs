@@ -3,9 +3,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Records a failed fsync in a marker file. The kernel may have marked the unwritten pages clean, so reads from the page cache and later fsyncs
-/// succeed although the data is not on disk (trap 22). The next open therefore rewrites the file from the cache. The marker is never synced, because
-/// it only needs to last as long as the page cache.
+/// Records a failed fsync in a marker file. The kernel may have marked the unwritten pages clean, so reads from the
+/// page cache and later fsyncs succeed although the data is not on disk (trap 22). The next open therefore rewrites the
+/// file from the cache. The marker is never synced, because it only needs to last as long as the page cache.
 /// </summary>
 internal static class FailedSync
 {
@@ -45,24 +45,30 @@ internal static class FailedSync
     /// <summary>Deletes the marker. Call after the file has been rewritten and synced.</summary>
     public static void Clear(IDisk disk, string path) => disk.DeleteFile(path + Suffix);
 
-    /// <summary>Reads and rewrites the first <c>length</c> bytes, so that their pages are dirty again and the next fsync writes them.</summary>
+    /// <summary>
+    /// Reads and rewrites the first <c>length</c> bytes, so that their pages are dirty again and the next fsync writes
+    /// them.
+    /// </summary>
     public static void WriteAgain(IDiskFile file, long length)
     {
         var buffer = new byte[Math.Min(length, 1 << 20)];
         var step = buffer.Length;
-        for (var position = 0L; position < length;)
+        for (var position = 0L; position < length; )
         {
             var bytes = buffer.AsSpan(0, (int)Math.Min(step, length - position));
             var count = BlockwiseRead.Read(file, bytes, position, out var isComplete);
-            if (count == 0) break;
+            if (count == 0)
+                break;
             if (!isComplete && step > BlockwiseRead.BlockBytes)
             {
-                // Continue block by block and skip unreadable blocks. Writing back their placeholder zeros would destroy the data permanently.
+                // Continue block by block and skip unreadable blocks. Writing back their placeholder zeros would
+                // destroy the data permanently.
                 step = BlockwiseRead.BlockBytes;
                 continue;
             }
 
-            if (isComplete) file.Write(bytes[..count], position);
+            if (isComplete)
+                file.Write(bytes[..count], position);
             position += count;
         }
 

@@ -3,22 +3,26 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Flushes dirty logs and the state journal on dedicated threads. Group commit needs no timer, because new writes accumulate during the previous
-/// fsync. This type holds the entire flush policy.
+/// Flushes dirty logs and the state journal on dedicated threads. Group commit needs no timer, because new writes
+/// accumulate during the previous fsync. This type holds the entire flush policy.
 /// </summary>
 /// <remarks>
-/// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads. While fair scheduling is
-/// active (<see cref="FsyncScheduler"/>), logs with a backlog take turns on one thread.
-/// Each flushable is queued at most once, so the number of open replicas bounds the queue. There are more threads than CPUs, because these threads
-/// are cheap and a disk serves several fsyncs in parallel.
-/// Invariant: while a thread is idle, the queues hold only thread-limited work, which a busy thread will pick up. New work is therefore handed
-/// directly to the most recently idle thread, outside the lock, so that the woken thread does not contend for the lock.
+/// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads.
+/// While fair scheduling is active (<see cref="FsyncScheduler"/>), logs with a backlog take turns on one thread.
+/// Each flushable is queued at most once, so the number of open replicas bounds the queue. There are more threads than
+/// CPUs, because these threads are cheap and a disk serves several fsyncs in parallel.
+/// Invariant: while a thread is idle, the queues hold only thread-limited work, which a busy thread will pick up. New
+/// work is therefore handed directly to the most recently idle thread, outside the lock, so that the woken thread does
+/// not contend for the lock.
 /// </remarks>
 public sealed class Flusher : IFlushScheduler, IDisposable
 {
     private const int BackgroundThreadsMax = 2;
 
-    /// <summary>The next backlog waits at most this long for its turn. A longer flush is doing other work, such as deleting a large file.</summary>
+    /// <summary>
+    /// The next backlog waits at most this long for its turn. A longer flush is doing other work, such as deleting a
+    /// large file.
+    /// </summary>
     internal static readonly TimeSpan BacklogTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
@@ -40,15 +44,15 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     /// <param name="threads">The number of threads; 0 for min(8, max(2, 4 per processor)).</param>
     /// <param name="observer">Receives exceptions that escape from a flush.</param>
     public Flusher(int threads = 0, IFlushObserver? observer = null)
-        : this(threads, observer, static () => Environment.TickCount64, new DirtyPages())
-    {
-    }
+        : this(threads, observer, static () => Environment.TickCount64, new DirtyPages()) { }
 
     internal Flusher(int threads, IFlushObserver? observer, Func<long> clock, DirtyPages pages)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(threads);
         _observer = observer;
-        _workers = new WorkerThread<IFlushable>[threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))];
+        _workers = new WorkerThread<IFlushable>[
+            threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))
+        ];
         _stallPredictor = new WriteStallPredictor(pages, clock, _workers.Length);
         for (var i = 0; i < _workers.Length; i++)
         {
@@ -70,7 +74,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     {
         get
         {
-            lock (_gate) return _urgent.Count + _ordinary.Count + _backlogged.Count + _background.Count;
+            lock (_gate)
+                return _urgent.Count + _ordinary.Count + _backlogged.Count + _background.Count;
         }
     }
 
@@ -94,13 +99,16 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         {
             if (_states.TryGetValue(flushable, out var state))
             {
-                if (state == FlushState.Running) _states[flushable] = FlushState.RunningAndDirty;
+                if (state == FlushState.Running)
+                    _states[flushable] = FlushState.RunningAndDirty;
                 return;
             }
 
-            if (_stopping) return;
+            if (_stopping)
+                return;
             Enqueue(flushable);
-            if (_idle.Count == 0 || (next = BeginNext()) is null) return;
+            if (_idle.Count == 0 || (next = BeginNext()) is null)
+                return;
             idle = _idle.Pop();
         }
 
@@ -108,8 +116,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     }
 
     /// <summary>
-    /// Drains the queues, including repeated flushes, and stops the threads. Writers must have stopped, or the drain lasts as long as they keep
-    /// writing. Must not be called on a flusher thread.
+    /// Drains the queues, including repeated flushes, and stops the threads. Writers must have stopped, or the drain
+    /// lasts as long as they keep writing. Must not be called on a flusher thread.
     /// </summary>
     public void Dispose()
     {
@@ -119,7 +127,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             EndIdleWhenDrained();
         }
 
-        foreach (var worker in _workers) worker.Dispose();
+        foreach (var worker in _workers)
+            worker.Dispose();
     }
 
     private void Work(WorkerThread<IFlushable> worker, int number)
@@ -134,9 +143,12 @@ public sealed class Flusher : IFlushScheduler, IDisposable
                 // A requeued flushable needs no wake-up, because this thread takes the next flushable immediately.
                 var dirty = _states[flushable] == FlushState.RunningAndDirty;
                 _states.Remove(flushable);
-                if (flushable.Priority == FlushPriority.Background) _inBackground--;
-                if (flushable == _runningBacklogged) _runningBacklogged = null;
-                if (again || dirty) Enqueue(flushable);
+                if (flushable.Priority == FlushPriority.Background)
+                    _inBackground--;
+                if (flushable == _runningBacklogged)
+                    _runningBacklogged = null;
+                if (again || dirty)
+                    Enqueue(flushable);
             }
         }
     }
@@ -163,7 +175,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             if (BeginNext() is { } flushable)
             {
                 // Rare: slicing has ended, so queued backlogs may now run in parallel.
-                while (_idle.Count > 0 && BeginNext() is { } other) _idle.Pop().Wake(other);
+                while (_idle.Count > 0 && BeginNext() is { } other)
+                    _idle.Pop().Wake(other);
                 return flushable;
             }
 
@@ -174,11 +187,15 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         return worker.Wait();
     }
 
-    /// <summary>Stops the idle threads once no flush is queued or running, because a running flush may requeue itself.</summary>
+    /// <summary>
+    /// Stops the idle threads once no flush is queued or running, because a running flush may requeue itself.
+    /// </summary>
     private void EndIdleWhenDrained()
     {
-        if (!_stopping || _states.Count > 0) return;
-        while (_idle.TryPop(out var idle)) idle.Wake(null);
+        if (!_stopping || _states.Count > 0)
+            return;
+        while (_idle.TryPop(out var idle))
+            idle.Wake(null);
     }
 
     private void Enqueue(IFlushable flushable)
@@ -198,7 +215,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     {
         if (!_urgent.TryDequeue(out var next) && (next = NextOrdinary()) is null)
         {
-            if (_inBackground == BackgroundThreadsMax || !_background.TryDequeue(out next)) return null;
+            if (_inBackground == BackgroundThreadsMax || !_background.TryDequeue(out next))
+                return null;
             _inBackground++;
         }
 
@@ -208,19 +226,26 @@ public sealed class Flusher : IFlushScheduler, IDisposable
 
     private IFlushable? NextOrdinary()
     {
-        if (FsyncScheduler is null) return _ordinary.TryDequeue(out var any) ? any : null;
-        if (_ordinary.Count + _backlogged.Count == 0) return null;
+        if (FsyncScheduler is null)
+            return _ordinary.TryDequeue(out var any) ? any : null;
+        if (_ordinary.Count + _backlogged.Count == 0)
+            return null;
         var sliceBytes = FsyncScheduler.SliceBytes;
         while (true)
         {
-            if (_backlogged.Count > 0 && (_runningBacklogged is null || FsyncScheduler.Now - _backloggedStartedAt >= BacklogTimeout))
+            if (
+                _backlogged.Count > 0
+                && (_runningBacklogged is null || FsyncScheduler.Now - _backloggedStartedAt >= BacklogTimeout)
+            )
             {
                 _backloggedStartedAt = FsyncScheduler.Now;
                 return _runningBacklogged = _backlogged.Dequeue();
             }
 
-            if (!_ordinary.TryDequeue(out var next)) break;
-            if (next.BacklogBytes < sliceBytes) return next;
+            if (!_ordinary.TryDequeue(out var next))
+                break;
+            if (next.BacklogBytes < sliceBytes)
+                return next;
             _backlogged.Enqueue(next);
         }
 

@@ -5,15 +5,20 @@ namespace RaftLog.Storage.Node;
 
 /// <summary>One of a cluster's initial voters.</summary>
 /// <param name="Node">The voter's node id.</param>
-/// <param name="NodeUuid">The uuid of the voter's data directory at bootstrap. A wiped node has a new uuid and is no longer this voter.</param>
+/// <param name="NodeUuid">
+/// The uuid of the voter's data directory at bootstrap. A wiped node has a new uuid and is no longer this voter.
+/// </param>
 public readonly record struct FormationVoter(NodeId Node, Guid NodeUuid);
 
-/// <summary>A cluster's bootstrap record: its id and the initial voters of its metadata group (ADR 0008). Immutable, with value equality.</summary>
+/// <summary>
+/// A cluster's bootstrap record: its id and the initial voters of its metadata group (ADR 0008). Immutable, with value
+/// equality.
+/// </summary>
 /// <param name="ClusterId">The id, 22 characters.</param>
 /// <param name="Voters">At least one voter, sorted by node id, without duplicates.</param>
 /// <param name="IsComplete">
-/// True once every voter is known to have persisted this record. Until then, its only effect is to prevent this node from bootstrapping a different
-/// cluster.
+/// True once every voter is known to have persisted this record. Until then, its only effect is to prevent this node
+/// from bootstrapping a different cluster.
 /// </param>
 public sealed record Formation(string ClusterId, ImmutableArray<FormationVoter> Voters, bool IsComplete)
 {
@@ -28,7 +33,8 @@ public sealed record Formation(string ClusterId, ImmutableArray<FormationVoter> 
     }
 
     /// <summary>
-    /// True if both records come from one bootstrap, which the lowest seed began a second time after it was wiped. At most one of them completes.
+    /// True if both records come from one bootstrap, which the lowest seed began a second time after it was wiped. At
+    /// most one of them completes.
     /// </summary>
     public bool CompetesWith(Formation other)
     {
@@ -39,9 +45,13 @@ public sealed record Formation(string ClusterId, ImmutableArray<FormationVoter> 
             && Voters.Any(other.Voters.Contains);
     }
 
-    /// <summary>True if this record replaces a competing one. The order is arbitrary but the same on all seeds, and a complete record wins.</summary>
+    /// <summary>
+    /// True if this record replaces a competing one. The order is arbitrary but the same on all seeds, and a complete
+    /// record wins.
+    /// </summary>
     public bool Supersedes(Formation other) =>
-        CompetesWith(other) && (IsComplete, Voters[0].NodeUuid).CompareTo((other.IsComplete, other.Voters[0].NodeUuid)) > 0;
+        CompetesWith(other)
+        && (IsComplete, Voters[0].NodeUuid).CompareTo((other.IsComplete, other.Voters[0].NodeUuid)) > 0;
 
     /// <inheritdoc/>
     public bool Equals(Formation? other) => other is not null && IsSameAs(other) && IsComplete == other.IsComplete;

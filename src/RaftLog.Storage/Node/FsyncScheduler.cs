@@ -1,13 +1,13 @@
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Schedules fsyncs fairly between low-volume ("modest") logs and logs with a backlog (ADR 0023). An fsync waits for all I/O already queued on the
-/// device, from any file. So while low-volume logs are active, a backlog is written and synced in slices, and the low-volume logs sync between the
-/// slices. Thread-safe.
+/// Schedules fsyncs fairly between low-volume ("modest") logs and logs with a backlog (ADR 0023). An fsync waits for
+/// all I/O already queued on the device, from any file. So while low-volume logs are active, a backlog is written and
+/// synced in slices, and the low-volume logs sync between the slices. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A slice is sized to sync within one turn, which is a small multiple of the fastest recent fsync. On a disk with high fsync latency, slices
-/// therefore grow until most of a turn is spent transferring data.
+/// A slice is sized to sync within one turn, which is a small multiple of the fastest recent fsync. On a disk with high
+/// fsync latency, slices therefore grow until most of a turn is spent transferring data.
 /// </remarks>
 /// <param name="time">Measures durations.</param>
 public sealed class FsyncScheduler(TimeProvider time)
@@ -15,13 +15,17 @@ public sealed class FsyncScheduler(TimeProvider time)
     internal const int SliceBytesMin = 256 << 10;
     internal const int SliceBytesMax = 8 << 20;
 
-    /// <summary>Slicing stays on for this long after a low-volume log's fsync, so a rarely written log costs other logs little.</summary>
+    /// <summary>
+    /// Slicing stays on for this long after a low-volume log's fsync, so a rarely written log costs other logs little.
+    /// </summary>
     internal static readonly TimeSpan LowVolumeWindow = TimeSpan.FromMilliseconds(250);
 
     private const int SyncsPerSlice = 3;
     private static readonly TimeSpan SliceDurationMin = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>The fastest fsync measurement expires after this time, to adapt to a disk that has become slower.</summary>
+    /// <summary>
+    /// The fastest fsync measurement expires after this time, to adapt to a disk that has become slower.
+    /// </summary>
     private static readonly TimeSpan QuickestAgeMax = TimeSpan.FromSeconds(5);
 
     private readonly object _gate = new();
@@ -38,7 +42,8 @@ public sealed class FsyncScheduler(TimeProvider time)
     /// <summary>Monotonic time since an arbitrary origin.</summary>
     internal TimeSpan Now => time.GetElapsedTime(_origin);
 
-    private TimeSpan SliceDuration => _quickest?.Took * SyncsPerSlice is { } turn && turn > SliceDurationMin ? turn : SliceDurationMin;
+    private TimeSpan SliceDuration =>
+        _quickest?.Took * SyncsPerSlice is { } turn && turn > SliceDurationMin ? turn : SliceDurationMin;
 
     /// <summary>Called when a low-volume log starts an fsync.</summary>
     internal void BeginLowVolumeSync() => Interlocked.Increment(ref _lowVolumeBegun);
@@ -49,7 +54,8 @@ public sealed class FsyncScheduler(TimeProvider time)
         var now = Now;
         lock (_gate)
         {
-            if (_quickest is not var (took, at) || now - began < took || now - at > QuickestAgeMax) _quickest = (now - began, now);
+            if (_quickest is not var (took, at) || now - began < took || now - at > QuickestAgeMax)
+                _quickest = (now - began, now);
             Volatile.Write(ref _sharedUntilTicks, (now + LowVolumeWindow).Ticks);
             _lowVolumeEnded++;
             Monitor.PulseAll(_gate);
@@ -57,21 +63,27 @@ public sealed class FsyncScheduler(TimeProvider time)
     }
 
     /// <summary>
-    /// Called before syncing a slice. Waits for the low-volume fsyncs already in progress, at most one turn for each. Later fsyncs queue behind the
-    /// slice.
+    /// Called before syncing a slice. Waits for the low-volume fsyncs already in progress, at most one turn for each.
+    /// Later fsyncs queue behind the slice.
     /// </summary>
     internal void WaitForLowVolumeSyncs()
     {
         var begun = Interlocked.Read(ref _lowVolumeBegun);
         lock (_gate)
         {
-            while (_lowVolumeEnded < begun && Monitor.Wait(_gate, (int)Math.Ceiling(SliceDuration.TotalMilliseconds))) continue;
+            while (_lowVolumeEnded < begun && Monitor.Wait(_gate, (int)Math.Ceiling(SliceDuration.TotalMilliseconds)))
+                continue;
         }
     }
 
     /// <summary>Adjusts the slice size according to the duration of a full slice's fsync.</summary>
     internal void RecordSliceDuration(TimeSpan duration)
     {
-        lock (_gate) _sliceBytes = Math.Clamp(_sliceBytes + (duration < SliceDuration ? _sliceBytes / 16 : -_sliceBytes / 8), SliceBytesMin, SliceBytesMax);
+        lock (_gate)
+            _sliceBytes = Math.Clamp(
+                _sliceBytes + (duration < SliceDuration ? _sliceBytes / 16 : -_sliceBytes / 8),
+                SliceBytesMin,
+                SliceBytesMax
+            );
     }
 }

@@ -8,7 +8,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// The content of <c>age.json</c>: one line of JSON, then that line's CRC-32C in hex. Unknown members from later releases are ignored.
+/// The content of <c>age.json</c>: one line of JSON, then that line's CRC-32C in hex. Unknown members from later
+/// releases are ignored.
 /// </summary>
 internal sealed record GenerationFile
 {
@@ -17,11 +18,14 @@ internal sealed record GenerationFile
     [JsonRequired]
     public required long Age { get; init; }
 
-    /// <summary>True from a rollback until the state journal again has every replica that the cluster expects on this broker.</summary>
+    /// <summary>
+    /// True from a rollback until the state journal again has every replica that the cluster expects on this broker.
+    /// </summary>
     public bool IsForgetful { get; init; }
 
     /// <summary>
-    /// With <see cref="BornAt"/>, the identity of the file that this content was written to; null if the file system provides none.
+    /// With <see cref="BornAt"/>, the identity of the file that this content was written to; null if the file system
+    /// provides none.
     /// </summary>
     public required ulong? Inode { get; init; }
 
@@ -31,7 +35,8 @@ internal sealed record GenerationFile
     public required PeerGeneration[] Peers { get; init; }
 
     [JsonIgnore]
-    public FileIdentity? Identity => Inode is { } inode && BornAt is { } bornAt ? new FileIdentity(inode, bornAt) : null;
+    public FileIdentity? Identity =>
+        Inode is { } inode && BornAt is { } bornAt ? new FileIdentity(inode, bornAt) : null;
 
     public byte[] Encode()
     {
@@ -44,7 +49,11 @@ internal sealed record GenerationFile
     {
         problem = "its checksum does not match its content";
         var end = content.IndexOf(LineEnd);
-        if (end < 0 || !content[(end + 1)..].TrimEnd(LineEnd).SequenceEqual(Encoding.ASCII.GetBytes(ChecksumOf(content[..end])))) return null;
+        if (
+            end < 0
+            || !content[(end + 1)..].TrimEnd(LineEnd).SequenceEqual(Encoding.ASCII.GetBytes(ChecksumOf(content[..end])))
+        )
+            return null;
         try
         {
             return JsonSerializer.Deserialize(content[..end], GenerationJson.Default.GenerationFile);
@@ -56,7 +65,8 @@ internal sealed record GenerationFile
         }
     }
 
-    private static string ChecksumOf(ReadOnlySpan<byte> line) => Crc32C.Compute(line).ToString("x8", CultureInfo.InvariantCulture);
+    private static string ChecksumOf(ReadOnlySpan<byte> line) =>
+        Crc32C.Compute(line).ToString("x8", CultureInfo.InvariantCulture);
 }
 
 /// <summary>The recorded generation of a peer's data directory.</summary>

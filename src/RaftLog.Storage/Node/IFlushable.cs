@@ -6,12 +6,15 @@ public interface IFlushable
     /// <summary>The flush priority. Must not change.</summary>
     FlushPriority Priority => FlushPriority.Ordinary;
 
-    /// <summary>The approximate bytes waiting to be written and synced. Read under the scheduler's lock, so it must not take a lock.</summary>
+    /// <summary>
+    /// The approximate bytes waiting to be written and synced. Read under the scheduler's lock, so it must not take a
+    /// lock.
+    /// </summary>
     long BacklogBytes => 0;
 
     /// <summary>
-    /// Writes and syncs pending data. Runs on a flusher thread, never concurrently for the same flushable. Must not throw: failures are reported to
-    /// the flushable's owner.
+    /// Writes and syncs pending data. Runs on a flusher thread, never concurrently for the same flushable. Must not
+    /// throw: failures are reported to the flushable's owner.
     /// </summary>
     /// <returns>True when more became pending meanwhile, so that it must be flushed again.</returns>
     bool Flush();

@@ -11,7 +11,10 @@ public interface IIoJob
 public interface IIoScheduler
 {
     /// <summary>Queues <paramref name="job"/>. Never blocks, and does not allocate after warm-up.</summary>
-    /// <returns>False if the queue is full or the scheduler has stopped. The caller then returns a retriable error to its client.</returns>
+    /// <returns>
+    /// False if the queue is full or the scheduler has stopped. The caller then returns a retriable error to its
+    /// client.
+    /// </returns>
     bool TryRun(IIoJob job);
 }
 
@@ -34,7 +37,10 @@ public sealed class DelegateIoJob(Action action) : IIoJob
     public void Run() => action();
 }
 
-/// <summary>A small thread pool for blocking reads and deletes. It is separate from the flusher threads, so that neither delays the other.</summary>
+/// <summary>
+/// A small thread pool for blocking reads and deletes. It is separate from the flusher threads, so that neither delays
+/// the other.
+/// </summary>
 public sealed class IoWorkers : IIoScheduler, IDisposable
 {
     /// <summary>The default number of threads.</summary>
@@ -44,7 +50,9 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
     private readonly Queue<IIoJob> _queue = new();
     private readonly WorkerThread<IIoJob>[] _workers;
 
-    /// <summary>Idle threads, woken in LIFO order for warm CPU caches. The queue is empty while any thread is idle.</summary>
+    /// <summary>
+    /// Idle threads, woken in LIFO order for warm CPU caches. The queue is empty while any thread is idle.
+    /// </summary>
     private readonly Stack<WorkerThread<IIoJob>> _idle = new();
     private readonly int _queueMax;
     private readonly Action<IIoJob, Exception>? _onEscapedException;
@@ -54,7 +62,11 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
     /// <param name="threads">The number of threads; at least 1.</param>
     /// <param name="queueMax">The maximum number of queued jobs. Further jobs are rejected.</param>
     /// <param name="onEscapedException">Called on the worker thread when a job throws; must not throw.</param>
-    public IoWorkers(int threads = DefaultThreads, int queueMax = 4096, Action<IIoJob, Exception>? onEscapedException = null)
+    public IoWorkers(
+        int threads = DefaultThreads,
+        int queueMax = 4096,
+        Action<IIoJob, Exception>? onEscapedException = null
+    )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(threads, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(queueMax, 1);
@@ -72,7 +84,8 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
     {
         get
         {
-            lock (_gate) return _queue.Count;
+            lock (_gate)
+                return _queue.Count;
         }
     }
 
@@ -83,10 +96,12 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
         WorkerThread<IIoJob>? idle;
         lock (_gate)
         {
-            if (_stopping) return false;
+            if (_stopping)
+                return false;
             if (!_idle.TryPop(out idle))
             {
-                if (_queue.Count >= _queueMax) return false;
+                if (_queue.Count >= _queueMax)
+                    return false;
                 _queue.Enqueue(job);
                 return true;
             }
@@ -96,16 +111,20 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
         return true;
     }
 
-    /// <summary>Runs the queued jobs and stops the threads. Later jobs are rejected. Must not be called on a worker thread.</summary>
+    /// <summary>
+    /// Runs the queued jobs and stops the threads. Later jobs are rejected. Must not be called on a worker thread.
+    /// </summary>
     public void Dispose()
     {
         lock (_gate)
         {
             _stopping = true;
-            while (_idle.TryPop(out var idle)) idle.Wake(null);
+            while (_idle.TryPop(out var idle))
+                idle.Wake(null);
         }
 
-        foreach (var worker in _workers) worker.Dispose();
+        foreach (var worker in _workers)
+            worker.Dispose();
     }
 
     private void Work(WorkerThread<IIoJob> worker)
@@ -129,8 +148,10 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
     {
         lock (_gate)
         {
-            if (_queue.TryDequeue(out var job)) return job;
-            if (_stopping) return null;
+            if (_queue.TryDequeue(out var job))
+                return job;
+            if (_stopping)
+                return null;
             _idle.Push(worker);
         }
 

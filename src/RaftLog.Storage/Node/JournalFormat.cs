@@ -24,8 +24,8 @@ internal readonly record struct JournalRecord(RaftGroupId Group, JournalRecordKi
 internal readonly record struct JournalPosition(uint Slot, uint PreviousCrc, uint SyncedSlots);
 
 /// <summary>
-/// Reads and writes the 64-byte slots of <c>state.journal</c>, all numbers little-endian, uuids in big-endian byte order
-/// (docs/internals/log-format.md, "State journal").
+/// Reads and writes the 64-byte slots of <c>state.journal</c>, all numbers little-endian, uuids in big-endian byte
+/// order (docs/internals/log-format.md, "State journal").
 /// </summary>
 /// <remarks>
 /// <code>
@@ -43,7 +43,8 @@ internal readonly record struct JournalPosition(uint Slot, uint PreviousCrc, uin
 ///                                            61  1 flags: 1 memory durability, 2 suspect, 4 has a log, 8 refilling
 ///                                            62  2 end mark 5A A5
 /// </code>
-/// A torn record lacks at least four bits of the end mark, so it cannot be mistaken for a complete record with one flipped bit.
+/// A torn record lacks at least four bits of the end mark, so it cannot be mistaken for a complete record with one
+/// flipped bit.
 /// </remarks>
 internal static class JournalFormat
 {
@@ -58,7 +59,8 @@ internal static class JournalFormat
     /// <param name="nodeUuid">The uuid of the node that owns the journal.</param>
     /// <param name="generation">The file's generation, which increases with each rewrite.</param>
     /// <param name="records">
-    /// The number of records that are durable before this file replaces the old file. Finding fewer later means corruption.
+    /// The number of records that are durable before this file replaces the old file. Finding fewer later means
+    /// corruption.
     /// </param>
     /// <returns>The header's CRC.</returns>
     public static uint WriteHeader(Span<byte> slot, Guid nodeUuid, long generation, uint records = 0)
@@ -74,32 +76,52 @@ internal static class JournalFormat
         return crc;
     }
 
-    /// <summary>Creates the error for a journal from a newer version, whose message must not suggest corruption.</summary>
-    public static StateJournalCorruptException UnsupportedVersion(string problem) => new(
-        $"{StateJournal.Path} {problem}. Start the broker with the version that wrote it, or a later one. Nothing was changed.");
+    /// <summary>
+    /// Creates the error for a journal from a newer version, whose message must not suggest corruption.
+    /// </summary>
+    public static StateJournalCorruptException UnsupportedVersion(string problem) =>
+        new(
+            $"{StateJournal.Path} {problem}. Start the broker with the version that wrote it, or a later one. Nothing was changed."
+        );
 
     /// <summary>Reads the header. Returns false and the reason if it is invalid.</summary>
     /// <exception cref="StateJournalCorruptException">The header is intact but has an unsupported version.</exception>
     public static bool TryReadHeader(
-        ReadOnlySpan<byte> slot, out Guid nodeUuid, out long generation, out uint crc, out string problem)
+        ReadOnlySpan<byte> slot,
+        out Guid nodeUuid,
+        out long generation,
+        out uint crc,
+        out string problem
+    )
     {
         (nodeUuid, generation, crc) = (Guid.Empty, 0, 0);
         problem = "it is shorter than its header";
-        if (slot.Length < SlotBytes) return false;
+        if (slot.Length < SlotBytes)
+            return false;
         problem = "its header's checksum does not match";
         crc = BinaryPrimitives.ReadUInt32LittleEndian(slot[HeaderCrcAt..]);
-        if (crc != Crc32C.Compute(slot[..HeaderCrcAt])) return false;
+        if (crc != Crc32C.Compute(slot[..HeaderCrcAt]))
+            return false;
         var version = BinaryPrimitives.ReadUInt16LittleEndian(slot[4..]);
         problem = "it has an invalid magic number";
-        if (BinaryPrimitives.ReadUInt32LittleEndian(slot) != Magic) return false;
-        if (version != Version) throw UnsupportedVersion($"has format {version}, but this version of RaftLog supports formats up to {Version}");
+        if (BinaryPrimitives.ReadUInt32LittleEndian(slot) != Magic)
+            return false;
+        if (version != Version)
+            throw UnsupportedVersion(
+                $"has format {version}, but this version of RaftLog supports formats up to {Version}"
+            );
         nodeUuid = new Guid(slot.Slice(8, 16), bigEndian: true);
         generation = BinaryPrimitives.ReadInt64LittleEndian(slot[24..]);
         return true;
     }
 
     /// <summary>Writes a record and returns its CRC, which the next record stores.</summary>
-    public static uint WriteRecord(Span<byte> slot, in JournalRecord record, in JournalPosition position, uint headerCrc)
+    public static uint WriteRecord(
+        Span<byte> slot,
+        in JournalRecord record,
+        in JournalPosition position,
+        uint headerCrc
+    )
     {
         BinaryPrimitives.WriteUInt32LittleEndian(slot[4..], position.PreviousCrc);
         BinaryPrimitives.WriteUInt32LittleEndian(slot[8..], position.Slot);
@@ -118,7 +140,8 @@ internal static class JournalFormat
     }
 
     /// <summary>The number of records that the file was created with (see <see cref="WriteHeader"/>).</summary>
-    public static uint RecordsWrittenWith(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadUInt32LittleEndian(header[32..]);
+    public static uint RecordsWrittenWith(ReadOnlySpan<byte> header) =>
+        BinaryPrimitives.ReadUInt32LittleEndian(header[32..]);
 
     /// <summary>True when the slot holds a record that was written there, in this generation of the file.</summary>
     public static bool IsIntact(ReadOnlySpan<byte> slot, uint slotNumber, uint headerCrc) =>
@@ -126,24 +149,32 @@ internal static class JournalFormat
 
     public static uint CrcOf(ReadOnlySpan<byte> slot) => BinaryPrimitives.ReadUInt32LittleEndian(slot);
 
-    public static JournalPosition ReadPosition(ReadOnlySpan<byte> slot) => new(
-        BinaryPrimitives.ReadUInt32LittleEndian(slot[8..]),
-        BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]),
-        BinaryPrimitives.ReadUInt32LittleEndian(slot[40..]));
+    public static JournalPosition ReadPosition(ReadOnlySpan<byte> slot) =>
+        new(
+            BinaryPrimitives.ReadUInt32LittleEndian(slot[8..]),
+            BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]),
+            BinaryPrimitives.ReadUInt32LittleEndian(slot[40..])
+        );
 
     /// <summary>Reads an intact slot. Returns false if its kind or flags are unknown to this version.</summary>
     public static bool TryReadRecord(ReadOnlySpan<byte> slot, out JournalRecord record)
     {
-        const ReplicaFlags known = ReplicaFlags.MemoryDurability | ReplicaFlags.Suspect | ReplicaFlags.HasLog | ReplicaFlags.Refilling;
+        const ReplicaFlags known =
+            ReplicaFlags.MemoryDurability | ReplicaFlags.Suspect | ReplicaFlags.HasLog | ReplicaFlags.Refilling;
         var (kind, flags) = ((JournalRecordKind)slot[60], (ReplicaFlags)slot[61]);
         record = new JournalRecord(
-            new RaftGroupId(new Guid(slot.Slice(12, 16), bigEndian: true), BinaryPrimitives.ReadInt32LittleEndian(slot[28..])),
+            new RaftGroupId(
+                new Guid(slot.Slice(12, 16), bigEndian: true),
+                BinaryPrimitives.ReadInt32LittleEndian(slot[28..])
+            ),
             kind,
             new JournaledReplica(
                 new Term(BinaryPrimitives.ReadInt32LittleEndian(slot[32..])),
                 new NodeId(BinaryPrimitives.ReadInt32LittleEndian(slot[36..])),
                 new Guid(slot.Slice(44, 16), bigEndian: true),
-                flags));
+                flags
+            )
+        );
         return kind is JournalRecordKind.State or JournalRecordKind.Deleted && (flags & ~known) == 0;
     }
 

@@ -23,25 +23,30 @@ internal sealed class JournalWriter : IDisposable
     public uint Slots { get; private set; }
 
     /// <summary>
-    /// Reopens a recovered journal. First truncates any torn tail, whose stale records could otherwise be misread as evidence about new records.
+    /// Reopens a recovered journal. First truncates any torn tail, whose stale records could otherwise be misread as
+    /// evidence about new records.
     /// </summary>
     public static JournalWriter Continue(IDisk disk, string path, JournalContent content, int extensionRecords)
     {
         var file = disk.Open(path, DiskOpenMode.ReadWrite);
         try
         {
-            // After kill -9, the last records may exist only in the page cache. The broker is about to rely on them, so they are synced below.
-            if (content.HasTornTail) file.SetLength(((long)content.Slots + 1) * JournalFormat.SlotBytes);
+            // After kill -9, the last records may exist only in the page cache. The broker is about to rely on them, so
+            // they are synced below.
+            if (content.HasTornTail)
+                file.SetLength(((long)content.Slots + 1) * JournalFormat.SlotBytes);
             var writer = new JournalWriter(file, content.HeaderCrc, content.Generation, extensionRecords)
             {
                 Slots = content.Slots,
                 _lastCrc = content.LastCrc,
             };
             var hasSyncFailed = FailedSync.IsMarked(disk, path);
-            if (hasSyncFailed) FailedSync.WriteAgain(file, ((long)content.Slots + 1) * JournalFormat.SlotBytes);
+            if (hasSyncFailed)
+                FailedSync.WriteAgain(file, ((long)content.Slots + 1) * JournalFormat.SlotBytes);
             writer.ExtendFor(((long)content.Slots + 1) * JournalFormat.SlotBytes);
             FailedSync.Sync(disk, path, file);
-            if (hasSyncFailed) FailedSync.Clear(disk, path);
+            if (hasSyncFailed)
+                FailedSync.Clear(disk, path);
             return writer;
         }
         catch
@@ -53,7 +58,13 @@ internal sealed class JournalWriter : IDisposable
 
     /// <summary>Replaces the journal with a new file that holds these replicas; durable on return.</summary>
     public static JournalWriter Rewrite(
-        IDisk disk, string path, Guid nodeUuid, long generation, ReplicaSnapshot snapshot, int extensionRecords)
+        IDisk disk,
+        string path,
+        Guid nodeUuid,
+        long generation,
+        ReplicaSnapshot snapshot,
+        int extensionRecords
+    )
     {
         var temporary = path + AtomicFile.TemporarySuffix;
         disk.DeleteFile(temporary);
@@ -64,8 +75,13 @@ internal sealed class JournalWriter : IDisposable
             var crc = JournalFormat.WriteHeader(header, nodeUuid, generation, (uint)snapshot.Replicas.Count);
             file.Write(header, 0);
             var writer = new JournalWriter(file, crc, generation, extensionRecords);
-            writer.Append([.. snapshot.Replicas.Select(replica =>
-                new PendingSave(new JournalRecord(replica.Key, JournalRecordKind.State, replica.Value), 0, null))]);
+            writer.Append([
+                .. snapshot.Replicas.Select(replica => new PendingSave(
+                    new JournalRecord(replica.Key, JournalRecordKind.State, replica.Value),
+                    0,
+                    null
+                )),
+            ]);
             disk.Rename(temporary, path);
             Sync(path, () => disk.SyncDirectory(DiskPath.DirectoryOf(path)));
             return writer;
@@ -78,23 +94,30 @@ internal sealed class JournalWriter : IDisposable
     }
 
     /// <summary>
-    /// Writes and syncs the batch. After a disk-full error the writer's state is unchanged, and the caller may retry the same batch, optionally with
-    /// more records appended.
+    /// Writes and syncs the batch. After a disk-full error the writer's state is unchanged, and the caller may retry
+    /// the same batch, optionally with more records appended.
     /// </summary>
     public void Append(IReadOnlyList<PendingSave> batch)
     {
         var bytes = batch.Count * JournalFormat.SlotBytes;
         var position = ((long)Slots + 1) * JournalFormat.SlotBytes;
         ExtendFor(position + bytes);
-        if (_buffer.Length < bytes) _buffer = new byte[Math.Max(bytes, _buffer.Length * 2)];
+        if (_buffer.Length < bytes)
+            _buffer = new byte[Math.Max(bytes, _buffer.Length * 2)];
         var crc = _lastCrc;
         for (var i = 0; i < batch.Count; i++)
         {
             var place = new JournalPosition(Slots + 1 + (uint)i, crc, Slots);
-            crc = JournalFormat.WriteRecord(_buffer.AsSpan(i * JournalFormat.SlotBytes), batch[i].Record, place, _headerCrc);
+            crc = JournalFormat.WriteRecord(
+                _buffer.AsSpan(i * JournalFormat.SlotBytes),
+                batch[i].Record,
+                place,
+                _headerCrc
+            );
         }
 
-        if (bytes > 0) _file.Write(_buffer.AsSpan(0, bytes), position);
+        if (bytes > 0)
+            _file.Write(_buffer.AsSpan(0, bytes), position);
         Sync(StateJournal.Path, _file.SyncData);
         Slots += (uint)batch.Count;
         _lastCrc = crc;
@@ -102,7 +125,10 @@ internal sealed class JournalWriter : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    /// <summary>Makes every fsync error permanent. Afterwards the file's content is unknown, as is whether a preceding rename took effect.</summary>
+    /// <summary>
+    /// Makes every fsync error permanent. Afterwards the file's content is unknown, as is whether a preceding rename
+    /// took effect.
+    /// </summary>
     private static void Sync(string path, Action sync)
     {
         try
@@ -116,14 +142,15 @@ internal sealed class JournalWriter : IDisposable
     }
 
     /// <summary>
-    /// Preallocates zeros when less than half an extension remains. This reserves space for votes on a full disk. A sparse extension would not work,
-    /// because filling it needs free space and a file system journal commit.
+    /// Preallocates zeros when less than half an extension remains. This reserves space for votes on a full disk. A
+    /// sparse extension would not work, because filling it needs free space and a file system journal commit.
     /// </summary>
     private void ExtendFor(long end)
     {
         var extension = (long)_extensionRecords * JournalFormat.SlotBytes;
         var length = _file.Length;
-        if (length - end >= extension / 2) return;
+        if (length - end >= extension / 2)
+            return;
         var zeros = new byte[Math.Max(end, length) - length + extension];
         try
         {

@@ -3,8 +3,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Creates a node's log folders durably. One fsync of the root covers all folders created before it began, so a topic with a thousand partitions
-/// needs only a few fsyncs. Thread-safe.
+/// Creates a node's log folders durably. One fsync of the root covers all folders created before it began, so a topic
+/// with a thousand partitions needs only a few fsyncs. Thread-safe.
 /// </summary>
 public sealed class LogFolderCreator(IDisk disk)
 {
@@ -16,31 +16,40 @@ public sealed class LogFolderCreator(IDisk disk)
     private long _lastMade;
     private long _lastDurable;
 
-    /// <summary>Creates a new log's folder before its first append, so that one fsync can cover many folders. Blocks.</summary>
+    /// <summary>
+    /// Creates a new log's folder before its first append, so that one fsync can cover many folders. Blocks.
+    /// </summary>
     /// <exception cref="DiskException">An I/O error. <see cref="Create"/> retries.</exception>
     public void Prepare(string directory)
     {
         disk.CreateDirectory(directory);
-        lock (_gate) _prepared[directory] = ++_lastMade;
+        lock (_gate)
+            _prepared[directory] = ++_lastMade;
     }
 
     /// <summary>Call before renaming or deleting a folder, so that it is recreated before the next write.</summary>
     public void Forget(string directory)
     {
-        lock (_gate) _prepared.Remove(directory);
+        lock (_gate)
+            _prepared.Remove(directory);
     }
 
-    /// <summary>Creates a folder and syncs its ancestors, because an unsynced directory entry can be lost in a crash. Blocks.</summary>
+    /// <summary>
+    /// Creates a folder and syncs its ancestors, because an unsynced directory entry can be lost in a crash. Blocks.
+    /// </summary>
     /// <exception cref="DiskException">An I/O error.</exception>
     internal void Create(string directory)
     {
         var made = Make(directory);
-        for (var at = DiskPath.DirectoryOf(directory); at.Length > 0; at = DiskPath.DirectoryOf(at)) disk.SyncDirectory(at);
+        for (var at = DiskPath.DirectoryOf(directory); at.Length > 0; at = DiskPath.DirectoryOf(at))
+            disk.SyncDirectory(at);
         lock (_syncGate)
         {
-            if (made <= _lastDurable) return;
+            if (made <= _lastDurable)
+                return;
             long last;
-            lock (_gate) last = _lastMade;
+            lock (_gate)
+                last = _lastMade;
             disk.SyncDirectory("");
             _lastDurable = last;
         }
@@ -50,10 +59,12 @@ public sealed class LogFolderCreator(IDisk disk)
     {
         lock (_gate)
         {
-            if (_prepared.Remove(directory, out var made)) return made;
+            if (_prepared.Remove(directory, out var made))
+                return made;
         }
 
         disk.CreateDirectory(directory);
-        lock (_gate) return ++_lastMade;
+        lock (_gate)
+            return ++_lastMade;
     }
 }

@@ -7,8 +7,8 @@ using RaftLog.Records;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// The content of <c>meta.json</c>: the data directory's identity. <see cref="Checksum"/> is the hex CRC-32C of the other members as
-/// <see cref="Encode"/> writes them, so that a flipped bit cannot yield a different valid identity.
+/// The content of <c>meta.json</c>: the data directory's identity. <see cref="Checksum"/> is the hex CRC-32C of the
+/// other members as <see cref="Encode"/> writes them, so that a flipped bit cannot yield a different valid identity.
 /// </summary>
 internal sealed record NodeMeta
 {
@@ -35,11 +35,15 @@ internal sealed record NodeMeta
     [JsonRequired]
     public required string CreatedBy { get; init; }
 
-    /// <summary>False while the directory is being initialised. The state journal may be missing only during that time.</summary>
+    /// <summary>
+    /// False while the directory is being initialised. The state journal may be missing only during that time.
+    /// </summary>
     [JsonRequired]
     public required bool IsComplete { get; init; }
 
-    /// <summary>The cluster's bootstrap record. Omitted when null, so that the checksums of older files stay valid.</summary>
+    /// <summary>
+    /// The cluster's bootstrap record. Omitted when null, so that the checksums of older files stay valid.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NodeFormation? Formation { get; init; }
 
@@ -48,16 +52,22 @@ internal sealed record NodeMeta
     public byte[] Encode() =>
         JsonSerializer.SerializeToUtf8Bytes(this with { Checksum = ComputeChecksum() }, NodeMetaJson.Default.NodeMeta);
 
-    /// <summary>The file's format version, which is read first, because a newer file may look different; null when there is none.</summary>
+    /// <summary>
+    /// The file's format version, which is read first, because a newer file may look different; null when there is
+    /// none.
+    /// </summary>
     public static int? TryReadFormat(byte[] content)
     {
         try
         {
             using var document = JsonDocument.Parse(content);
-            return document.RootElement.ValueKind == JsonValueKind.Object
+            return
+                document.RootElement.ValueKind == JsonValueKind.Object
                 && document.RootElement.TryGetProperty("formatVersion", out var version)
                 && version.ValueKind == JsonValueKind.Number
-                && version.TryGetInt32(out var number) ? number : null;
+                && version.TryGetInt32(out var number)
+                ? number
+                : null;
         }
         catch (JsonException)
         {
@@ -72,7 +82,8 @@ internal sealed record NodeMeta
         {
             var meta = JsonSerializer.Deserialize(content, NodeMetaJson.Default.NodeMeta);
             problem = "it is empty";
-            if (meta is null) return null;
+            if (meta is null)
+                return null;
             problem = "its checksum does not match its content";
             return meta.Checksum == meta.ComputeChecksum() ? meta : null;
         }
@@ -102,15 +113,29 @@ internal sealed record NodeFormation
     [JsonRequired]
     public required bool IsComplete { get; init; }
 
-    public static NodeFormation? Of(Formation? formation) => formation is null ? null : new NodeFormation
-    {
-        ClusterId = formation.ClusterId,
-        Voters = [.. formation.Voters.Select(static v => new NodeVoter { NodeId = v.Node.Value, NodeUuid = v.NodeUuid })],
-        IsComplete = formation.IsComplete,
-    };
+    public static NodeFormation? Of(Formation? formation) =>
+        formation is null
+            ? null
+            : new NodeFormation
+            {
+                ClusterId = formation.ClusterId,
+                Voters =
+                [
+                    .. formation.Voters.Select(static v => new NodeVoter
+                    {
+                        NodeId = v.Node.Value,
+                        NodeUuid = v.NodeUuid,
+                    }),
+                ],
+                IsComplete = formation.IsComplete,
+            };
 
     public Formation ToFormation() =>
-        new(ClusterId, [.. Voters.Select(static v => new FormationVoter(new NodeId(v.NodeId), v.NodeUuid))], IsComplete);
+        new(
+            ClusterId,
+            [.. Voters.Select(static v => new FormationVoter(new NodeId(v.NodeId), v.NodeUuid))],
+            IsComplete
+        );
 }
 
 /// <summary>The JSON form of <see cref="FormationVoter"/>.</summary>
@@ -123,6 +148,10 @@ internal sealed record NodeVoter
     public required Guid NodeUuid { get; init; }
 }
 
-[JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, NewLine = "\n")]
+[JsonSourceGenerationOptions(
+    WriteIndented = true,
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    NewLine = "\n"
+)]
 [JsonSerializable(typeof(NodeMeta))]
 internal sealed partial class NodeMetaJson : JsonSerializerContext;

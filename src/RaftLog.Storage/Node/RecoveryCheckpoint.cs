@@ -6,8 +6,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// <c>recovery.checkpoint</c>: the durable end of each replica's log, rewritten periodically. It shortens recovery and proves that entries had been
-/// synced. It is only a hint: without it, recovery is slower and detects less corruption.
+/// <c>recovery.checkpoint</c>: the durable end of each replica's log, rewritten periodically. It shortens recovery and
+/// proves that entries had been synced. It is only a hint: without it, recovery is slower and detects less corruption.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -52,7 +52,9 @@ public sealed class RecoveryCheckpoint
     /// <summary>True if the file was written at a clean shutdown, so no log extends beyond its checkpoint.</summary>
     public bool WasClean { get; private set; }
 
-    /// <summary>The reason that an existing file was unusable, for logging; null if the file was valid or missing.</summary>
+    /// <summary>
+    /// The reason that an existing file was unusable, for logging; null if the file was valid or missing.
+    /// </summary>
     public string? Problem { get; private set; }
 
     /// <summary>Reads the file. A missing or unusable file counts as empty.</summary>
@@ -62,7 +64,8 @@ public sealed class RecoveryCheckpoint
         var checkpoint = new RecoveryCheckpoint(disk);
         try
         {
-            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content) checkpoint.Problem = checkpoint.Decode(content);
+            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content)
+                checkpoint.Problem = checkpoint.Decode(content);
         }
         catch (DiskException e)
         {
@@ -76,12 +79,13 @@ public sealed class RecoveryCheckpoint
     /// <summary>Gets a replica's checkpoint. A missing entry implies nothing about the log.</summary>
     public bool TryGet(RaftGroupId group, out LogCheckpoint entry)
     {
-        lock (_gate) return _onDisk.TryGetValue(group, out entry);
+        lock (_gate)
+            return _onDisk.TryGetValue(group, out entry);
     }
 
     /// <summary>
-    /// Replaces the file; durable on return. <paramref name="entries"/> is enumerated here, under the lock that <see cref="Forget"/> takes too,
-    /// so it should yield what each log reports at that moment.
+    /// Replaces the file; durable on return. <paramref name="entries"/> is enumerated here, under the lock that
+    /// <see cref="Forget"/> takes too, so it should yield what each log reports at that moment.
     /// </summary>
     /// <param name="entries">At most one per replica.</param>
     /// <param name="clean">True for the final checkpoint of a clean shutdown.</param>
@@ -99,10 +103,13 @@ public sealed class RecoveryCheckpoint
     }
 
     /// <summary>
-    /// Must be called before a log drops entries that may have been synced. Otherwise, recovery after a crash would report them as lost. The log
-    /// first stops reporting the entries to <see cref="Write"/>, then calls this method, then truncates.
+    /// Must be called before a log drops entries that may have been synced. Otherwise, recovery after a crash would
+    /// report them as lost. The log first stops reporting the entries to <see cref="Write"/>, then calls this method,
+    /// then truncates.
     /// </summary>
-    /// <remarks>Deletes the whole file, so that one directory fsync serves all groups that truncate after a leader change.</remarks>
+    /// <remarks>
+    /// Deletes the whole file, so that one directory fsync serves all groups that truncate after a leader change.
+    /// </remarks>
     /// <param name="group">The replica.</param>
     /// <param name="newSyncedIndex">The last index that the log will keep (inclusive).</param>
     /// <exception cref="DiskException">The file could not be deleted durably: do not truncate.</exception>
@@ -111,20 +118,23 @@ public sealed class RecoveryCheckpoint
         lock (_gate)
         {
             var isClaimed = _onDisk.TryGetValue(group, out var entry) && entry.SyncedIndex > newSyncedIndex;
-            if (isClaimed || _isUncertain) Delete();
+            if (isClaimed || _isUncertain)
+                Delete();
         }
     }
 
     /// <summary>
-    /// Clears the clean-shutdown flag before logs are written. The entries are kept, so that if this startup is interrupted, the next startup can
-    /// still detect a lost log tail.
+    /// Clears the clean-shutdown flag before logs are written. The entries are kept, so that if this startup is
+    /// interrupted, the next startup can still detect a lost log tail.
     /// </summary>
     public void BeginRun()
     {
         lock (_gate)
         {
-            if (_isUncertain) Delete();
-            if (!WasClean) return;
+            if (_isUncertain)
+                Delete();
+            if (!WasClean)
+                return;
             try
             {
                 _isUncertain = true;
@@ -141,7 +151,8 @@ public sealed class RecoveryCheckpoint
     /// <summary>Durably deletes the file and clears the cached entries.</summary>
     public void Invalidate()
     {
-        lock (_gate) Delete();
+        lock (_gate)
+            Delete();
     }
 
     private static byte[] Encode(Dictionary<RaftGroupId, LogCheckpoint> entries, bool clean)
@@ -174,33 +185,45 @@ public sealed class RecoveryCheckpoint
         BinaryPrimitives.WriteUInt32LittleEndian(target[56..], entry.Chain);
     }
 
-    private static (RaftGroupId Group, LogCheckpoint Entry) ReadEntry(ReadOnlySpan<byte> source) => (
-        new RaftGroupId(new Guid(source[..16], bigEndian: true), BinaryPrimitives.ReadInt32LittleEndian(source[16..])),
-        new LogCheckpoint(
-            new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(source[24..])),
-            new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(source[32..])),
-            BinaryPrimitives.ReadInt64LittleEndian(source[40..]),
-            BinaryPrimitives.ReadUInt32LittleEndian(source[56..]),
-            new Offset(BinaryPrimitives.ReadInt64LittleEndian(source[48..])),
-            new Term(BinaryPrimitives.ReadInt32LittleEndian(source[20..]))));
+    private static (RaftGroupId Group, LogCheckpoint Entry) ReadEntry(ReadOnlySpan<byte> source) =>
+        (
+            new RaftGroupId(
+                new Guid(source[..16], bigEndian: true),
+                BinaryPrimitives.ReadInt32LittleEndian(source[16..])
+            ),
+            new LogCheckpoint(
+                new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(source[24..])),
+                new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(source[32..])),
+                BinaryPrimitives.ReadInt64LittleEndian(source[40..]),
+                BinaryPrimitives.ReadUInt32LittleEndian(source[56..]),
+                new Offset(BinaryPrimitives.ReadInt64LittleEndian(source[48..])),
+                new Term(BinaryPrimitives.ReadInt32LittleEndian(source[20..]))
+            )
+        );
 
     /// <summary>Loads the content. Returns the error, or null on success.</summary>
     private string? Decode(ReadOnlySpan<byte> content)
     {
-        if (content.Length < HeaderBytes + TrailerBytes) return "it is shorter than its header";
+        if (content.Length < HeaderBytes + TrailerBytes)
+            return "it is shorter than its header";
         var body = content[..^TrailerBytes];
         var crc = BinaryPrimitives.ReadUInt32LittleEndian(content[body.Length..]);
-        if (crc != Crc32C.Compute(body)) return "its checksum does not match";
-        if (BinaryPrimitives.ReadUInt32LittleEndian(body) != Magic) return "it is not a checkpoint";
+        if (crc != Crc32C.Compute(body))
+            return "its checksum does not match";
+        if (BinaryPrimitives.ReadUInt32LittleEndian(body) != Magic)
+            return "it is not a checkpoint";
         var version = BinaryPrimitives.ReadUInt16LittleEndian(body[4..]);
-        if (version != Version) return $"it has version {version}, which this version of RaftLog does not read";
+        if (version != Version)
+            return $"it has version {version}, which this version of RaftLog does not read";
         var count = BinaryPrimitives.ReadInt32LittleEndian(body[8..]);
-        if (count < 0 || body.Length - HeaderBytes != (long)count * EntryBytes) return "its length does not match the number of entries";
+        if (count < 0 || body.Length - HeaderBytes != (long)count * EntryBytes)
+            return "its length does not match the number of entries";
         var entries = new Dictionary<RaftGroupId, LogCheckpoint>(count);
         for (var at = HeaderBytes; at < body.Length; at += EntryBytes)
         {
             var (group, entry) = ReadEntry(body.Slice(at, EntryBytes));
-            if (!entries.TryAdd(group, entry)) return $"it lists replica {group} twice";
+            if (!entries.TryAdd(group, entry))
+                return $"it lists replica {group} twice";
         }
 
         WasClean = (BinaryPrimitives.ReadUInt16LittleEndian(body[6..]) & CleanFlag) != 0;

@@ -5,10 +5,16 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>The file <c>metadata.recovery</c>: the latest metadata recovery that this data directory knows of (ADR 0030).</summary>
-/// <remarks>Little-endian: <c>u32 CRC-32C of the rest, i32 term, u8 flags (1: survivor)</c>. Further bytes are ignored.</remarks>
+/// <summary>
+/// The file <c>metadata.recovery</c>: the latest metadata recovery that this data directory knows of (ADR 0030).
+/// </summary>
+/// <remarks>
+/// Little-endian: <c>u32 CRC-32C of the rest, i32 term, u8 flags (1: survivor)</c>. Further bytes are ignored.
+/// </remarks>
 /// <param name="Term">A term of the recovered metadata group.</param>
-/// <param name="IsSurvivor">True when the recovery command ran on this directory; false when another broker reported the recovery.</param>
+/// <param name="IsSurvivor">
+/// True when the recovery command ran on this directory; false when another broker reported the recovery.
+/// </param>
 public readonly record struct RecoveryMarker(Term Term, bool IsSurvivor)
 {
     /// <summary>The file's name in the data directory.</summary>
@@ -17,12 +23,16 @@ public readonly record struct RecoveryMarker(Term Term, bool IsSurvivor)
     private const int Length = 9;
     private const int BytesMax = 4096;
 
-    /// <summary>Reads the file. A missing or corrupt file gives term 0: the other brokers report the recovery again.</summary>
+    /// <summary>
+    /// Reads the file. A missing or corrupt file gives term 0: the other brokers report the recovery again.
+    /// </summary>
     /// <exception cref="DiskException">The file cannot be read.</exception>
     public static RecoveryMarker Read(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        AtomicFile.FinishReplacing(disk, Path, temporary => Decode(AtomicFile.TryRead(disk, temporary, BytesMax)) != default);
+        AtomicFile.FinishReplacing(disk, Path, temporary =>
+            Decode(AtomicFile.TryRead(disk, temporary, BytesMax)) != default
+        );
         return Decode(AtomicFile.TryRead(disk, Path, BytesMax));
     }
 
@@ -42,7 +52,8 @@ public readonly record struct RecoveryMarker(Term Term, bool IsSurvivor)
     /// <param name="journaled">The metadata replica's term in the state journal, which the command writes last.</param>
     public bool IsInterrupted(Term journaled) => IsSurvivor && journaled < Term;
 
-    private static RecoveryMarker Decode(ReadOnlySpan<byte> bytes) => bytes.Length >= Length && BinaryPrimitives.ReadUInt32LittleEndian(bytes) == Crc32C.Compute(bytes[4..])
-        ? new RecoveryMarker(new Term(BinaryPrimitives.ReadInt32LittleEndian(bytes[4..])), (bytes[8] & 1) != 0)
-        : default;
+    private static RecoveryMarker Decode(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= Length && BinaryPrimitives.ReadUInt32LittleEndian(bytes) == Crc32C.Compute(bytes[4..])
+            ? new RecoveryMarker(new Term(BinaryPrimitives.ReadInt32LittleEndian(bytes[4..])), (bytes[8] & 1) != 0)
+            : default;
 }

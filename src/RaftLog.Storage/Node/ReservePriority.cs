@@ -1,14 +1,21 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>A write's priority for using the <see cref="DiskReserve"/>. Each priority leaves part of the reserve for higher priorities.</summary>
+/// <summary>
+/// A write's priority for using the <see cref="DiskReserve"/>. Each priority leaves part of the reserve for higher
+/// priorities.
+/// </summary>
 public enum ReservePriority
 {
-    /// <summary>Records that were already appended when the disk became full. A trim can delete only committed records.</summary>
+    /// <summary>
+    /// Records that were already appended when the disk became full. A trim can delete only committed records.
+    /// </summary>
     Records,
 
     /// <summary>An election, or a command such as a trim, with the unwritten records before it.</summary>
     Command,
 
-    /// <summary>A write without records: a command, a snapshot, a vote, or a step of a start or a topic deletion.</summary>
+    /// <summary>
+    /// A write without records: a command, a snapshot, a vote, or a step of a start or a topic deletion.
+    /// </summary>
     Essential,
 }

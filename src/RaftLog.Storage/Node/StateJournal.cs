@@ -5,14 +5,15 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// <c>state.journal</c>: term, vote, uuid and flags of every replica on this node. One file for all, so that a storm of votes in a
-/// thousand groups costs one fdatasync.
+/// <c>state.journal</c>: term, vote, uuid and flags of every replica on this node. One file for all, so that a storm of
+/// votes in a thousand groups costs one fdatasync.
 /// </summary>
 /// <remarks>
-/// <see cref="Save"/>, <see cref="Delete"/> and the queries are thread-safe and do no I/O. <see cref="Flush"/> does the I/O, one call at a time.
-/// Guarantees: (1) A save reported as durable survives any crash. (2) For one replica uuid, the term never decreases and the vote never changes
-/// within a term; this is checked on save and on load. (3) After a failed fsync, nothing is reported as durable again. The queue is bounded only by
-/// the saves that the node's groups have outstanding.
+/// <see cref="Save"/>, <see cref="Delete"/> and the queries are thread-safe and do no I/O. <see cref="Flush"/> does the
+/// I/O, one call at a time. Guarantees: (1) A save reported as durable survives any crash. (2) For one replica uuid,
+/// the term never decreases and the vote never changes within a term; this is checked on save and on load. (3) After a
+/// failed fsync, nothing is reported as durable again. The queue is bounded only by the saves that the node's groups
+/// have outstanding.
 /// </remarks>
 public sealed class StateJournal : IFlushable, IDisposable
 {
@@ -30,18 +31,28 @@ public sealed class StateJournal : IFlushable, IDisposable
     /// <summary>Saves that await a flush. Swapped with <see cref="_batch"/>; guarded by the gate.</summary>
     private List<PendingSave> _pending = [];
 
-    /// <summary>The saves in the current flush, including those delayed by a full disk. Used only by the flushing thread.</summary>
+    /// <summary>
+    /// The saves in the current flush, including those delayed by a full disk. Used only by the flushing thread.
+    /// </summary>
     private List<PendingSave> _batch = [];
 
     private JournalWriter _writer;
     private DiskReserve? _reserve;
     private long _lastTicket;
     private long _syncedTicket;
-    private readonly TaskCompletionSource<StateJournalFailedException> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<StateJournalFailedException> _failed = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private StateJournalFailedException? _failure;
     private bool _isStalled;
 
-    private StateJournal(IDisk disk, Guid nodeUuid, StateJournalOptions options, IFlushScheduler scheduler, JournalContent content)
+    private StateJournal(
+        IDisk disk,
+        Guid nodeUuid,
+        StateJournalOptions options,
+        IFlushScheduler scheduler,
+        JournalContent content
+    )
     {
         (_disk, _nodeUuid, _options, _scheduler, _states) = (disk, nodeUuid, options, scheduler, content.States);
         _writer = JournalWriter.Continue(disk, Path, content, options.ExtensionRecords);
@@ -57,7 +68,11 @@ public sealed class StateJournal : IFlushable, IDisposable
     /// <summary>True when every save so far is durable.</summary>
     public bool IsFullySynced
     {
-        get { lock (_gate) return SyncedTicket == _lastTicket; }
+        get
+        {
+            lock (_gate)
+                return SyncedTicket == _lastTicket;
+        }
     }
 
     /// <summary>The error that permanently stopped the journal; null if none.</summary>
@@ -78,9 +93,15 @@ public sealed class StateJournal : IFlushable, IDisposable
     }
 
     /// <summary>Opens the journal of a data directory and recovers what it holds.</summary>
-    /// <exception cref="StateJournalCorruptException">The journal is missing or corrupt, or belongs to another node.</exception>
+    /// <exception cref="StateJournalCorruptException">
+    /// The journal is missing or corrupt, or belongs to another node.
+    /// </exception>
     /// <exception cref="DiskException">The journal cannot be opened for writing.</exception>
-    public static StateJournal Open(DataDirectory directory, IFlushScheduler scheduler, StateJournalOptions? options = null)
+    public static StateJournal Open(
+        DataDirectory directory,
+        IFlushScheduler scheduler,
+        StateJournalOptions? options = null
+    )
     {
         ArgumentNullException.ThrowIfNull(directory);
         var journal = Open(directory.Disk, directory.NodeUuid, scheduler, options);
@@ -88,33 +109,43 @@ public sealed class StateJournal : IFlushable, IDisposable
         return journal;
     }
 
-    internal static StateJournal Open(IDisk disk, Guid nodeUuid, IFlushScheduler scheduler, StateJournalOptions? options = null)
+    internal static StateJournal Open(
+        IDisk disk,
+        Guid nodeUuid,
+        IFlushScheduler scheduler,
+        StateJournalOptions? options = null
+    )
     {
         ArgumentNullException.ThrowIfNull(scheduler);
         AtomicFile.FinishReplacing(disk, Path, temporary => JournalRecovery.IsComplete(disk, temporary, nodeUuid));
 
-        // Delete any unfinished rewrite. The directory fsync also covers a rewrite that crashed just after its rename, which must be durable before
-        // votes are read from that file.
+        // Delete any unfinished rewrite. The directory fsync also covers a rewrite that crashed just after its rename,
+        // which must be durable before votes are read from that file.
         AtomicFile.Delete(disk, Path + AtomicFile.TemporarySuffix);
         var content = JournalRecovery.Run(disk, Path, nodeUuid);
         return new StateJournal(disk, nodeUuid, options ?? new StateJournalOptions(), scheduler, content);
     }
 
-    /// <summary>The latest state of a replica, durable or not; false when there is none on this node, or it was deleted.</summary>
+    /// <summary>
+    /// The latest state of a replica, durable or not; false when there is none on this node, or it was deleted.
+    /// </summary>
     public bool TryGet(RaftGroupId group, out JournaledReplica state)
     {
-        lock (_gate) return _states.TryGetValue(group, out state);
+        lock (_gate)
+            return _states.TryGetValue(group, out state);
     }
 
     /// <summary>All replicas that exist on this node, in no particular order.</summary>
     public IReadOnlyList<KeyValuePair<RaftGroupId, JournaledReplica>> ListReplicas()
     {
-        lock (_gate) return [.. _states];
+        lock (_gate)
+            return [.. _states];
     }
 
     /// <summary>
-    /// Saves a replica's state. The first save records that the replica exists on this node. The state is durable when <see cref="SyncedTicket"/>
-    /// reaches the ticket, and <paramref name="listener"/> is then notified. No message may carry the state before then.
+    /// Saves a replica's state. The first save records that the replica exists on this node. The state is durable when
+    /// <see cref="SyncedTicket"/> reaches the ticket, and <paramref name="listener"/> is then notified. No message may
+    /// carry the state before then.
     /// </summary>
     /// <returns>The ticket, a sequence number that increases by one with each save.</returns>
     /// <exception cref="InvariantBrokenException">
@@ -127,7 +158,8 @@ public sealed class StateJournal : IFlushable, IDisposable
         lock (_gate)
         {
             ThrowIfFailed();
-            if (_states.TryGetValue(group, out var earlier)) Invariant.Check(state.MayFollow(earlier));
+            if (_states.TryGetValue(group, out var earlier))
+                Invariant.Check(state.MayFollow(earlier));
             Invariant.Check(state.Term >= Term.Zero);
             _states[group] = state;
             ticket = Append(new JournalRecord(group, JournalRecordKind.State, state), listener);
@@ -138,9 +170,12 @@ public sealed class StateJournal : IFlushable, IDisposable
     }
 
     /// <summary>
-    /// Atomically adds flags to a replica's saved state, with the same durability as <see cref="Save"/>. Does nothing for an unknown replica.
+    /// Atomically adds flags to a replica's saved state, with the same durability as <see cref="Save"/>. Does nothing
+    /// for an unknown replica.
     /// </summary>
-    /// <returns>The ticket, as for <see cref="Save"/>; 0 for an unknown replica, in which case the listener is not called.</returns>
+    /// <returns>
+    /// The ticket, as for <see cref="Save"/>; 0 for an unknown replica, in which case the listener is not called.
+    /// </returns>
     /// <exception cref="StateJournalFailedException">The journal has failed before.</exception>
     public long AddFlags(RaftGroupId group, ReplicaFlags flags, IStateSaveListener? listener = null)
     {
@@ -148,7 +183,8 @@ public sealed class StateJournal : IFlushable, IDisposable
         lock (_gate)
         {
             ThrowIfFailed();
-            if (!_states.TryGetValue(group, out var state)) return 0;
+            if (!_states.TryGetValue(group, out var state))
+                return 0;
             state = state with { Flags = state.Flags | flags };
             _states[group] = state;
             ticket = Append(new JournalRecord(group, JournalRecordKind.State, state), listener);
@@ -158,7 +194,9 @@ public sealed class StateJournal : IFlushable, IDisposable
         return ticket;
     }
 
-    /// <summary>Writes a deletion record, even for an unknown replica. The record stays until the journal is rewritten.</summary>
+    /// <summary>
+    /// Writes a deletion record, even for an unknown replica. The record stays until the journal is rewritten.
+    /// </summary>
     /// <returns>The ticket, as for <see cref="Save"/>.</returns>
     /// <exception cref="StateJournalFailedException">The journal has failed before.</exception>
     public long Delete(RaftGroupId group, IStateSaveListener? listener = null)
@@ -176,32 +214,42 @@ public sealed class StateJournal : IFlushable, IDisposable
     }
 
     /// <summary>
-    /// Blocks until all saves so far are durable. For opening a replica; must not run on a pump. Listeners may be called on this thread.
+    /// Blocks until all saves so far are durable. For opening a replica; must not run on a pump. Listeners may be
+    /// called on this thread.
     /// </summary>
     /// <exception cref="DiskException">The disk is full. The saves stay queued until there is space.</exception>
     /// <exception cref="StateJournalFailedException">The journal has failed.</exception>
     public void MakeDurable()
     {
         long last;
-        lock (_gate) last = _lastTicket;
+        lock (_gate)
+            last = _lastTicket;
         while (SyncedTicket < last)
         {
             Flush();
-            lock (_gate) ThrowIfFailed();
-            if (IsStalledByFullDisk) throw new DiskException(DiskFailure.Full, Path, "the disk is full, so the replica state cannot be persisted");
+            lock (_gate)
+                ThrowIfFailed();
+            if (IsStalledByFullDisk)
+                throw new DiskException(
+                    DiskFailure.Full,
+                    Path,
+                    "the disk is full, so the replica state cannot be persisted"
+                );
         }
     }
 
     /// <summary>Retries a flush that a full disk has stalled. Called whenever the free space is polled.</summary>
     public void RetryIfStalled()
     {
-        if (IsStalledByFullDisk) _scheduler.Schedule(this);
+        if (IsStalledByFullDisk)
+            _scheduler.Schedule(this);
     }
 
     /// <inheritdoc/>
     public bool Flush()
     {
-        lock (_flushing) return FlushPending();
+        lock (_flushing)
+            return FlushPending();
     }
 
     private bool FlushPending()
@@ -209,15 +257,18 @@ public sealed class StateJournal : IFlushable, IDisposable
         ReplicaSnapshot? snapshot;
         lock (_gate)
         {
-            if (_failure is not null) return false;
+            if (_failure is not null)
+                return false;
             TakePending();
-            if (_batch.Count == 0) return false;
+            if (_batch.Count == 0)
+                return false;
             snapshot = NeedsRewrite() ? new ReplicaSnapshot([.. _states]) : null;
         }
 
         try
         {
-            if (snapshot is null || !TryRewrite(snapshot)) _writer.Append(_batch);
+            if (snapshot is null || !TryRewrite(snapshot))
+                _writer.Append(_batch);
         }
         catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
@@ -234,7 +285,8 @@ public sealed class StateJournal : IFlushable, IDisposable
         Volatile.Write(ref _isStalled, false);
         Interlocked.Exchange(ref _syncedTicket, _batch[^1].Ticket);
         Report(failure: null);
-        lock (_gate) return _pending.Count > 0;
+        lock (_gate)
+            return _pending.Count > 0;
     }
 
     /// <summary>Closes the file. Unflushed saves are lost, and their listeners are never called.</summary>
@@ -261,15 +313,23 @@ public sealed class StateJournal : IFlushable, IDisposable
     private bool NeedsRewrite() => _writer.Slots + _batch.Count > (2L * _states.Count) + _options.GarbageRecordsMax;
 
     /// <summary>
-    /// Replaces the journal with a new file of the live states. These include the current batch, because a save updates the states before it is
-    /// queued. Returns false if the disk is too full for a second file; the caller then appends, so that voting continues.
+    /// Replaces the journal with a new file of the live states. These include the current batch, because a save updates
+    /// the states before it is queued. Returns false if the disk is too full for a second file; the caller then
+    /// appends, so that voting continues.
     /// </summary>
     private bool TryRewrite(ReplicaSnapshot snapshot)
     {
         JournalWriter fresh;
         try
         {
-            fresh = JournalWriter.Rewrite(_disk, Path, _nodeUuid, _writer.Generation + 1, snapshot, _options.ExtensionRecords);
+            fresh = JournalWriter.Rewrite(
+                _disk,
+                Path,
+                _nodeUuid,
+                _writer.Generation + 1,
+                snapshot,
+                _options.ExtensionRecords
+            );
         }
         catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
@@ -299,17 +359,20 @@ public sealed class StateJournal : IFlushable, IDisposable
 
     private void Report(StateJournalFailedException? failure)
     {
-        foreach (var save in _batch) save.Listener?.OnStateSaved(save.Record.Group, save.Ticket, failure);
+        foreach (var save in _batch)
+            save.Listener?.OnStateSaved(save.Record.Group, save.Ticket, failure);
         _batch.Clear();
     }
 
     private void ThrowIfFailed()
     {
-        if (_failure is { } failure) ThrowFailed(failure);
+        if (_failure is { } failure)
+            ThrowFailed(failure);
     }
 
     [DoesNotReturn]
-    private static void ThrowFailed(StateJournalFailedException failure) => throw new StateJournalFailedException(failure.Message, failure);
+    private static void ThrowFailed(StateJournalFailedException failure) =>
+        throw new StateJournalFailedException(failure.Message, failure);
 }
 
 /// <summary>A save that is not durable yet.</summary>

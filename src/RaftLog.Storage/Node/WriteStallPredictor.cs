@@ -3,8 +3,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Predicts whether a small write to the page cache would block, in which case pumps leave the write to a flusher thread. Linux throttles writers
-/// when there are too many dirty pages, and a file system blocks writers when its journal waits for a stalled disk.
+/// Predicts whether a small write to the page cache would block, in which case pumps leave the write to a flusher
+/// thread. Linux throttles writers when there are too many dirty pages, and a file system blocks writers when its
+/// journal waits for a stalled disk.
 /// </summary>
 /// <param name="pages">The kernel's dirty page counters.</param>
 /// <param name="clock">A monotonic clock, in milliseconds.</param>
@@ -12,12 +13,14 @@ namespace RaftLog.Storage.Node;
 internal sealed class WriteStallPredictor(DirtyPages pages, Func<long> clock, int threads)
 {
     /// <summary>
-    /// A flush that lasts this long suggests a stalled disk. A file system journal absorbs a few seconds of changes before it blocks writers.
+    /// A flush that lasts this long suggests a stalled disk. A file system journal absorbs a few seconds of changes
+    /// before it blocks writers.
     /// </summary>
     private const int HangingAfterMs = 250;
 
     /// <summary>
-    /// A write that lasts this long has blocked. Page cache writes take microseconds, and preemption on busy CPUs adds less than this.
+    /// A write that lasts this long has blocked. Page cache writes take microseconds, and preemption on busy CPUs adds
+    /// less than this.
     /// </summary>
     private const int SlowWriteMs = 50;
 
@@ -37,23 +40,28 @@ internal sealed class WriteStallPredictor(DirtyPages pages, Func<long> clock, in
     /// <summary>Records the duration of a pump's inline write.</summary>
     public void RecordWrite(TimeSpan time)
     {
-        if (time.TotalMilliseconds >= SlowWriteMs) SuspendInlineWrites(clock());
+        if (time.TotalMilliseconds >= SlowWriteMs)
+            SuspendInlineWrites(clock());
     }
 
     /// <summary>True if a small write is unlikely to block. Thread-safe; never blocks.</summary>
     public bool IsFast()
     {
         var now = clock();
-        if (now < Volatile.Read(ref _suspendedUntil)) return false;
+        if (now < Volatile.Read(ref _suspendedUntil))
+            return false;
         foreach (ref var busySince in _busySince.AsSpan())
         {
             var since = Volatile.Read(ref busySince);
-            if (since != 0 && now - since >= HangingAfterMs) return false;
+            if (since != 0 && now - since >= HangingAfterMs)
+                return false;
         }
 
         var nextPoll = Volatile.Read(ref _nextPoll);
-        if (now < nextPoll || Interlocked.CompareExchange(ref _nextPoll, now + PollIntervalMs, nextPoll) != nextPoll) return true;
-        if (!pages.IsAboveThreshold()) return true;
+        if (now < nextPoll || Interlocked.CompareExchange(ref _nextPoll, now + PollIntervalMs, nextPoll) != nextPoll)
+            return true;
+        if (!pages.IsAboveThreshold())
+            return true;
         SuspendInlineWrites(now);
         return false;
     }

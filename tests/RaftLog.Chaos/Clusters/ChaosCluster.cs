@@ -4,8 +4,8 @@ using RaftLog.Chaos.Proxies;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Broker processes that form one cluster, on ports and in directories that they keep through every death, with a <see cref="PeerMesh"/> between
-/// them. Brokers are numbered from 0 here; their node ids are one higher.
+/// Broker processes that form one cluster, on ports and in directories that they keep through every death, with a
+/// <see cref="PeerMesh"/> between them. Brokers are numbered from 0 here; their node ids are one higher.
 /// </summary>
 internal sealed class ChaosCluster : IDisposable
 {
@@ -29,8 +29,12 @@ internal sealed class ChaosCluster : IDisposable
         (Command, _settings) = (command, settings);
         Work = Directory.CreateTempSubdirectory("raftlog-cluster-").FullName;
         var ports = FreePorts.Take(4 * brokers);
-        (_kafkaPorts, _fronts, _peerPorts, _adminPorts) =
-            (ports[..brokers], ports[brokers..(2 * brokers)], ports[(2 * brokers)..(3 * brokers)], ports[(3 * brokers)..]);
+        (_kafkaPorts, _fronts, _peerPorts, _adminPorts) = (
+            ports[..brokers],
+            ports[brokers..(2 * brokers)],
+            ports[(2 * brokers)..(3 * brokers)],
+            ports[(3 * brokers)..]
+        );
         _processes = new BrokerProcess?[brokers];
         Seeds = brokers;
         Mesh = new PeerMesh(_fronts, _peerPorts, i => _processes[i]?.Id);
@@ -42,7 +46,9 @@ internal sealed class ChaosCluster : IDisposable
     /// <summary>What a power cut will take from the brokers started next; see <see cref="PowerCutHost"/>.</summary>
     internal string PowerCut { get; set; } = "all";
 
-    /// <summary>How many of them are seeds, the first ones; the others join. To be set before anything is started.</summary>
+    /// <summary>
+    /// How many of them are seeds, the first ones; the others join. To be set before anything is started.
+    /// </summary>
     internal int Seeds { get; init; }
 
     /// <summary>Further settings that differ from broker to broker.</summary>
@@ -54,29 +60,38 @@ internal sealed class ChaosCluster : IDisposable
 
     internal int Count => _processes.Length;
 
-    internal string Bootstrap => string.Join(',', _kafkaPorts.Select(p => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{p}")));
+    internal string Bootstrap =>
+        string.Join(',', _kafkaPorts.Select(p => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{p}")));
 
     internal IReadOnlyList<string> DataDirs => [.. Enumerable.Range(0, Count).Select(DataDir)];
 
-    internal IReadOnlyList<int> Running => [.. Enumerable.Range(0, Count).Where(i => _processes[i] is { HasExited: false })];
+    internal IReadOnlyList<int> Running =>
+        [.. Enumerable.Range(0, Count).Where(i => _processes[i] is { HasExited: false })];
 
     /// <summary>Where a broker's data are for us.</summary>
-    internal string DataDir(int broker) => _dataDirs.TryGetValue(broker, out var dir) ? dir.Outside : OwnDataDir(broker);
+    internal string DataDir(int broker) =>
+        _dataDirs.TryGetValue(broker, out var dir) ? dir.Outside : OwnDataDir(broker);
 
     /// <summary>Everything a broker wrote, over all its starts.</summary>
-    internal string LogOf(int broker) => Path.Combine(Work, string.Create(CultureInfo.InvariantCulture, $"broker-{broker + 1}.log"));
+    internal string LogOf(int broker) =>
+        Path.Combine(Work, string.Create(CultureInfo.InvariantCulture, $"broker-{broker + 1}.log"));
 
-    internal string BootstrapOf(int broker) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_kafkaPorts[broker]}");
+    internal string BootstrapOf(int broker) =>
+        string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_kafkaPorts[broker]}");
 
-    internal Uri AdminOf(int broker) => new(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{_adminPorts[broker]}"));
+    internal Uri AdminOf(int broker) =>
+        new(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{_adminPorts[broker]}"));
 
-    internal BrokerProcess ProcessOf(int broker) => _processes[broker] ?? throw new InvalidOperationException($"Broker {broker + 1} does not run.");
+    internal BrokerProcess ProcessOf(int broker) =>
+        _processes[broker] ?? throw new InvalidOperationException($"Broker {broker + 1} does not run.");
 
     /// <summary>What the next start of one broker runs; null for the same as all others.</summary>
     internal void SetCommand(int broker, IReadOnlyList<string>? command)
     {
-        if (command is null) _commands.Remove(broker);
-        else _commands[broker] = command;
+        if (command is null)
+            _commands.Remove(broker);
+        else
+            _commands[broker] = command;
     }
 
     /// <summary>Where a broker's data are from its next start on, for itself and for us.</summary>
@@ -87,14 +102,19 @@ internal sealed class ChaosCluster : IDisposable
 
     internal Task StartAsync(int broker) => StartAsync([broker]);
 
-    /// <summary>Starts brokers concurrently and waits until all are ready. If a broker fails to start, its files are kept for diagnosis.</summary>
+    /// <summary>
+    /// Starts brokers concurrently and waits until all are ready. If a broker fails to start, its files are kept for
+    /// diagnosis.
+    /// </summary>
     internal async Task StartAsync(IEnumerable<int> brokers)
     {
         var started = new List<BrokerProcess>();
-        foreach (var broker in brokers) started.Add(Launch(broker));
+        foreach (var broker in brokers)
+            started.Add(Launch(broker));
         try
         {
-            foreach (var process in started) await process.WaitUntilReadyAsync();
+            foreach (var process in started)
+                await process.WaitUntilReadyAsync();
         }
         catch (InvalidOperationException)
         {
@@ -111,15 +131,18 @@ internal sealed class ChaosCluster : IDisposable
             _commands.GetValueOrDefault(broker) ?? Command,
             SettingsOf(broker),
             LogOf(broker),
-            [new(PowerCutHost.CutVariable, PowerCut)]);
+            [new(PowerCutHost.CutVariable, PowerCut)]
+        );
     }
 
     /// <summary>kill -9, and waits until the process is gone.</summary>
     internal void Kill(IEnumerable<int> brokers)
     {
         var victims = brokers.Select(ProcessOf).ToList();
-        foreach (var victim in victims) victim.Kill();
-        foreach (var victim in victims) victim.WaitForExitAsync(ExitMax).Wait();
+        foreach (var victim in victims)
+            victim.Kill();
+        foreach (var victim in victims)
+            victim.WaitForExitAsync(ExitMax).Wait();
     }
 
     internal void Kill(int broker) => Kill([broker]);
@@ -128,8 +151,10 @@ internal sealed class ChaosCluster : IDisposable
     internal void CutPower(IEnumerable<int> brokers)
     {
         var victims = brokers.Select(ProcessOf).ToList();
-        foreach (var victim in victims) victim.CutPower();
-        foreach (var victim in victims) victim.WaitForExitAsync(ExitMax).Wait();
+        foreach (var victim in victims)
+            victim.CutPower();
+        foreach (var victim in victims)
+            victim.WaitForExitAsync(ExitMax).Wait();
     }
 
     /// <summary>SIGTERM, and waits until it has drained and ended.</summary>
@@ -148,13 +173,17 @@ internal sealed class ChaosCluster : IDisposable
 
     public void Dispose()
     {
-        foreach (var process in _processes) process?.Dispose();
+        foreach (var process in _processes)
+            process?.Dispose();
         Mesh.Dispose();
-        if (_keepWork) Console.WriteLine($"  kept: {Work}");
-        else Directory.Delete(Work, recursive: true);
+        if (_keepWork)
+            Console.WriteLine($"  kept: {Work}");
+        else
+            Directory.Delete(Work, recursive: true);
     }
 
-    private string OwnDataDir(int broker) => Path.Combine(Work, string.Create(CultureInfo.InvariantCulture, $"data-{broker + 1}"));
+    private string OwnDataDir(int broker) =>
+        Path.Combine(Work, string.Create(CultureInfo.InvariantCulture, $"data-{broker + 1}"));
 
     private IEnumerable<string> SettingsOf(int broker)
     {
@@ -166,13 +195,26 @@ internal sealed class ChaosCluster : IDisposable
             string.Create(CultureInfo.InvariantCulture, $"admin.port={_adminPorts[broker]}"),
             .. OwnSettings(broker),
         ];
-        if (Count == 1) return own.Concat(_settings);
-        var seeds = string.Join(',', _fronts.Take(Seeds).Select((p, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}@127.0.0.1:{p}")));
+        if (Count == 1)
+            return own.Concat(_settings);
+        var seeds = string.Join(
+            ',',
+            _fronts.Take(Seeds).Select((p, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}@127.0.0.1:{p}"))
+        );
         return
         [
-            .. own, $"cluster.seeds={seeds}",
+            .. own,
+            $"cluster.seeds={seeds}",
             string.Create(CultureInfo.InvariantCulture, $"cluster.listener.port={_peerPorts[broker]}"),
-            .. broker < Seeds ? (string[])[] : [string.Create(CultureInfo.InvariantCulture, $"cluster.listener.advertised=127.0.0.1:{_fronts[broker]}")],
+            .. broker < Seeds
+                ? (string[])[]
+                :
+                [
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"cluster.listener.advertised=127.0.0.1:{_fronts[broker]}"
+                    ),
+                ],
             .. _settings,
         ];
     }

@@ -3,7 +3,10 @@ using System.Diagnostics;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>A third-party client process, with optional input lines and captured output. Disposal kills the process if it is still running.</summary>
+/// <summary>
+/// A third-party client process, with optional input lines and captured output. Disposal kills the process if it is
+/// still running.
+/// </summary>
 internal sealed class ClientProcess : IDisposable
 {
     private readonly Process _process;
@@ -25,22 +28,36 @@ internal sealed class ClientProcess : IDisposable
     internal IReadOnlyCollection<string> Lines => _lines;
 
     /// <summary>How it ended, and the last it complained of.</summary>
-    internal string Outcome => $"exit code {_process.ExitCode}{string.Concat(_errors.TakeLast(3).Select(l => $"; {l}"))}";
+    internal string Outcome =>
+        $"exit code {_process.ExitCode}{string.Concat(_errors.TakeLast(3).Select(l => $"; {l}"))}";
 
     internal bool Succeeded => _process is { HasExited: true, ExitCode: 0 };
 
     /// <param name="program">What to run.</param>
     /// <param name="arguments">Its arguments.</param>
     /// <param name="environment">More variables.</param>
-    internal static ClientProcess Start(string program, IEnumerable<string> arguments, params (string Name, string Value)[] environment)
+    internal static ClientProcess Start(
+        string program,
+        IEnumerable<string> arguments,
+        params (string Name, string Value)[] environment
+    )
     {
-        var start = new ProcessStartInfo(program) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
-        foreach (var argument in arguments) start.ArgumentList.Add(argument);
-        foreach (var (name, value) in environment) start.Environment[name] = value;
+        var start = new ProcessStartInfo(program)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+        };
+        foreach (var argument in arguments)
+            start.ArgumentList.Add(argument);
+        foreach (var (name, value) in environment)
+            start.Environment[name] = value;
         return new ClientProcess(start);
     }
 
-    /// <summary>Writes the numbers from 0 on to its input, a line each at a pace, until it is enough; then closes it.</summary>
+    /// <summary>
+    /// Writes the numbers from 0 on to its input, a line each at a pace, until it is enough; then closes it.
+    /// </summary>
     /// <returns>The number of lines written; fewer than requested if the process stops reading.</returns>
     internal int Feed(double perSecond, Func<bool> isEnough)
     {
@@ -67,20 +84,23 @@ internal sealed class ClientProcess : IDisposable
     /// <summary>Waits for its end and for everything it printed.</summary>
     internal bool WaitForEnd(TimeSpan atMost)
     {
-        if (!_process.WaitForExit(atMost)) return false;
+        if (!_process.WaitForExit(atMost))
+            return false;
         _process.WaitForExit(); // the output as well
         return true;
     }
 
     public void Dispose()
     {
-        if (!_process.HasExited) _process.Kill();
+        if (!_process.HasExited)
+            _process.Kill();
         _process.WaitForExit();
         _process.Dispose();
     }
 
     private static void Keep(ConcurrentQueue<string> where, string? line)
     {
-        if (line is not null) where.Enqueue(line);
+        if (line is not null)
+            where.Enqueue(line);
     }
 }

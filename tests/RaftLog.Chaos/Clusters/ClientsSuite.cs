@@ -4,8 +4,9 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// kcat, kafka-python and kafkajs, unchanged and in processes of their own, write and read while the leaders of their partitions die by
-/// kill -9. Nothing acknowledged is lost and nothing is reordered; the idempotent ones double nothing.
+/// kcat, kafka-python and kafkajs, unchanged and in processes of their own, write and read while the leaders of their
+/// partitions die by kill -9. Nothing acknowledged is lost and nothing is reordered; the idempotent ones double
+/// nothing.
 /// </summary>
 internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verdict verdict)
 {
@@ -24,33 +25,52 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         {
             foreach (var make in (Func<string, Client?>[])[Kcat, KafkaPython, KafkaJs])
             {
-                if (make(cluster.Bootstrap) is not { } client) continue;
+                if (make(cluster.Bootstrap) is not { } client)
+                    continue;
                 await view.CreateTopicAsync(client.Topic, 1, 3);
                 clients.Add(client);
             }
 
-            foreach (var client in clients) client.Begin();
+            foreach (var client in clients)
+                client.Begin();
             await KillLeadersAsync(cluster, view, clients);
-            foreach (var client in clients) Judge(cluster, client);
+            foreach (var client in clients)
+                Judge(cluster, client);
         }
         finally
         {
-            foreach (var client in clients) client.Dispose();
+            foreach (var client in clients)
+                client.Dispose();
         }
 
-        if (verdict.HasFailed) cluster.KeepWork();
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
     private Client? Kcat(string bootstrap)
     {
-        if (Programs.Find("kcat") is not { } kcat) return Skip("kcat", "it is not installed");
+        if (Programs.Find("kcat") is not { } kcat)
+            return Skip("kcat", "it is not installed");
         const string Topic = "by-kcat";
 
         // Without -E it gives up when each connection has been lost once: it keeps none that it does not need.
         string[] common = ["-E", "-b", bootstrap, "-t", Topic, "-p", "0", "-q"];
         return new Client("kcat", Topic, isIdempotent: true, acknowledges: false)
         {
-            Produce = () => ClientProcess.Start(kcat, ["-P", .. common, "-X", "enable.idempotence=true", "-X", "message.timeout.ms=120000", "-X", "linger.ms=5"]),
+            Produce = () =>
+                ClientProcess.Start(
+                    kcat,
+                    [
+                        "-P",
+                        .. common,
+                        "-X",
+                        "enable.idempotence=true",
+                        "-X",
+                        "message.timeout.ms=120000",
+                        "-X",
+                        "linger.ms=5",
+                    ]
+                ),
             Consume = () => ClientProcess.Start(kcat, ["-C", .. common, "-o", "beginning", "-u"]),
         };
     }
@@ -59,24 +79,30 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
     {
         // Debian's python3-kafka belongs to Debian's Python.
         const string Python = "/usr/bin/python3";
-        if (!File.Exists(Python)) return Skip("kafka-python", "there is no python3");
+        if (!File.Exists(Python))
+            return Skip("kafka-python", "there is no python3");
         using (var probe = ClientProcess.Start(Python, ["-c", "import kafka"]))
         {
-            if (!probe.WaitForEnd(EndMax) || !probe.Succeeded) return Skip("kafka-python", "the module is not installed");
+            if (!probe.WaitForEnd(EndMax) || !probe.Succeeded)
+                return Skip("kafka-python", "the module is not installed");
         }
 
         const string Topic = "by-kafka-python";
         return new Client("kafka-python", Topic, isIdempotent: false, acknowledges: true)
         {
-            Produce = () => ClientProcess.Start(Python, [Path.Combine(Scripts, "kafka_python_producer.py"), bootstrap, Topic]),
-            Consume = () => ClientProcess.Start(Python, [Path.Combine(Scripts, "kafka_python_consumer.py"), bootstrap, Topic]),
+            Produce = () =>
+                ClientProcess.Start(Python, [Path.Combine(Scripts, "kafka_python_producer.py"), bootstrap, Topic]),
+            Consume = () =>
+                ClientProcess.Start(Python, [Path.Combine(Scripts, "kafka_python_consumer.py"), bootstrap, Topic]),
         };
     }
 
     private Client? KafkaJs(string bootstrap)
     {
-        if (Programs.Find("node") is not { } node) return Skip("kafkajs", "Node is not installed");
-        if (Environment.GetEnvironmentVariable("NODE_PATH") is not { Length: > 0 }) return Skip("kafkajs", "NODE_PATH names no folder with kafkajs");
+        if (Programs.Find("node") is not { } node)
+            return Skip("kafkajs", "Node is not installed");
+        if (Environment.GetEnvironmentVariable("NODE_PATH") is not { Length: > 0 })
+            return Skip("kafkajs", "NODE_PATH names no folder with kafkajs");
         const string Topic = "by-kafkajs";
         return new Client("kafkajs", Topic, isIdempotent: true, acknowledges: true)
         {
@@ -93,15 +119,23 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
     /// <summary>The leaders of the clients' partitions in turn, while all of them write.</summary>
     private async Task KillLeadersAsync(ChaosCluster cluster, ClusterView view, List<Client> clients)
     {
-        for (var done = 0; done < kills;)
+        for (var done = 0; done < kills; )
         {
             Polling.Rest(TimeSpan.FromSeconds(1));
             var victim = (view.Leaders(clients[done % clients.Count].Topic)?.GetValueOrDefault(0, -1) ?? -1) - 1;
-            if (victim < 0) continue;
+            if (victim < 0)
+                continue;
             cluster.Kill(victim);
-            Polling.Until(() => clients.TrueForAll(c => view.Leaders(c.Topic)?.GetValueOrDefault(0, -1) is { } l && l > 0 && l != victim + 1), RecoveryMax);
+            Polling.Until(
+                () =>
+                    clients.TrueForAll(c =>
+                        view.Leaders(c.Topic)?.GetValueOrDefault(0, -1) is { } l && l > 0 && l != victim + 1
+                    ),
+                RecoveryMax
+            );
             await cluster.StartAsync(victim);
-            foreach (var client in clients) view.WaitUntilWhole(client.Topic, 3, RecoveryMax);
+            foreach (var client in clients)
+                view.WaitUntilWhole(client.Topic, 3, RecoveryMax);
             Console.WriteLine($"  kill {++done} of broker {victim + 1}");
         }
     }
@@ -109,7 +143,11 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
     private void Judge(ChaosCluster cluster, Client client)
     {
         var (producer, records) = (client.Producer, client.EndFeeding());
-        verdict.Check($"{client.Name}: the producer ends without an error", producer.WaitForEnd(EndMax) && producer.Succeeded, producer.HasExited ? producer.Outcome : "it runs still");
+        verdict.Check(
+            $"{client.Name}: the producer ends without an error",
+            producer.WaitForEnd(EndMax) && producer.Succeeded,
+            producer.HasExited ? producer.Outcome : "it runs still"
+        );
         var there = Read(cluster.Bootstrap, client.Topic);
         var first = there.Distinct().ToList();
         HashSet<int> acknowledged = client.Acknowledges
@@ -117,32 +155,47 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
             : [.. producer.Succeeded ? Enumerable.Range(0, records) : []];
         var lost = acknowledged.Except(first).Count();
         var doubled = there.Count - first.Count;
-        verdict.Check($"{client.Name}: 0 of {acknowledged.Count} acknowledged records are lost", lost == 0 && acknowledged.Count == records && records > 0, $"{lost} lost");
+        verdict.Check(
+            $"{client.Name}: 0 of {acknowledged.Count} acknowledged records are lost",
+            lost == 0 && acknowledged.Count == records && records > 0,
+            $"{lost} lost"
+        );
         verdict.Check($"{client.Name}: 0 are reordered", first.SequenceEqual(first.Order()), $"{first.Count} records");
-        if (client.IsIdempotent) verdict.Check($"{client.Name}: 0 are doubled", doubled == 0, $"{doubled} doubled");
-        else Console.WriteLine($"  {client.Name} is not idempotent: {doubled} records are there twice");
-        if (client.Consumer is not { } consumer) return;
+        if (client.IsIdempotent)
+            verdict.Check($"{client.Name}: 0 are doubled", doubled == 0, $"{doubled} doubled");
+        else
+            Console.WriteLine($"  {client.Name} is not idempotent: {doubled} records are there twice");
+        if (client.Consumer is not { } consumer)
+            return;
 
         Polling.Until(() => consumer.HasExited || consumer.Lines.Count >= there.Count, EndMax);
         var read = consumer.Lines.Select(l => int.Parse(l, CultureInfo.InvariantCulture)).ToList();
-        verdict.Check($"{client.Name}: the consumer reads everything once, in order", there.SequenceEqual(read), $"{read.Count} of {there.Count} records");
+        verdict.Check(
+            $"{client.Name}: the consumer reads everything once, in order",
+            there.SequenceEqual(read),
+            $"{read.Count} of {there.Count} records"
+        );
     }
 
     private static List<int> Read(string bootstrap, string topic)
     {
-        using var consumer = new ConsumerBuilder<Ignore, string>(new ConsumerConfig
-        {
-            BootstrapServers = bootstrap,
-            GroupId = "unused",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-        }).SetLogHandler((_, _) => { }).Build();
+        using var consumer = new ConsumerBuilder<Ignore, string>(
+            new ConsumerConfig
+            {
+                BootstrapServers = bootstrap,
+                GroupId = "unused",
+                EnableAutoCommit = false,
+                EnablePartitionEof = true,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         consumer.Assign(new TopicPartitionOffset(topic, 0, 0));
         var read = new List<int>();
         while (true)
         {
-            var result = consumer.Consume(RecoveryMax) ?? throw new TimeoutException($"Nothing could be read from {topic}.");
-            if (result.IsPartitionEOF) return read;
+            var result = consumer.Consume(RecoveryMax)
+                ?? throw new TimeoutException($"Nothing could be read from {topic}.");
+            if (result.IsPartitionEOF)
+                return read;
             read.Add(int.Parse(result.Message.Value, CultureInfo.InvariantCulture));
         }
     }
@@ -179,7 +232,11 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
             var producer = Producer = Produce();
             Consumer = Consume?.Invoke();
             _feeding = Task.Factory.StartNew(
-                () => producer.Feed(RecordsPerSecond, () => _enough.IsCancellationRequested), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                () => producer.Feed(RecordsPerSecond, () => _enough.IsCancellationRequested),
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
         }
 
         /// <summary>Returns how many records it was given.</summary>
@@ -191,7 +248,8 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
 
         public void Dispose()
         {
-            if (_feeding is null) return;
+            if (_feeding is null)
+                return;
             Producer.Dispose();
             Consumer?.Dispose();
             EndFeeding();

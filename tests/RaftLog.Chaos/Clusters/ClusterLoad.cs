@@ -7,20 +7,24 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Idempotent producers, consumers and an end offset observer on all partitions of one topic. They keep running through every fault and record their
-/// operations and results in a history.
+/// Idempotent producers, consumers and an end offset observer on all partitions of one topic. They keep running through
+/// every fault and record their operations and results in a history.
 /// </summary>
 internal sealed class ClusterLoad : IElectionLoad
 {
-    /// <summary>The group of the topic's consumers. Those in here do not join it; clients still ask for its coordinator, which takes a permission.</summary>
+    /// <summary>
+    /// The group of the topic's consumers. Those in here do not join it; clients still ask for its coordinator, which
+    /// takes a permission.
+    /// </summary>
     internal const string GroupId = "billing";
 
     private const int LeadMax = 400;
     private static readonly TimeSpan StuckMax = TimeSpan.FromSeconds(90);
 
     /// <summary>
-    /// Closed by the end of the process alone. After thousands of lost connections, closing a client may crash librdkafka, and with it the run whose result is
-    /// still to be told. When a broker leaves the metadata that a consumer was asking for an epoch, it may also wait for ever (its issue 5476).
+    /// Closed by the end of the process alone. After thousands of lost connections, closing a client may crash
+    /// librdkafka, and with it the run whose result is still to be told. When a broker leaves the metadata that a
+    /// consumer was asking for an epoch, it may also wait for ever (its issue 5476).
     /// </summary>
     private static readonly ConcurrentBag<IDisposable> LeftOpen = [];
 
@@ -47,11 +51,23 @@ internal sealed class ClusterLoad : IElectionLoad
     /// <param name="logFile">Where what the client library logs goes; null for nowhere.</param>
     /// <param name="login">What librdkafka is told to get in; null where nobody is asked.</param>
     internal ClusterLoad(
-        string bootstrap, string topic, int partitions, int producers, int recordsPerSecond, string? logFile = null, IReadOnlyDictionary<string, string>? login = null)
+        string bootstrap,
+        string topic,
+        int partitions,
+        int producers,
+        int recordsPerSecond,
+        string? logFile = null,
+        IReadOnlyDictionary<string, string>? login = null
+    )
     {
-        _log = logFile is null ? TextWriter.Null : TextWriter.Synchronized(new StreamWriter(logFile) { AutoFlush = true });
+        _log = logFile is null
+            ? TextWriter.Null
+            : TextWriter.Synchronized(new StreamWriter(logFile) { AutoFlush = true });
         (_topic, _partitions, _recordsPerSecond) = (topic, partitions, recordsPerSecond);
-        _clients = new Dictionary<string, string>(login ?? new Dictionary<string, string>()) { ["bootstrap.servers"] = bootstrap };
+        _clients = new Dictionary<string, string>(login ?? new Dictionary<string, string>())
+        {
+            ["bootstrap.servers"] = bootstrap,
+        };
         _requestsInFlight = new int[producers];
         _leads = [.. Enumerable.Range(0, producers).Select(_ => new SemaphoreSlim(LeadMax))];
         Gaps = new PartitionGaps(partitions);
@@ -69,9 +85,12 @@ internal sealed class ClusterLoad : IElectionLoad
         }
 
         // The observers cannot authenticate.
-        if (login is not null) return;
+        if (login is not null)
+            return;
         var observer = new EndOffsetObserver(topic, partitions, History);
-        _tasks.AddRange(bootstrap.Split(',').Select((broker, i) => observer.RunAsync(broker, i + 1, _stopReading.Token)));
+        _tasks.AddRange(
+            bootstrap.Split(',').Select((broker, i) => observer.RunAsync(broker, i + 1, _stopReading.Token))
+        );
     }
 
     /// <inheritdoc/>
@@ -92,7 +111,8 @@ internal sealed class ClusterLoad : IElectionLoad
     {
         await _stopSending.CancelAsync();
         await Task.WhenAll(_tasks.Take(_producers.Count));
-        foreach (var producer in _producers) producer.Flush(StuckMax);
+        foreach (var producer in _producers)
+            producer.Flush(StuckMax);
         await _stopReading.CancelAsync();
         await Task.WhenAll(_tasks);
     }
@@ -103,7 +123,8 @@ internal sealed class ClusterLoad : IElectionLoad
         _stopSending.Cancel();
         _stopReading.Cancel();
         Task.WaitAll([.. _tasks], StuckMax);
-        foreach (var producer in _producers) producer.Dispose();
+        foreach (var producer in _producers)
+            producer.Dispose();
         _producers.Clear();
     }
 
@@ -114,48 +135,66 @@ internal sealed class ClusterLoad : IElectionLoad
     {
         _stopSending.Cancel();
         _stopReading.Cancel();
-        foreach (var producer in _producers) producer.Dispose();
+        foreach (var producer in _producers)
+            producer.Dispose();
     }
 
     private void Run(Action loop) =>
-        _tasks.Add(Task.Factory.StartNew(loop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        _tasks.Add(
+            Task.Factory.StartNew(loop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+        );
 
-    private IProducer<Null, string> CreateProducer(int index) => new ProducerBuilder<Null, string>(new ProducerConfig(new Dictionary<string, string>(_clients))
-    {
-        EnableIdempotence = true,
-        Acks = Acks.All,
-        LingerMs = 0,
-        BatchNumMessages = 20,
-        MaxInFlight = 5,
-        ReconnectBackoffMs = 10,
-        ReconnectBackoffMaxMs = 100,
-        RetryBackoffMs = 20,
-        RetryBackoffMaxMs = 100,
-        TopicMetadataRefreshFastIntervalMs = 50,
-        MessageTimeoutMs = 120_000,
-        StatisticsIntervalMs = 20,
-        Debug = "eos",
-    })
-        .SetStatisticsHandler((_, json) => Volatile.Write(ref _requestsInFlight[index], InFlightIn(json)))
-        .SetErrorHandler((_, error) =>
-        {
-            if (error.IsFatal) Complain($"fatal producer error: {error}");
-        })
-        .SetLogHandler((_, line) => _log.WriteLine(string.Create(
-            System.Globalization.CultureInfo.InvariantCulture, $"{DateTime.UtcNow:HH:mm:ss.fff} {line.Name} {line.Facility}: {line.Message}")))
-        .Build();
+    private IProducer<Null, string> CreateProducer(int index) =>
+        new ProducerBuilder<Null, string>(
+            new ProducerConfig(new Dictionary<string, string>(_clients))
+            {
+                EnableIdempotence = true,
+                Acks = Acks.All,
+                LingerMs = 0,
+                BatchNumMessages = 20,
+                MaxInFlight = 5,
+                ReconnectBackoffMs = 10,
+                ReconnectBackoffMaxMs = 100,
+                RetryBackoffMs = 20,
+                RetryBackoffMaxMs = 100,
+                TopicMetadataRefreshFastIntervalMs = 50,
+                MessageTimeoutMs = 120_000,
+                StatisticsIntervalMs = 20,
+                Debug = "eos",
+            }
+        )
+            .SetStatisticsHandler((_, json) => Volatile.Write(ref _requestsInFlight[index], InFlightIn(json)))
+            .SetErrorHandler(
+                (_, error) =>
+                {
+                    if (error.IsFatal)
+                        Complain($"fatal producer error: {error}");
+                }
+            )
+            .SetLogHandler(
+                (_, line) =>
+                    _log.WriteLine(
+                        string.Create(
+                            System.Globalization.CultureInfo.InvariantCulture,
+                            $"{DateTime.UtcNow:HH:mm:ss.fff} {line.Name} {line.Facility}: {line.Message}"
+                        )
+                    )
+            )
+            .Build();
 
-    private IConsumer<Ignore, byte[]> CreateConsumer() => new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig(new Dictionary<string, string>(_clients))
-    {
-        GroupId = GroupId,
-        EnableAutoCommit = false,
-        EnablePartitionEof = true,
-        AutoOffsetReset = AutoOffsetReset.Error,
-        FetchWaitMaxMs = 100,
-        ReconnectBackoffMs = 10,
-        ReconnectBackoffMaxMs = 100,
-        TopicMetadataRefreshFastIntervalMs = 50,
-    }).SetLogHandler((_, _) => { }).Build();
+    private IConsumer<Ignore, byte[]> CreateConsumer() => new ConsumerBuilder<Ignore, byte[]>(
+            new ConsumerConfig(new Dictionary<string, string>(_clients))
+            {
+                GroupId = GroupId,
+                EnableAutoCommit = false,
+                EnablePartitionEof = true,
+                AutoOffsetReset = AutoOffsetReset.Error,
+                FetchWaitMaxMs = 100,
+                ReconnectBackoffMs = 10,
+                ReconnectBackoffMaxMs = 100,
+                TopicMetadataRefreshFastIntervalMs = 50,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
 
     private void Send(int index)
     {
@@ -167,17 +206,22 @@ internal sealed class ClusterLoad : IElectionLoad
             // The load is what the clock says is due; what a dead cluster made late is not made up for.
             Polling.Pace(clock, sent, perSecond);
             sent = Math.Max(sent, (long)(clock.Elapsed.TotalSeconds * perSecond) - perSecond);
-            if (!TryLead(lead)) return;
+            if (!TryLead(lead))
+                return;
             SendOne(index, (int)((sent + index) % _partitions), lead);
         }
     }
 
-    /// <summary>A bounded lead keeps the queue short, so that a fault meets requests, not memory. False when sending has ended.</summary>
+    /// <summary>
+    /// A bounded lead keeps the queue short, so that a fault meets requests, not memory. False when sending has ended.
+    /// </summary>
     private bool TryLead(SemaphoreSlim lead)
     {
         try
         {
-            return lead.Wait(StuckMax, _stopSending.Token) ? true : throw new TimeoutException("Nothing was acknowledged for 90 s.");
+            return lead.Wait(StuckMax, _stopSending.Token)
+                ? true
+                : throw new TimeoutException("Nothing was acknowledged for 90 s.");
         }
         catch (OperationCanceledException)
         {
@@ -189,14 +233,16 @@ internal sealed class ClusterLoad : IElectionLoad
     {
         var number = Interlocked.Increment(ref _nextNumber) - 1;
         History.Record(HistoryEvent.Sent(index, partition, number));
-        _producers[index].Produce(
-            new TopicPartition(_topic, partition),
-            new Message<Null, string> { Value = RecordValue.Of(number) },
-            report =>
-            {
-                Report(index, partition, number, report);
-                lead.Release();
-            });
+        _producers[index]
+            .Produce(
+                new TopicPartition(_topic, partition),
+                new Message<Null, string> { Value = RecordValue.Of(number) },
+                report =>
+                {
+                    Report(index, partition, number, report);
+                    lead.Release();
+                }
+            );
     }
 
     private void Report(int index, int partition, long number, DeliveryReport<Null, string> report)
@@ -204,9 +250,11 @@ internal sealed class ClusterLoad : IElectionLoad
         if (report.Error.IsError)
         {
             Complain($"record {number} failed: {report.Error}");
-            History.Record(report.Status == PersistenceStatus.NotPersisted
-                ? HistoryEvent.Failed(index, partition, number)
-                : HistoryEvent.Unknown(index, partition, number));
+            History.Record(
+                report.Status == PersistenceStatus.NotPersisted
+                    ? HistoryEvent.Failed(index, partition, number)
+                    : HistoryEvent.Unknown(index, partition, number)
+            );
             return;
         }
 
@@ -220,19 +268,33 @@ internal sealed class ClusterLoad : IElectionLoad
         var consumer = CreateConsumer();
         LeftOpen.Add(consumer);
         consumer.Assign(Enumerable.Range(0, _partitions).Select(p => new TopicPartitionOffset(_topic, p, 0)));
-        for (var partition = 0; partition < _partitions; partition++) History.Record(HistoryEvent.Positioned(number, partition, 0));
+        for (var partition = 0; partition < _partitions; partition++)
+            History.Record(HistoryEvent.Positioned(number, partition, 0));
         while (!_stopReading.IsCancellationRequested)
         {
             try
             {
                 var result = consumer.Consume(TimeSpan.FromMilliseconds(100));
-                if (result is null || result.IsPartitionEOF) continue;
-                History.Record(HistoryEvent.Read(
-                    number, result.Partition.Value, result.Offset.Value, RecordValue.NumberIn(result.Message.Value), FinalReading.EpochOf(result)));
+                if (result is null || result.IsPartitionEOF)
+                    continue;
+                History.Record(
+                    HistoryEvent.Read(
+                        number,
+                        result.Partition.Value,
+                        result.Offset.Value,
+                        RecordValue.NumberIn(result.Message.Value),
+                        FinalReading.EpochOf(result)
+                    )
+                );
             }
             catch (ConsumeException e)
             {
-                if (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange or ErrorCode.Local_BadMsg)
+                if (
+                    e.Error.Code
+                    is ErrorCode.Local_AutoOffsetReset
+                        or ErrorCode.OffsetOutOfRange
+                        or ErrorCode.Local_BadMsg
+                )
                     Complain($"consumer {number}: {e.Error}");
             }
         }
@@ -240,12 +302,16 @@ internal sealed class ClusterLoad : IElectionLoad
 
     private void Complain(string what)
     {
-        if (Interlocked.Increment(ref _clientErrors) <= 10) Console.WriteLine($"  {what}");
+        if (Interlocked.Increment(ref _clientErrors) <= 10)
+            Console.WriteLine($"  {what}");
     }
 
     private static int InFlightIn(string statistics)
     {
         using var document = JsonDocument.Parse(statistics);
-        return document.RootElement.GetProperty("brokers").EnumerateObject().Sum(b => b.Value.GetProperty("waitresp_cnt").GetInt32());
+        return document
+            .RootElement.GetProperty("brokers")
+            .EnumerateObject()
+            .Sum(b => b.Value.GetProperty("waitresp_cnt").GetInt32());
     }
 }

@@ -6,13 +6,21 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// A cluster of processes under idempotent producers and consumers while brokers are killed, paused, cut off, restarted one by one, killed all at
-/// once, deprived of power and restored from a backup, and while partitions are reassigned.
+/// A cluster of processes under idempotent producers and consumers while brokers are killed, paused, cut off, restarted
+/// one by one, killed all at once, deprived of power and restored from a backup, and while partitions are reassigned.
 /// What clients did and were told is judged by the log checker; at the end all replicas are byte-equal.
-/// The slack says how many times the promised time of a restart is still let pass: 1 for a quiet machine. With one replica nobody takes over from a broker
-/// that is gone: what it had has to be there again when it is back.
+/// The slack says how many times the promised time of a restart is still let pass: 1 for a quiet machine. With one
+/// replica nobody takes over from a broker that is gone: what it had has to be there again when it is back.
 /// </summary>
-internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts faults, int brokers, int replicas, int seed, int slack, Verdict verdict) : IDisposable
+internal sealed class ClusterSuite(
+    IReadOnlyList<string> broker,
+    FaultCounts faults,
+    int brokers,
+    int replicas,
+    int seed,
+    int slack,
+    Verdict verdict
+) : IDisposable
 {
     private const string Topic = "chaos";
     private const int Partitions = 12;
@@ -41,23 +49,38 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
 
     private ClusterView View => _view ?? throw new InvalidOperationException("The cluster is not started.");
 
-    /// <summary>The others come between power cuts, which may then take what was written before a kill and never synced.</summary>
+    /// <summary>
+    /// The others come between power cuts, which may then take what was written before a kill and never synced.
+    /// </summary>
     private int WholeKillsAsShipped => (faults.WholeKills + 1) / 2;
 
     internal async Task RunAsync()
     {
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"cluster of {brokers}, {replicas} replicas: {faults}, seed {seed}"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"cluster of {brokers}, {replicas} replicas: {faults}, seed {seed}"
+            )
+        );
         _cluster = new ChaosCluster(broker, brokers, "topicDefaults.segment.bytes=256KiB", "logging.level=info");
         try
         {
             await Cluster.StartAllAsync();
             _view = new ClusterView(Cluster.Bootstrap);
             await View.CreateTopicAsync(Topic, Partitions, replicas);
-            _load = new ClusterLoad(Cluster.Bootstrap, Topic, Partitions, Producers, RecordsPerSecond, Path.Combine(Cluster.Work, "clients.log"));
+            _load = new ClusterLoad(
+                Cluster.Bootstrap,
+                Topic,
+                Partitions,
+                Producers,
+                RecordsPerSecond,
+                Path.Combine(Cluster.Work, "clients.log")
+            );
             RequireRecovery("the start");
             await ReassignAndRestoreAsync();
             await OneByOneAsync();
-            for (var i = 0; i < WholeKillsAsShipped; i++) _wholeRestarts.Add(await EndAllAsync(Cluster.Kill));
+            for (var i = 0; i < WholeKillsAsShipped; i++)
+                _wholeRestarts.Add(await EndAllAsync(Cluster.Kill));
             await RollAsync();
             await CutPowerAsync();
             await FinishAsync();
@@ -67,7 +90,12 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             verdict.Check("the run comes to its end", false, e.ToString());
         }
 
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {_faultsBegun} of {faults.Total} faults in {_clock.Elapsed:hh\\:mm\\:ss}"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {_faultsBegun} of {faults.Total} faults in {_clock.Elapsed:hh\\:mm\\:ss}"
+            )
+        );
     }
 
     /// <summary>Ends everything; what a failed run left is kept.</summary>
@@ -75,7 +103,8 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
     {
         _load?.Dispose();
         _view?.Dispose();
-        if (verdict.HasFailed) _cluster?.KeepWork();
+        if (verdict.HasFailed)
+            _cluster?.KeepWork();
         _cluster?.Dispose();
     }
 
@@ -89,8 +118,12 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         });
         List<Func<Task>> steps =
         [
-            .. Enumerable.Range(0, faults.Reassignments).Select(i => (Func<Task>)(() => procedures.ReassignAsync(i, RunUntilBusy("reassignments")))),
-            .. Enumerable.Range(0, faults.Restores).Select(i => (Func<Task>)(() => procedures.RestoreAsync(i, RunUntilBusy("restore")))),
+            .. Enumerable
+                .Range(0, faults.Reassignments)
+                .Select(i => (Func<Task>)(() => procedures.ReassignAsync(i, RunUntilBusy("reassignments")))),
+            .. Enumerable
+                .Range(0, faults.Restores)
+                .Select(i => (Func<Task>)(() => procedures.RestoreAsync(i, RunUntilBusy("restore")))),
         ];
         foreach (var step in steps.OrderBy(_ => _random.Next()).ToList())
         {
@@ -117,7 +150,8 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             .. Enumerable.Range(0, faults.Partitions).Select(i => (Func<Task>)(() => CutAsync(partitions, i))),
             .. Enumerable.Repeat<Func<Task>>(MoveAsync, moves),
         ];
-        foreach (var step in steps.OrderBy(_ => _random.Next()).ToList()) await step();
+        foreach (var step in steps.OrderBy(_ => _random.Next()).ToList())
+            await step();
     }
 
     private async Task KillAsync()
@@ -127,13 +161,18 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         await AwaitSecondCopyAsync();
         Cluster.Kill(victim);
         var survived = replicas > 1 && Recovered(led, $"the kill of broker {victim + 1}");
-        if (survived) Note("kill -9", led);
+        if (survived)
+            Note("kill -9", led);
         await Cluster.StartAsync(victim);
         RequireWhole($"the return of broker {victim + 1}");
     }
 
-    /// <summary>While the second of two replicas catches up from the previous fault, only the leader has the newest records (ADR 0012).</summary>
-    private Task AwaitSecondCopyAsync() => replicas == 2 ? OperatorFaults.AwaitRestartableAsync(Cluster) : Task.CompletedTask;
+    /// <summary>
+    /// While the second of two replicas catches up from the previous fault, only the leader has the newest records (ADR
+    /// 0012).
+    /// </summary>
+    private Task AwaitSecondCopyAsync() =>
+        replicas == 2 ? OperatorFaults.AwaitRestartableAsync(Cluster) : Task.CompletedTask;
 
     private Task PauseAsync()
     {
@@ -156,23 +195,35 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         await AwaitSecondCopyAsync();
         var isCutOff = partitions.Begin(number, victim, out var what);
         Console.WriteLine($"  partition: {what}");
-        if (isCutOff && replicas > 1 && Recovered(led, what)) Note("cut off from peers", led);
+        if (isCutOff && replicas > 1 && Recovered(led, what))
+            Note("cut off from peers", led);
         partitions.RunOn(TimeSpan.FromMilliseconds(1500 + _random.Next(2500)));
         partitions.End();
         Recovered(Enumerable.Range(0, Partitions), $"the end of: {what}");
         RequireWhole($"the end of: {what}");
     }
 
-    /// <summary>One partition gives up a replica for a while and takes it back: a member leaves and a learner is promoted, under load.</summary>
+    /// <summary>
+    /// One partition gives up a replica for a while and takes it back: a member leaves and a learner is promoted, under
+    /// load.
+    /// </summary>
     private async Task MoveAsync()
     {
         RunUntilBusy("move");
         var partition = _random.Next(Partitions);
         var members = View.ReplicasOf(Topic, partition);
-        var problem = members.Count == 0
-            ? "nobody says where the partition is"
-            : await Reassignment.LeaveAndReturnAsync(Cluster, Topic, partition, members, members[_random.Next(members.Count)]);
-        if (problem.Length > 0) Fail($"a reassignment: {problem}");
+        var problem =
+            members.Count == 0
+                ? "nobody says where the partition is"
+                : await Reassignment.LeaveAndReturnAsync(
+                    Cluster,
+                    Topic,
+                    partition,
+                    members,
+                    members[_random.Next(members.Count)]
+                );
+        if (problem.Length > 0)
+            Fail($"a reassignment: {problem}");
         RequireWhole("a reassignment");
     }
 
@@ -187,7 +238,8 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             Load.Gaps.Restart();
             var led = PartitionsLedBy(i);
             codes.Add(await Cluster.StopAsync(i));
-            if (replicas > 1 && Recovered(led, $"the orderly stop of broker {i + 1}")) Note("orderly stop", led);
+            if (replicas > 1 && Recovered(led, $"the orderly stop of broker {i + 1}"))
+                Note("orderly stop", led);
             await Cluster.StartAsync(i);
             RequireWhole($"the restart of broker {i + 1}");
         }
@@ -195,12 +247,13 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         verdict.Check(
             "a rolling restart under load shows clients no error",
             Load.ClientErrors == errors && codes.TrueForAll(c => c == 0),
-            $"{Load.ClientErrors - errors} errors, exit codes {string.Join(',', codes)}");
+            $"{Load.ClientErrors - errors} errors, exit codes {string.Join(',', codes)}"
+        );
     }
 
     /// <summary>
-    /// Runs the brokers in <see cref="PowerCutHost"/>, which JIT-compiles for seconds at each start. So all brokers start together while the load is
-    /// stalled, and the published broker recovers from the last fault.
+    /// Runs the brokers in <see cref="PowerCutHost"/>, which JIT-compiles for seconds at each start. So all brokers
+    /// start together while the load is stalled, and the published broker recovers from the last fault.
     /// </summary>
     private async Task CutPowerAsync()
     {
@@ -209,7 +262,8 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.Kill, faults.WholeKills - WholeKillsAsShipped),
             .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.CutPower, faults.PowerCuts),
         ];
-        if (ends.Count == 0) return;
+        if (ends.Count == 0)
+            return;
         Cluster.Kill(Cluster.Running);
         Cluster.Command = [Programs.Self, PowerCutHost.Mode];
         await StartAllAsync("the switch to disks that can lose power");
@@ -217,13 +271,18 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         foreach (var end in ends.OrderBy(_ => _random.Next()).ToList())
         {
             // Every other cut loses all that was not synced; the rest keep some of it.
-            Cluster.PowerCut = ++cuts % 2 == 0 ? "all" : string.Create(CultureInfo.InvariantCulture, $"{_random.Next(1, 99_999)}");
-            if (cuts == ends.Count) Cluster.Command = broker;
+            Cluster.PowerCut =
+                ++cuts % 2 == 0 ? "all" : string.Create(CultureInfo.InvariantCulture, $"{_random.Next(1, 99_999)}");
+            if (cuts == ends.Count)
+                Cluster.Command = broker;
             await EndAllAsync(end);
         }
     }
 
-    /// <summary>Nobody survives, but what was acknowledged does. Returns the time from the start of all until every partition was written again.</summary>
+    /// <summary>
+    /// Nobody survives, but what was acknowledged does. Returns the time from the start of all until every partition
+    /// was written again.
+    /// </summary>
     private async Task<TimeSpan> EndAllAsync(Action<IEnumerable<int>> end)
     {
         RunUntilBusy("end of all");
@@ -252,22 +311,33 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         var comparison = Compared();
         verdict.Check(
             "all replicas of all partitions are byte-equal",
-            comparison.IsEqual && comparison.Partitions > Partitions - 1 && comparison.Replicas >= Partitions * replicas,
+            comparison.IsEqual
+                && comparison.Partitions > Partitions - 1
+                && comparison.Replicas >= Partitions * replicas,
             $"{comparison.Partitions} partitions, {comparison.Replicas} replicas, {comparison.Entries} entries"
-                + string.Concat(comparison.Differences.Take(20).Select(d => $"\n    {d}")));
+                + string.Concat(comparison.Differences.Take(20).Select(d => $"\n    {d}"))
+        );
         JudgeHistory();
         verdict.Check("every fault was survived", _unrecovered == 0, $"{_unrecovered} were not");
         verdict.Check(
-            $"every kill met {InFlightMin} requests in flight and {AcksPerSecondMin} acks/s", _weakKills == 0, $"{_weakKills} did not");
+            $"every kill met {InFlightMin} requests in flight and {AcksPerSecondMin} acks/s",
+            _weakKills == 0,
+            $"{_weakKills} did not"
+        );
         if (_wholeRestarts.Count > 0)
         {
             verdict.Check(
                 $"acknowledging again {(WholeRestartMax * slack).TotalSeconds:F0} s after all brokers were killed and started again",
                 _wholeRestarts.Max() < WholeRestartMax * slack,
-                string.Join(", ", _wholeRestarts.Select(t => string.Create(CultureInfo.InvariantCulture, $"{t.TotalSeconds:F2} s"))));
+                string.Join(
+                    ", ",
+                    _wholeRestarts.Select(t => string.Create(CultureInfo.InvariantCulture, $"{t.TotalSeconds:F2} s"))
+                )
+            );
         }
 
-        foreach (var (what, gaps) in _gaps) Console.WriteLine($"  longest gap, {what}: {Quantiles.Of(gaps)}");
+        foreach (var (what, gaps) in _gaps)
+            Console.WriteLine($"  longest gap, {what}: {Quantiles.Of(gaps)}");
     }
 
     private ReplicaComparison Compared()
@@ -279,24 +349,41 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
     private void JudgeHistory()
     {
         var report = LogChecker.LogChecker.Check(Load.History.Events());
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"  {report.Operations} operations: {report.Sent} sent, {report.Acknowledged} acknowledged ({report.AcknowledgedWithoutOffset} without an offset), {report.Unknown} unknown, {report.Read} read, {report.EndsTold} ends told"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {report.Operations} operations: {report.Sent} sent, {report.Acknowledged} acknowledged ({report.AcknowledgedWithoutOffset} without an offset), {report.Unknown} unknown, {report.Read} read, {report.EndsTold} ends told"
+            )
+        );
         foreach (var anomaly in Enum.GetValues<Anomaly>())
         {
-            if (anomaly == Anomaly.ReplicaInequality) continue; // the files themselves were compared
+            if (anomaly == Anomaly.ReplicaInequality)
+                continue; // the files themselves were compared
             verdict.Check($"no {anomaly}", report.CountOf(anomaly) == 0, $"{report.CountOf(anomaly)}");
         }
 
-        foreach (var finding in report.Findings.Take(20)) Console.WriteLine($"    {finding}");
-        verdict.Check("enough was judged", report.Operations >= OperationsMin && report.PartitionsUnjudged == 0, $"{report.Operations} operations");
-        verdict.Check("no record failed and no client met a fatal error", Load.ClientErrors == 0, $"{Load.ClientErrors}");
-        if (report.IsClean) return;
+        foreach (var finding in report.Findings.Take(20))
+            Console.WriteLine($"    {finding}");
+        verdict.Check(
+            "enough was judged",
+            report.Operations >= OperationsMin && report.PartitionsUnjudged == 0,
+            $"{report.Operations} operations"
+        );
+        verdict.Check(
+            "no record failed and no client met a fatal error",
+            Load.ClientErrors == 0,
+            $"{Load.ClientErrors}"
+        );
+        if (report.IsClean)
+            return;
         using var file = File.Create(Path.Combine(Cluster.Work, "history"));
         Load.History.Save(file);
     }
 
-    /// <summary>Lets the load run for a while, to a moment when enough requests are under way. Returns a broker that leads something.</summary>
+    /// <summary>
+    /// Lets the load run for a while, to a moment when enough requests are under way. Returns a broker that leads
+    /// something.
+    /// </summary>
     private int RunUntilBusy(string what)
     {
         Load.Gaps.Restart();
@@ -309,10 +396,14 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         var victim = leaders.Count == 0 ? 0 : leaders[_random.Next(leaders.Count)] - 1;
         var inFlight = 0;
         SpinWait.SpinUntil(() => (inFlight = Load.RequestsInFlight) >= InFlightMin, TimeSpan.FromSeconds(10));
-        if (what is "kill" or "end of all" && (inFlight < InFlightMin || rate < AcksPerSecondMin)) _weakKills++;
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"  {++_faultsBegun}/{faults.Total} {_clock.Elapsed:hh\\:mm\\:ss} {what}: broker {victim + 1}, {rate:F0} acks/s, {inFlight} requests in flight"));
+        if (what is "kill" or "end of all" && (inFlight < InFlightMin || rate < AcksPerSecondMin))
+            _weakKills++;
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {++_faultsBegun}/{faults.Total} {_clock.Elapsed:hh\\:mm\\:ss} {what}: broker {victim + 1}, {rate:F0} acks/s, {inFlight} requests in flight"
+            )
+        );
         Load.Gaps.Restart();
         return victim;
     }
@@ -336,8 +427,10 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
 
     private void Note(string what, List<int> led)
     {
-        if (led.Count == 0) return;
-        if (!_gaps.TryGetValue(what, out var gaps)) _gaps[what] = gaps = [];
+        if (led.Count == 0)
+            return;
+        if (!_gaps.TryGetValue(what, out var gaps))
+            _gaps[what] = gaps = [];
         gaps.Add(Load.Gaps.Longest(led));
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"    longest gap {gaps[^1].TotalSeconds:F2} s"));
     }
@@ -347,8 +440,11 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         // Enough acknowledgements that answers of the old leader do not count as a recovery.
         var led = partitions.ToList();
         var clock = Stopwatch.StartNew();
-        if (SpinWait.SpinUntil(() => Load.Gaps.AllAcknowledged(led, 100), RecoveryMax)) return true;
-        Fail($"{after}: not all partitions are written again after {clock.Elapsed.TotalSeconds:F0} s ({View.Describe(Topic)})");
+        if (SpinWait.SpinUntil(() => Load.Gaps.AllAcknowledged(led, 100), RecoveryMax))
+            return true;
+        Fail(
+            $"{after}: not all partitions are written again after {clock.Elapsed.TotalSeconds:F0} s ({View.Describe(Topic)})"
+        );
         return false;
     }
 
@@ -356,7 +452,8 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
 
     private void RequireWhole(string after)
     {
-        if (!View.WaitUntilWhole(Topic, replicas, RecoveryMax)) Fail($"{after}: not all replicas are in sync ({View.Describe(Topic)})");
+        if (!View.WaitUntilWhole(Topic, replicas, RecoveryMax))
+            Fail($"{after}: not all replicas are in sync ({View.Describe(Topic)})");
     }
 
     private void Fail(string what)

@@ -10,18 +10,38 @@ internal sealed class ClusterView : IDisposable
 
     private readonly IAdminClient _admin;
 
-    internal ClusterView(string bootstrap, int requestMsMax = 5000) => _admin = new AdminClientBuilder(new AdminClientConfig
-    {
-        BootstrapServers = bootstrap,
-        ReconnectBackoffMs = 20,
-        ReconnectBackoffMaxMs = 200,
-        SocketTimeoutMs = requestMsMax,
-    }).SetLogHandler((_, _) => { }).Build();
+    internal ClusterView(string bootstrap, int requestMsMax = 5000) => _admin = new AdminClientBuilder(
+            new AdminClientConfig
+            {
+                BootstrapServers = bootstrap,
+                ReconnectBackoffMs = 20,
+                ReconnectBackoffMaxMs = 200,
+                SocketTimeoutMs = requestMsMax,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
 
-    internal Task CreateTopicAsync(string topic, int partitions, int replicas, Dictionary<string, string>? configs = null) =>
+    internal Task CreateTopicAsync(
+        string topic,
+        int partitions,
+        int replicas,
+        Dictionary<string, string>? configs = null
+    ) =>
         _admin.CreateTopicsAsync(
-            [new TopicSpecification { Name = topic, NumPartitions = partitions, ReplicationFactor = (short)replicas, Configs = configs }],
-            new CreateTopicsOptions { RequestTimeout = TimeSpan.FromSeconds(60), OperationTimeout = TimeSpan.FromSeconds(60) });
+            [
+                new TopicSpecification
+                {
+                    Name = topic,
+                    NumPartitions = partitions,
+                    ReplicationFactor = (short)replicas,
+                    Configs = configs,
+                },
+            ],
+            new CreateTopicsOptions
+            {
+                RequestTimeout = TimeSpan.FromSeconds(60),
+                OperationTimeout = TimeSpan.FromSeconds(60),
+            }
+        );
 
     /// <summary>Asks the first replica of each partition to lead it, as far as they do not already.</summary>
     /// <returns>False when nobody answered.</returns>
@@ -29,8 +49,14 @@ internal sealed class ClusterView : IDisposable
     {
         try
         {
-            var partitions = (Partitions(topic) ?? []).Select(p => new TopicPartition(topic, new Partition(p.PartitionId))).ToList();
-            await _admin.ElectLeadersAsync(ElectionType.Preferred, partitions, new ElectLeadersOptions { RequestTimeout = TimeSpan.FromSeconds(10) });
+            var partitions = (Partitions(topic) ?? [])
+                .Select(p => new TopicPartition(topic, new Partition(p.PartitionId)))
+                .ToList();
+            await _admin.ElectLeadersAsync(
+                ElectionType.Preferred,
+                partitions,
+                new ElectLeadersOptions { RequestTimeout = TimeSpan.FromSeconds(10) }
+            );
             return true;
         }
         catch (KafkaException)
@@ -39,28 +65,43 @@ internal sealed class ClusterView : IDisposable
         }
     }
 
-    /// <summary>Leader (node id) by partition, as one broker tells it; -1 where there is none. Null when nobody answered.</summary>
-    internal Dictionary<int, int>? Leaders(string topic) => Partitions(topic)?.ToDictionary(p => p.PartitionId, p => p.Leader);
+    /// <summary>
+    /// Leader (node id) by partition, as one broker tells it; -1 where there is none. Null when nobody answered.
+    /// </summary>
+    internal Dictionary<int, int>? Leaders(string topic) =>
+        Partitions(topic)?.ToDictionary(p => p.PartitionId, p => p.Leader);
 
-    /// <summary>The brokers that have a copy of a partition, the preferred leader first; empty when nobody answered.</summary>
+    /// <summary>
+    /// The brokers that have a copy of a partition, the preferred leader first; empty when nobody answered.
+    /// </summary>
     internal List<int> ReplicasOf(string topic, int partition) =>
         [.. Partitions(topic)?.Find(p => p.PartitionId == partition)?.Replicas ?? []];
 
     /// <summary>True when every partition has a leader and that many replicas in sync.</summary>
     internal bool IsWhole(string topic, int inSync) =>
-        Partitions(topic) is { } partitions && partitions.All(p => p.Leader >= 0 && p.Error.Code == ErrorCode.NoError && p.InSyncReplicas.Length >= inSync);
+        Partitions(topic) is { } partitions
+        && partitions.All(p => p.Leader >= 0 && p.Error.Code == ErrorCode.NoError && p.InSyncReplicas.Length >= inSync);
 
-    /// <summary>True when every partition is led by its first replica: nobody is about to hand over to who has come back.</summary>
-    internal bool IsSettled(string topic) => Partitions(topic) is { } partitions && partitions.All(p => p.Leader == p.Replicas[0]);
+    /// <summary>
+    /// True when every partition is led by its first replica: nobody is about to hand over to who has come back.
+    /// </summary>
+    internal bool IsSettled(string topic) =>
+        Partitions(topic) is { } partitions && partitions.All(p => p.Leader == p.Replicas[0]);
 
-    internal bool WaitUntilWhole(string topic, int inSync, TimeSpan atMost) => Polling.Until(() => IsWhole(topic, inSync), atMost);
+    internal bool WaitUntilWhole(string topic, int inSync, TimeSpan atMost) =>
+        Polling.Until(() => IsWhole(topic, inSync), atMost);
 
-    internal string Describe(string topic) => Partitions(topic) is { } partitions
-        ? string.Join(
-            "; ",
-            partitions.GroupBy(p => $"leader {p.Leader}, in sync {string.Join(',', p.InSyncReplicas.Order())}, {p.Error.Code}")
-                .Select(g => $"{string.Join(',', g.Select(p => p.PartitionId).Take(10))}: {g.Key}"))
-        : "no metadata";
+    internal string Describe(string topic) =>
+        Partitions(topic) is { } partitions
+            ? string.Join(
+                "; ",
+                partitions
+                    .GroupBy(p =>
+                        $"leader {p.Leader}, in sync {string.Join(',', p.InSyncReplicas.Order())}, {p.Error.Code}"
+                    )
+                    .Select(g => $"{string.Join(',', g.Select(p => p.PartitionId).Take(10))}: {g.Key}")
+            )
+            : "no metadata";
 
     public void Dispose() => _admin.Dispose();
 

@@ -3,7 +3,9 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>What the disk itself takes at the moment: times of a run mean little on a disk that is busy with something else.</summary>
+/// <summary>
+/// What the disk itself takes at the moment: times of a run mean little on a disk that is busy with something else.
+/// </summary>
 internal static class DiskControl
 {
     private const int Syncs = 200;

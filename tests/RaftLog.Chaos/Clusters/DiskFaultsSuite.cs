@@ -6,8 +6,9 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// One broker of three has a bad disk: its syncs are slow, then they fail, then they do nothing and it loses power, then there is no room left.
-/// The others go on, nothing acknowledged is lost, and once the disk is good again the broker is back in sync.
+/// One broker of three has a bad disk: its syncs are slow, then they fail, then they do nothing and it loses power,
+/// then there is no room left. The others go on, nothing acknowledged is lost, and once the disk is good again the
+/// broker is back in sync.
 /// </summary>
 internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdict)
 {
@@ -35,10 +36,22 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         verdict.Check(
             "nothing is lost, doubled, reordered or changed",
             report.IsClean && report.Acknowledged > 5000 && load.ClientErrors == 0,
-            string.Join("; ", report.Findings.Take(5).Select(f => f.ToString()).Prepend($"{report.Acknowledged} acknowledged, {load.ClientErrors} client errors")));
+            string.Join(
+                "; ",
+                report
+                    .Findings.Take(5)
+                    .Select(f => f.ToString())
+                    .Prepend($"{report.Acknowledged} acknowledged, {load.ClientErrors} client errors")
+            )
+        );
         var comparison = ReplicaComparison.WhenSettled(cluster.DataDirs, RecoveryMax);
-        verdict.Check("all replicas are byte-equal", comparison.IsEqual, string.Join("; ", comparison.Differences.Take(5).Prepend($"{comparison.Replicas} replicas")));
-        if (verdict.HasFailed) cluster.KeepWork();
+        verdict.Check(
+            "all replicas are byte-equal",
+            comparison.IsEqual,
+            string.Join("; ", comparison.Differences.Take(5).Prepend($"{comparison.Replicas} replicas"))
+        );
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
     private async Task ByStraceAsync(ChaosCluster cluster, ClusterView view, ClusterLoad load)
@@ -49,11 +62,17 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
             return;
         }
 
-        await SlowAsync(cluster, view, load, [strace, "-D", "-f", "--seccomp-bpf", .. Inject("delay_exit=100000"), broker]);
+        await SlowAsync(
+            cluster,
+            view,
+            load,
+            [strace, "-D", "-f", "--seccomp-bpf", .. Inject("delay_exit=100000"), broker]
+        );
         await FailingAsync(cluster, view, load, [strace, "-f", .. Inject("error=EIO")]);
     }
 
-    private static string[] Inject(string fault) => ["-qq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", $"inject=fdatasync:{fault}"];
+    private static string[] Inject(string fault) =>
+        ["-qq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", $"inject=fdatasync:{fault}"];
 
     private async Task SlowAsync(ChaosCluster cluster, ClusterView view, ClusterLoad load, string[] command)
     {
@@ -65,8 +84,10 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         JudgeService(load, What);
         var failures = StorageFailures(cluster);
         verdict.Check(
-            $"{What}: the broker lives, and no replica fails", failures == 0 && cluster.Running.Contains(Victim),
-            $"{failures} replicas failed, running: {cluster.Running.Contains(Victim)}");
+            $"{What}: the broker lives, and no replica fails",
+            failures == 0 && cluster.Running.Contains(Victim),
+            $"{failures} replicas failed, running: {cluster.Running.Contains(Victim)}"
+        );
         await ReturnAsync(cluster, view, What);
     }
 
@@ -80,8 +101,10 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         JudgeService(load, What);
         var failures = StorageFailures(cluster);
         verdict.Check(
-            $"{What}: the replicas on that disk stop and say so", failures > 0 || !cluster.Running.Contains(Victim),
-            $"{failures} replicas failed, running: {cluster.Running.Contains(Victim)}, strace at work: {!fault.HasExited}");
+            $"{What}: the replicas on that disk stop and say so",
+            failures > 0 || !cluster.Running.Contains(Victim),
+            $"{failures} replicas failed, running: {cluster.Running.Contains(Victim)}, strace at work: {!fault.HasExited}"
+        );
         await ReturnAsync(cluster, view, What);
         await fault.WaitForExitAsync();
     }
@@ -91,15 +114,16 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
 
     private async Task ReturnAsync(ChaosCluster cluster, ClusterView view, string what)
     {
-        if (cluster.Running.Contains(Victim)) cluster.Kill(Victim);
+        if (cluster.Running.Contains(Victim))
+            cluster.Kill(Victim);
         cluster.SetCommand(Victim, null);
         await cluster.StartAsync(Victim);
         JudgeReturn(view, what);
     }
 
     /// <summary>
-    /// Syncs of segments that do nothing, until the power goes: this replica loses what it has acknowledged. A majority has it, and chooses a
-    /// leader among itself before the broker is back.
+    /// Syncs of segments that do nothing, until the power goes: this replica loses what it has acknowledged. A majority
+    /// has it, and chooses a leader among itself before the broker is back.
     /// </summary>
     private async Task LyingAsync(ChaosCluster cluster, ClusterView view, ClusterLoad load)
     {
@@ -140,7 +164,11 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         var filler = Path.Combine(disk.FromOutside, "filler");
         Fill(filler);
         JudgeService(load, "a full disk");
-        verdict.Check("a full disk: the broker lives", cluster.Running.Contains(Victim), $"process {cluster.ProcessOf(Victim).Id}");
+        verdict.Check(
+            "a full disk: the broker lives",
+            cluster.Running.Contains(Victim),
+            $"process {cluster.ProcessOf(Victim).Id}"
+        );
         var leads = view.Leaders(Topic)?.Count(l => l.Value == Victim + 1) ?? -1;
         verdict.Check("a full disk: the broker no longer leads any partition", leads == 0, $"{leads} partitions");
         File.Delete(filler);
@@ -150,7 +178,11 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         cluster.Kill(Victim);
         Directory.Delete(Path.Combine(cluster.Work, $"data-{Victim + 1}"), recursive: true);
         FolderHashes.Copy(cluster.DataDir(Victim), Path.Combine(cluster.Work, $"data-{Victim + 1}"));
-        cluster.SetDataDir(Victim, Path.Combine(cluster.Work, $"data-{Victim + 1}"), Path.Combine(cluster.Work, $"data-{Victim + 1}"));
+        cluster.SetDataDir(
+            Victim,
+            Path.Combine(cluster.Work, $"data-{Victim + 1}"),
+            Path.Combine(cluster.Work, $"data-{Victim + 1}")
+        );
         cluster.SetCommand(Victim, null);
         await cluster.StartAsync(Victim);
         JudgeReturn(view, "the move back");
@@ -167,7 +199,8 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
                 leads = view.Leaders(Topic)?.Count(l => l.Value == Victim + 1) ?? 0;
                 return leads > 0;
             },
-            RecoveryMax);
+            RecoveryMax
+        );
         verdict.Check($"{what}: the broker leads something when it begins", leads > 0, $"{leads} partitions");
     }
 
@@ -199,9 +232,17 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         var served = SpinWait.SpinUntil(() => load.Gaps.AllAcknowledged(all, 100), RecoveryMax);
         load.Gaps.Restart();
         served = served && SpinWait.SpinUntil(() => load.Gaps.AllAcknowledged(all, 50), RecoveryMax);
-        verdict.Check($"{what}: every partition is served", served, string.Create(CultureInfo.InvariantCulture, $"after {clock.Elapsed.TotalSeconds:F1} s"));
+        verdict.Check(
+            $"{what}: every partition is served",
+            served,
+            string.Create(CultureInfo.InvariantCulture, $"after {clock.Elapsed.TotalSeconds:F1} s")
+        );
     }
 
     private void JudgeReturn(ClusterView view, string what) =>
-        verdict.Check($"after {what} all replicas are in sync", view.WaitUntilWhole(Topic, replicas, RecoveryMax), view.Describe(Topic));
+        verdict.Check(
+            $"after {what} all replicas are in sync",
+            view.WaitUntilWhole(Topic, replicas, RecoveryMax),
+            view.Describe(Topic)
+        );
 }

@@ -7,8 +7,8 @@ using RaftLog.Client;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Clients with a producer and a consumer at work are disposed while brokers die and return. No disposal may fail, or take longer than its timeouts, and
-/// none may leave a connection or memory behind.
+/// Clients with a producer and a consumer at work are disposed while brokers die and return. No disposal may fail, or
+/// take longer than its timeouts, and none may leave a connection or memory behind.
 /// </summary>
 internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, int seed, int slack, Verdict verdict)
 {
@@ -36,12 +36,14 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         using (var view = new ClusterView(cluster.Bootstrap))
         {
             await view.CreateTopicAsync(Topic, Partitions, 3);
-            if (!view.WaitUntilWhole(Topic, 3, RecoveryMax)) throw new TimeoutException($"Not all replicas are in sync: {view.Describe(Topic)}");
+            if (!view.WaitUntilWhole(Topic, 3, RecoveryMax))
+                throw new TimeoutException($"Not all replicas are in sync: {view.Describe(Topic)}");
         }
 
         var deaths = await WorkWhileBrokersDieAsync(cluster);
         Judge(cluster, deaths);
-        if (verdict.HasFailed) cluster.KeepWork();
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
     private async Task<int> WorkWhileBrokersDieAsync(ChaosCluster cluster)
@@ -50,7 +52,11 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         var restarts = RestartAsync(cluster, stop.Token);
         try
         {
-            await Task.WhenAll(Enumerable.Range(0, AtOnce).Select(i => Task.Run(() => WorkAsync(cluster.Bootstrap, new Random(seed + i)))));
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, AtOnce)
+                    .Select(i => Task.Run(() => WorkAsync(cluster.Bootstrap, new Random(seed + i))))
+            );
         }
         finally
         {
@@ -68,19 +74,39 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
 
         // A consumer commits and then leaves its group: each may take as long as a call.
         var max = ((TimeoutOfCalls * 2) + (Overrun * slack)).TotalMilliseconds;
-        foreach (var failure in _failures.Take(5)) Console.WriteLine($"    {failure}");
-        verdict.Check("the clients write and read", _written > 0 && _read > 0, $"{_written} records acknowledged, {_read} read, while brokers die {deaths} times");
+        foreach (var failure in _failures.Take(5))
+            Console.WriteLine($"    {failure}");
+        verdict.Check(
+            "the clients write and read",
+            _written > 0 && _read > 0,
+            $"{_written} records acknowledged, {_read} read, while brokers die {deaths} times"
+        );
         verdict.Check("no disposal throws", _failures.Count == 0, $"{_failures.Count} of {_milliseconds.Count} do");
         verdict.Check(
             $"no disposal takes longer than {max} ms",
             _milliseconds[^1] <= max,
-            string.Create(CultureInfo.InvariantCulture, $"p50 {_milliseconds[_milliseconds.Count / 2]:F0} ms, max {_milliseconds[^1]:F0} ms"));
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"p50 {_milliseconds[_milliseconds.Count / 2]:F0} ms, max {_milliseconds[^1]:F0} ms"
+            )
+        );
 
-        var ports = cluster.Bootstrap.Split(',').Select(static address => int.Parse(address.Split(':')[1], CultureInfo.InvariantCulture)).ToHashSet();
+        var ports = cluster
+            .Bootstrap.Split(',')
+            .Select(static address => int.Parse(address.Split(':')[1], CultureInfo.InvariantCulture))
+            .ToHashSet();
         var connections = 0;
-        verdict.Check("no connection is left", Polling.Until(() => (connections = Connections(ports)) == 0, RecoveryMax), $"{connections}");
+        verdict.Check(
+            "no connection is left",
+            Polling.Until(() => (connections = Connections(ports)) == 0, RecoveryMax),
+            $"{connections}"
+        );
         var alive = 0;
-        verdict.Check("no client is left in memory", Polling.Until(() => (alive = CountAlive()) == 0, RecoveryMax), $"{alive}");
+        verdict.Check(
+            "no client is left in memory",
+            Polling.Until(() => (alive = CountAlive()) == 0, RecoveryMax),
+            $"{alive}"
+        );
     }
 
     /// <summary>One broker after another dies and returns, until all rounds are over.</summary>
@@ -101,23 +127,37 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
 
     private async Task WorkAsync(string bootstrap, Random random)
     {
-        while (Interlocked.Increment(ref _begun) <= rounds) await LiveAsync(bootstrap, random);
+        while (Interlocked.Increment(ref _begun) <= rounds)
+            await LiveAsync(bootstrap, random);
     }
 
     /// <summary>A client's short life. Not inlined: nothing may keep the client when it returns.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private async Task LiveAsync(string bootstrap, Random random)
     {
-        var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = bootstrap, CallTimeout = TimeoutOfCalls, RequestTimeout = TimeoutOfCalls });
-        lock (_gate) _clients.Add(new WeakReference(client));
+        var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = bootstrap,
+                CallTimeout = TimeoutOfCalls,
+                RequestTimeout = TimeoutOfCalls,
+            }
+        );
+        lock (_gate)
+            _clients.Add(new WeakReference(client));
         var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeoutOfCalls });
-        var consumer = client.CreateConsumer<string, string>(new() { GroupId = $"ended-{random.Next(AtOnce)}", Topics = [Topic] });
+        var consumer = client.CreateConsumer<string, string>(
+            new() { GroupId = $"ended-{random.Next(AtOnce)}", Topics = [Topic] }
+        );
         using var enough = new CancellationTokenSource(TimeSpan.FromMilliseconds(random.Next(1500)));
         var sending = SendAsync(producer, enough.Token);
         var reading = ReadAsync(consumer, enough.Token);
-        if (random.Next(2) == 0) await Task.WhenAll(sending, reading); // otherwise they are disposed at their work
-        if (random.Next(2) == 0) await DisposeAsync("producer", producer);
-        if (random.Next(2) == 0) await DisposeAsync("consumer", consumer);
+        if (random.Next(2) == 0)
+            await Task.WhenAll(sending, reading); // otherwise they are disposed at their work
+        if (random.Next(2) == 0)
+            await DisposeAsync("producer", producer);
+        if (random.Next(2) == 0)
+            await DisposeAsync("consumer", consumer);
         await DisposeAsync("client", client);
         await Task.WhenAll(sending, reading);
     }
@@ -138,7 +178,8 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         lock (_gate)
         {
             _milliseconds.Add(clock.Elapsed.TotalMilliseconds);
-            if (failure is not null) _failures.Add(failure);
+            if (failure is not null)
+                _failures.Add(failure);
         }
     }
 
@@ -148,7 +189,8 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         {
             await producer.SendAsync(Topic, "first", "the only one whose answer matters", ct: enough);
             Interlocked.Increment(ref _written);
-            for (var i = 0; i < Records; i++) await producer.EnqueueAsync(Topic, $"{i}", "one of many", ct: enough);
+            for (var i = 0; i < Records; i++)
+                await producer.EnqueueAsync(Topic, $"{i}", "one of many", ct: enough);
         }
         catch (Exception e) when (IsOfItsTime(e))
         {
@@ -160,7 +202,8 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
     {
         try
         {
-            await foreach (var record in consumer.ReadAsync(enough)) Interlocked.Increment(ref _read);
+            await foreach (var record in consumer.ReadAsync(enough))
+                Interlocked.Increment(ref _read);
         }
         catch (Exception e) when (IsOfItsTime(e))
         {
@@ -168,11 +211,15 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         }
     }
 
-    private static bool IsOfItsTime(Exception e) => e is OperationCanceledException or ObjectDisposedException or RaftLogException;
+    private static bool IsOfItsTime(Exception e) =>
+        e is OperationCanceledException or ObjectDisposedException or RaftLogException;
 
     /// <summary>Connections of this process: it alone talks to the brokers' ports for clients.</summary>
-    private static int Connections(HashSet<int> ports) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
-        .Count(c => ports.Contains(c.RemoteEndPoint.Port) && c.State is not (TcpState.TimeWait or TcpState.Closed));
+    private static int Connections(HashSet<int> ports) =>
+        IPGlobalProperties
+            .GetIPGlobalProperties()
+            .GetActiveTcpConnections()
+            .Count(c => ports.Contains(c.RemoteEndPoint.Port) && c.State is not (TcpState.TimeWait or TcpState.Closed));
 
     private int CountAlive()
     {

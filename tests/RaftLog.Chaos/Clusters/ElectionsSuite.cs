@@ -5,14 +5,21 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Producers and readers through many changes of leadership. No record may be lost, doubled or out of order, and no client may fail.
+/// Producers and readers through many changes of leadership. No record may be lost, doubled or out of order, and no
+/// client may fail.
 /// </summary>
 /// <param name="broker">What starts a broker.</param>
 /// <param name="plan">How leaders change, how often, and whose clients are there.</param>
 /// <param name="seed">Chooses the victims.</param>
 /// <param name="replicas">Of each partition.</param>
 /// <param name="verdict">Takes the results.</param>
-internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan plan, int seed, int replicas, Verdict verdict) : IDisposable
+internal sealed class ElectionsSuite(
+    IReadOnlyList<string> broker,
+    ElectionPlan plan,
+    int seed,
+    int replicas,
+    Verdict verdict
+) : IDisposable
 {
     private const string Topic = "elected";
     private const int Partitions = 6;
@@ -43,10 +50,19 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
             _view = new ClusterView(Cluster.Bootstrap);
             await View.CreateTopicAsync(Topic, Partitions, replicas);
             RequireWhole();
-            _load = plan.Load(new ElectionClients(Cluster.Bootstrap, Topic, Partitions, RecordsPerSecond, Path.Combine(Cluster.Work, "clients.log")));
+            _load = plan.Load(
+                new ElectionClients(
+                    Cluster.Bootstrap,
+                    Topic,
+                    Partitions,
+                    RecordsPerSecond,
+                    Path.Combine(Cluster.Work, "clients.log")
+                )
+            );
             RequireAcknowledged("the start");
             _leaders = View.Leaders(Topic) ?? [];
-            for (var round = 0; _changed < plan.Changes || _kills < plan.Kills; round++) await ChangeAsync(round);
+            for (var round = 0; _changed < plan.Changes || _kills < plan.Kills; round++)
+                await ChangeAsync(round);
             await FinishAsync();
         }
         catch (Exception e)
@@ -61,7 +77,8 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
     {
         _load?.Dispose();
         _view?.Dispose();
-        if (verdict.HasFailed) _cluster?.KeepWork();
+        if (verdict.HasFailed)
+            _cluster?.KeepWork();
         _cluster?.Dispose();
     }
 
@@ -104,42 +121,65 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
             () =>
             {
                 var now = View.Leaders(Topic) ?? [];
-                moved = [.. now.Where(p => p.Value > 0 && _leaders.GetValueOrDefault(p.Key) != p.Value).Select(static p => p.Key)];
-                if (moved.Count > 0) _leaders = now;
+                moved =
+                [
+                    .. now.Where(p => p.Value > 0 && _leaders.GetValueOrDefault(p.Key) != p.Value)
+                        .Select(static p => p.Key),
+                ];
+                if (moved.Count > 0)
+                    _leaders = now;
                 return moved.Count > 0 && now.Values.All(static leader => leader > 0);
             },
-            needsOne ? RecoveryMax : TimeSpan.FromSeconds(2));
-        if (moved.Count == 0) return;
+            needsOne ? RecoveryMax : TimeSpan.FromSeconds(2)
+        );
+        if (moved.Count == 0)
+            return;
         _changed += moved.Count;
         Console.WriteLine($"  {what}: partitions {string.Join(',', moved)} change hands, {_changed} changes so far");
         Load.Gaps.Restart();
         RequireAcknowledged(what);
     }
 
-    private List<int> Leading() => [.. _leaders.Values.Where(static l => l > 0).Distinct().Order().Select(static l => l - 1)];
+    private List<int> Leading() =>
+        [.. _leaders.Values.Where(static l => l > 0).Distinct().Order().Select(static l => l - 1)];
 
     private async Task FinishAsync()
     {
         await Load.StopAsync();
         Load.ReadFinally();
         var report = LogChecker.LogChecker.Check(Load.History.Events());
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"  {report.Operations} operations: {report.Sent} sent, {report.Acknowledged} acknowledged ({report.AcknowledgedWithoutOffset} without an offset), {report.Unknown} unknown, {report.Read} read"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {report.Operations} operations: {report.Sent} sent, {report.Acknowledged} acknowledged ({report.AcknowledgedWithoutOffset} without an offset), {report.Unknown} unknown, {report.Read} read"
+            )
+        );
         foreach (var anomaly in Enum.GetValues<Anomaly>())
         {
-            if (anomaly != Anomaly.ReplicaInequality) verdict.Check($"no {anomaly}", report.CountOf(anomaly) == 0, $"{report.CountOf(anomaly)}");
+            if (anomaly != Anomaly.ReplicaInequality)
+                verdict.Check($"no {anomaly}", report.CountOf(anomaly) == 0, $"{report.CountOf(anomaly)}");
         }
 
-        foreach (var finding in report.Findings.Take(20)) Console.WriteLine($"    {finding}");
-        verdict.Check("leadership changed as often as planned", _changed >= Math.Max(plan.Changes, plan.Kills), $"{_changed} times, {_kills} by kill -9");
-        verdict.Check("no record failed and no client met an error that it could not hide", Load.ClientErrors == 0, $"{Load.ClientErrors}");
-        if (!report.IsClean) SaveHistory();
+        foreach (var finding in report.Findings.Take(20))
+            Console.WriteLine($"    {finding}");
+        verdict.Check(
+            "leadership changed as often as planned",
+            _changed >= Math.Max(plan.Changes, plan.Kills),
+            $"{_changed} times, {_kills} by kill -9"
+        );
+        verdict.Check(
+            "no record failed and no client met an error that it could not hide",
+            Load.ClientErrors == 0,
+            $"{Load.ClientErrors}"
+        );
+        if (!report.IsClean)
+            SaveHistory();
     }
 
     private void SaveHistory()
     {
-        if (_load is null) return;
+        if (_load is null)
+            return;
         using var file = File.Create(Path.Combine(Cluster.Work, "history"));
         _load.History.Save(file);
     }
@@ -148,11 +188,14 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
     {
         var clock = Stopwatch.StartNew();
         if (!Polling.Until(() => Load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 50), RecoveryMax))
-            throw new TimeoutException($"{after}: not all partitions are written again after {clock.Elapsed.TotalSeconds:F0} s ({View.Describe(Topic)})");
+            throw new TimeoutException(
+                $"{after}: not all partitions are written again after {clock.Elapsed.TotalSeconds:F0} s ({View.Describe(Topic)})"
+            );
     }
 
     private void RequireWhole()
     {
-        if (!View.WaitUntilWhole(Topic, replicas, RecoveryMax)) throw new TimeoutException($"Not all replicas are in sync: {View.Describe(Topic)}");
+        if (!View.WaitUntilWhole(Topic, replicas, RecoveryMax))
+            throw new TimeoutException($"Not all replicas are in sync: {View.Describe(Topic)}");
     }
 }

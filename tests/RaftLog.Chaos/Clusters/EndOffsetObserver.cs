@@ -4,21 +4,27 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Polls a broker for the end offsets of all partitions, also while it is deposed or isolated, and records them in a history.</summary>
+/// <summary>
+/// Polls a broker for the end offsets of all partitions, also while it is deposed or isolated, and records them in a
+/// history.
+/// </summary>
 /// <remarks>
-/// It does not use librdkafka. While leaders change, its watermarks may give the log's start as the end, and polling with its admin client can crash the process.
+/// It does not use librdkafka. While leaders change, its watermarks may give the log's start as the end, and polling
+/// with its admin client can crash the process.
 /// </remarks>
 internal sealed class EndOffsetObserver(string topic, int partitions, History history)
 {
     private const long Latest = -1;
 
-    internal Task RunAsync(string broker, int observer, CancellationToken stop) => Polling.UntilAsync(
-        async () =>
-        {
-            await AskAsync(broker, observer);
-            return stop.IsCancellationRequested;
-        },
-        TimeSpan.MaxValue);
+    internal Task RunAsync(string broker, int observer, CancellationToken stop) =>
+        Polling.UntilAsync(
+            async () =>
+            {
+                await AskAsync(broker, observer);
+                return stop.IsCancellationRequested;
+            },
+            TimeSpan.MaxValue
+        );
 
     private async Task AskAsync(string broker, int observer)
     {

@@ -4,10 +4,10 @@ using System.Globalization;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// How long clients wait for the next acknowledgement when a leader dies by kill -9, is cut off from the other brokers but not from clients, hands
-/// one partition over, or is stopped in the orderly way: the longest gap on the partitions concerned, for a client with default settings that
-/// is made afresh for each fault, and for one that retries quickly. The slack says how many times the promised gap is still let pass: 1 for a
-/// quiet machine.
+/// How long clients wait for the next acknowledgement when a leader dies by kill -9, is cut off from the other brokers
+/// but not from clients, hands one partition over, or is stopped in the orderly way: the longest gap on the partitions
+/// concerned, for a client with default settings that is made afresh for each fault, and for one that retries quickly.
+/// The slack says how many times the promised gap is still let pass: 1 for a quiet machine.
 /// </summary>
 internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int slack, int replicas, Verdict verdict)
 {
@@ -27,7 +27,8 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         await cluster.StartAllAsync();
         using var view = new ClusterView(cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, Partitions, replicas);
-        if (!view.WaitUntilWhole(Topic, replicas, RecoveryMax)) throw new TimeoutException($"The topic is not whole: {view.Describe(Topic)}");
+        if (!view.WaitUntilWhole(Topic, replicas, RecoveryMax))
+            throw new TimeoutException($"The topic is not whole: {view.Describe(Topic)}");
 
         var (fresh, quick) = (new List<TimeSpan>(), new List<TimeSpan>());
         var late = 0;
@@ -39,7 +40,8 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
             quick.Add(quickGap);
             Print($"kill {i + 1} of broker {victim + 1}", freshGap, quickGap);
             await cluster.StartAsync(victim);
-            if (!view.WaitUntilWhole(Topic, replicas, RecoveryMax)) late++;
+            if (!view.WaitUntilWhole(Topic, replicas, RecoveryMax))
+                late++;
         }
 
         JudgeGaps("kill -9 of a leader, default client", fresh);
@@ -48,10 +50,13 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         await CutsAsync(cluster, view);
         await TransfersAsync(cluster, view);
         await StopsAsync(cluster, view);
-        if (verdict.HasFailed) cluster.KeepWork();
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
-    /// <summary>A leader that its peers do not hear goes on answering clients, who learn elsewhere that it leads no more.</summary>
+    /// <summary>
+    /// A leader that its peers do not hear goes on answering clients, who learn elsewhere that it leads no more.
+    /// </summary>
     private async Task CutsAsync(ChaosCluster cluster, ClusterView view)
     {
         var (fresh, quick) = (new List<TimeSpan>(), new List<TimeSpan>());
@@ -60,7 +65,12 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
             var victim = MostLeading(view);
             var faults = new PartitionFaults(cluster, new Random(i));
             var what = "";
-            var (freshGap, quickGap) = await MeasureAsync(cluster, view, () => faults.Begin(PartitionFaults.FromAllPeers, victim, out what), victim);
+            var (freshGap, quickGap) = await MeasureAsync(
+                cluster,
+                view,
+                () => faults.Begin(PartitionFaults.FromAllPeers, victim, out what),
+                victim
+            );
             fresh.Add(freshGap);
             quick.Add(quickGap);
             Print($"cut {i + 1}, {what}", freshGap, quickGap);
@@ -72,10 +82,18 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         JudgeGaps("a leader cut off from its peers, quick client", quick);
     }
 
-    /// <summary>One partition after the other is handed to a named broker while records flow; clients should hardly notice.</summary>
+    /// <summary>
+    /// One partition after the other is handed to a named broker while records flow; clients should hardly notice.
+    /// </summary>
     private async Task TransfersAsync(ChaosCluster cluster, ClusterView view)
     {
-        using var fresh = new GapClient(cluster.Bootstrap, Topic, Partitions, RecordsPerSecond / 2, GapClient.Defaults());
+        using var fresh = new GapClient(
+            cluster.Bootstrap,
+            Topic,
+            Partitions,
+            RecordsPerSecond / 2,
+            GapClient.Defaults()
+        );
         using var quick = new GapClient(cluster.Bootstrap, Topic, Partitions, RecordsPerSecond / 2, GapClient.Quick());
         var (freshGaps, quickGaps) = (new List<TimeSpan>(), new List<TimeSpan>());
         var failed = 0;
@@ -85,18 +103,37 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
             var leader = view.Leaders(Topic)?.GetValueOrDefault(partition[0], -1) ?? -1;
             var members = view.ReplicasOf(Topic, partition[0]);
             var next = members[(members.IndexOf(leader) + 1) % members.Count];
-            Await(() => fresh.Gaps.AllAcknowledged(partition, 20) && quick.Gaps.AllAcknowledged(partition, 20), "a moment of peace");
+            Await(
+                () => fresh.Gaps.AllAcknowledged(partition, 20) && quick.Gaps.AllAcknowledged(partition, 20),
+                "a moment of peace"
+            );
             fresh.Gaps.Restart();
             quick.Gaps.Restart();
-            var problem = await Reassignment.MoveAsync(cluster, Topic, partition[0], [next, .. members.Where(b => b != next)]);
+            var problem = await Reassignment.MoveAsync(
+                cluster,
+                Topic,
+                partition[0],
+                [next, .. members.Where(b => b != next)]
+            );
             await view.ElectPreferredAsync(Topic);
-            if (problem.Length > 0 || !Polling.Until(() => view.Leaders(Topic)?.GetValueOrDefault(partition[0]) == next, RecoveryMax)) failed++;
+            if (
+                problem.Length > 0
+                || !Polling.Until(() => view.Leaders(Topic)?.GetValueOrDefault(partition[0]) == next, RecoveryMax)
+            )
+                failed++;
             fresh.Gaps.Count();
             quick.Gaps.Count();
-            Await(() => fresh.Gaps.AllAcknowledged(partition, 40) && quick.Gaps.AllAcknowledged(partition, 40), $"transfer {i + 1}");
+            Await(
+                () => fresh.Gaps.AllAcknowledged(partition, 40) && quick.Gaps.AllAcknowledged(partition, 40),
+                $"transfer {i + 1}"
+            );
             freshGaps.Add(fresh.Gaps.Longest(partition));
             quickGaps.Add(quick.Gaps.Longest(partition));
-            Print($"transfer {i + 1} of partition {partition[0]} from broker {leader} to {next}", freshGaps[^1], quickGaps[^1]);
+            Print(
+                $"transfer {i + 1} of partition {partition[0]} from broker {leader} to {next}",
+                freshGaps[^1],
+                quickGaps[^1]
+            );
         }
 
         verdict.Check("every transfer happened", failed == 0, $"{failed} did not");
@@ -111,7 +148,12 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         for (var i = 0; i < Stops; i++)
         {
             var victim = MostLeading(view);
-            var (freshGap, quickGap) = await MeasureAsync(cluster, view, () => cluster.StopAsync(victim).Wait(), victim);
+            var (freshGap, quickGap) = await MeasureAsync(
+                cluster,
+                view,
+                () => cluster.StopAsync(victim).Wait(),
+                victim
+            );
             fresh.Add(freshGap);
             quick.Add(quickGap);
             Print($"orderly stop {i + 1} of broker {victim + 1}", freshGap, quickGap);
@@ -124,32 +166,65 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         JudgeGaps("a broker stops in the orderly way, quick client", quick);
     }
 
-    private void JudgeGaps(string what, List<TimeSpan> gaps) => verdict.Check(
-        $"{what}: at most {GapMax.TotalSeconds * slack} s in every one of {gaps.Count}", gaps.TrueForAll(g => g <= GapMax * slack), Quantiles.Of(gaps));
+    private void JudgeGaps(string what, List<TimeSpan> gaps) =>
+        verdict.Check(
+            $"{what}: at most {GapMax.TotalSeconds * slack} s in every one of {gaps.Count}",
+            gaps.TrueForAll(g => g <= GapMax * slack),
+            Quantiles.Of(gaps)
+        );
 
-    private void JudgeTransfers(string what, List<TimeSpan> gaps) => verdict.Check(
-        $"{what}: p99 at most {TransferGapMax.TotalMilliseconds * slack} ms", Quantiles.At([.. gaps.Order()], 0.99) <= TransferGapMax * slack, Quantiles.Of(gaps));
+    private void JudgeTransfers(string what, List<TimeSpan> gaps) =>
+        verdict.Check(
+            $"{what}: p99 at most {TransferGapMax.TotalMilliseconds * slack} ms",
+            Quantiles.At([.. gaps.Order()], 0.99) <= TransferGapMax * slack,
+            Quantiles.Of(gaps)
+        );
 
-    private static void Print(string what, TimeSpan fresh, TimeSpan quick) => Console.WriteLine(string.Create(
-        CultureInfo.InvariantCulture, $"  {what}: default client {fresh.TotalMilliseconds:F0} ms, quick one {quick.TotalMilliseconds:F0} ms"));
+    private static void Print(string what, TimeSpan fresh, TimeSpan quick) =>
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {what}: default client {fresh.TotalMilliseconds:F0} ms, quick one {quick.TotalMilliseconds:F0} ms"
+            )
+        );
 
     private static int MostLeading(ClusterView view) =>
-        (view.Leaders(Topic) ?? throw new InvalidOperationException("No metadata.")).Values.Where(l => l > 0)
-            .GroupBy(l => l).OrderByDescending(g => g.Count()).First().Key - 1;
+        (view.Leaders(Topic) ?? throw new InvalidOperationException("No metadata."))
+            .Values.Where(l => l > 0)
+            .GroupBy(l => l)
+            .OrderByDescending(g => g.Count())
+            .First()
+            .Key - 1;
 
-    private static Task<(TimeSpan Fresh, TimeSpan Quick)> MeasureAsync(ChaosCluster cluster, ClusterView view, Action fault, int victim)
+    private static Task<(TimeSpan Fresh, TimeSpan Quick)> MeasureAsync(
+        ChaosCluster cluster,
+        ClusterView view,
+        Action fault,
+        int victim
+    )
     {
-        using var fresh = new GapClient(cluster.Bootstrap, Topic, Partitions, RecordsPerSecond / 2, GapClient.Defaults());
+        using var fresh = new GapClient(
+            cluster.Bootstrap,
+            Topic,
+            Partitions,
+            RecordsPerSecond / 2,
+            GapClient.Defaults()
+        );
         using var quick = new GapClient(cluster.Bootstrap, Topic, Partitions, RecordsPerSecond / 2, GapClient.Quick());
         var all = Enumerable.Range(0, Partitions).ToList();
         Await(() => fresh.Gaps.AllAcknowledged(all, 20) && quick.Gaps.AllAcknowledged(all, 20), "the clients' start");
-        var led = view.Leaders(Topic)!.Where(l => l.Value == victim + 1).Select(l => l.Key).ToList(); // it answered just before
+        // it answered just before
+        var led = view.Leaders(Topic)!.Where(l => l.Value == victim + 1).Select(l => l.Key).ToList();
         fresh.Gaps.Restart();
         quick.Gaps.Restart();
         fault();
-        Await(() => fresh.Gaps.AllAcknowledged(led, 20) && quick.Gaps.AllAcknowledged(led, 20), $"the loss of broker {victim + 1}");
+        Await(
+            () => fresh.Gaps.AllAcknowledged(led, 20) && quick.Gaps.AllAcknowledged(led, 20),
+            $"the loss of broker {victim + 1}"
+        );
 
-        // What was under way at the fault may have been acknowledged after it: enough others follow for the gap to be over.
+        // What was under way at the fault may have been acknowledged after it: enough others follow for the gap to be
+        // over.
         var settled = Stopwatch.StartNew();
         SpinWait.SpinUntil(() => settled.Elapsed > TimeSpan.FromSeconds(2));
         return Task.FromResult((fresh.Gaps.Longest(led), quick.Gaps.Longest(led)));
@@ -157,6 +232,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
 
     private static void Await(Func<bool> condition, string after)
     {
-        if (!SpinWait.SpinUntil(condition, RecoveryMax)) throw new TimeoutException($"No acknowledgements {RecoveryMax.TotalSeconds} s after {after}.");
+        if (!SpinWait.SpinUntil(condition, RecoveryMax))
+            throw new TimeoutException($"No acknowledgements {RecoveryMax.TotalSeconds} s after {after}.");
     }
 }

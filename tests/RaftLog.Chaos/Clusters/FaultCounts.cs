@@ -26,14 +26,43 @@ internal sealed record FaultCounts
 
     /// <summary>The full tier's run.</summary>
     internal static FaultCounts Short { get; } =
-        new() { Kills = 10, Pauses = 3, Partitions = 5, Moves = 2, Reassignments = 3, Restores = 3, WholeKills = 2, PowerCuts = 2 };
+        new()
+        {
+            Kills = 10,
+            Pauses = 3,
+            Partitions = 5,
+            Moves = 2,
+            Reassignments = 3,
+            Restores = 3,
+            WholeKills = 2,
+            PowerCuts = 2,
+        };
 
     /// <summary>The long run of docs/internals/testing/chaos.md; takes about 45 minutes.</summary>
     internal static FaultCounts Long { get; } =
-        new() { Kills = 200, Pauses = 80, Partitions = 80, Moves = 20, Reassignments = 18, Restores = 12, WholeKills = 30, PowerCuts = 30 };
+        new()
+        {
+            Kills = 200,
+            Pauses = 80,
+            Partitions = 80,
+            Moves = 20,
+            Reassignments = 18,
+            Restores = 12,
+            WholeKills = 30,
+            PowerCuts = 30,
+        };
 
     /// <summary>The gate's run, and the full tier's with one or two replicas.</summary>
-    internal static FaultCounts Brief { get; } = new() { Kills = 3, Pauses = 1, Partitions = 2, Moves = 1, WholeKills = 1, PowerCuts = 1 };
+    internal static FaultCounts Brief { get; } =
+        new()
+        {
+            Kills = 3,
+            Pauses = 1,
+            Partitions = 2,
+            Moves = 1,
+            WholeKills = 1,
+            PowerCuts = 1,
+        };
 
     /// <summary>Zombies and partitions only: what clients see of leaders that do not know yet.</summary>
     internal static FaultCounts Zombies { get; } = new() { Pauses = 12, Partitions = 18 };
@@ -45,22 +74,29 @@ internal sealed record FaultCounts
     internal static FaultCounts Restoring { get; } = new() { Reassignments = 6, Restores = 6 };
 
     /// <summary>A broker that is alone can only lose everything or nothing.</summary>
-    internal static FaultCounts Alone { get; } = new() { Kills = 3, WholeKills = 1, PowerCuts = 3 };
+    internal static FaultCounts Alone { get; } =
+        new()
+        {
+            Kills = 3,
+            WholeKills = 1,
+            PowerCuts = 3,
+        };
 
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Kills} kills, {Pauses} pauses, {Partitions} partitions, {Moves} moves, {Reassignments} reassignments with a broker down, {Restores} restores, "
         + $"{WholeKills} kills of all, {PowerCuts} power cuts";
 
-    internal static FaultCounts? Named(string name) => name switch
-    {
-        "short" => Short,
-        "long" => Long,
-        "brief" => Brief,
-        "zombies" => Zombies,
-        "ends" => Ends,
-        "restores" => Restoring,
-        "alone" => Alone,
-        _ => null,
-    };
+    internal static FaultCounts? Named(string name) =>
+        name switch
+        {
+            "short" => Short,
+            "long" => Long,
+            "brief" => Brief,
+            "zombies" => Zombies,
+            "ends" => Ends,
+            "restores" => Restoring,
+            "alone" => Alone,
+            _ => null,
+        };
 }

@@ -3,7 +3,9 @@ using RaftLog.LogChecker;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>The last reading: everything, from the beginning to the end, by a client that has seen nothing before.</summary>
+/// <summary>
+/// The last reading: everything, from the beginning to the end, by a client that has seen nothing before.
+/// </summary>
 internal static class FinalReading
 {
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
@@ -22,14 +24,23 @@ internal static class FinalReading
             while (true)
             {
                 var result = consumer.Consume(SilenceMax)
-                    ?? throw new TimeoutException($"Nothing could be read from {topic}-{partition} for {SilenceMax.TotalSeconds} s.");
+                    ?? throw new TimeoutException(
+                        $"Nothing could be read from {topic}-{partition} for {SilenceMax.TotalSeconds} s."
+                    );
                 if (result.IsPartitionEOF)
                 {
                     history.Record(HistoryEvent.FinalEnd(partition, result.Offset.Value));
                     break;
                 }
 
-                history.Record(HistoryEvent.FinallyRead(partition, result.Offset.Value, RecordValue.NumberIn(result.Message.Value), EpochOf(result)));
+                history.Record(
+                    HistoryEvent.FinallyRead(
+                        partition,
+                        result.Offset.Value,
+                        RecordValue.NumberIn(result.Message.Value),
+                        EpochOf(result)
+                    )
+                );
             }
         }
     }

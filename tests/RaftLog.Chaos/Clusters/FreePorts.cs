@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Ports for brokers that are stopped and come back to the same ones. They lie below the range from which the kernel takes the near ends of
-/// connections: otherwise a client that looks for a dead broker may end up sitting on its port.
+/// Ports for brokers that are stopped and come back to the same ones. They lie below the range from which the kernel
+/// takes the near ends of connections: otherwise a client that looks for a dead broker may end up sitting on its port.
 /// </summary>
 internal static class FreePorts
 {
@@ -24,7 +24,8 @@ internal static class FreePorts
             while (listeners.Count < count)
             {
                 var port = Random.Shared.Next(Lowest, Highest);
-                if (!Tried.TryAdd(port, true)) continue;
+                if (!Tried.TryAdd(port, true))
+                    continue;
                 var listener = new TcpListener(IPAddress.Loopback, port);
                 try
                 {
@@ -41,7 +42,8 @@ internal static class FreePorts
         }
         finally
         {
-            foreach (var listener in listeners) listener.Dispose();
+            foreach (var listener in listeners)
+                listener.Dispose();
         }
     }
 

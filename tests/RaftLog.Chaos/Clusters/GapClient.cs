@@ -3,7 +3,9 @@ using Confluent.Kafka;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>A producer that sends to all partitions in turn and notes how long each goes without an acknowledgement.</summary>
+/// <summary>
+/// A producer that sends to all partitions in turn and notes how long each goes without an acknowledgement.
+/// </summary>
 internal sealed class GapClient : IDisposable
 {
     private const int QueueMax = 50_000;
@@ -19,7 +21,11 @@ internal sealed class GapClient : IDisposable
         Gaps = new PartitionGaps(partitions);
         _producer = new ProducerBuilder<Null, byte[]>(config).SetLogHandler((_, _) => { }).Build();
         _sending = Task.Factory.StartNew(
-            () => Send(topic, partitions, recordsPerSecond), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => Send(topic, partitions, recordsPerSecond),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     internal PartitionGaps Gaps { get; }
@@ -28,16 +34,17 @@ internal sealed class GapClient : IDisposable
     internal static ProducerConfig Defaults() => new() { Acks = Acks.All };
 
     /// <summary>One that asks again soon.</summary>
-    internal static ProducerConfig Quick() => new()
-    {
-        Acks = Acks.All,
-        LingerMs = 0,
-        ReconnectBackoffMs = 10,
-        ReconnectBackoffMaxMs = 50,
-        RetryBackoffMs = 10,
-        RetryBackoffMaxMs = 50,
-        TopicMetadataRefreshFastIntervalMs = 50,
-    };
+    internal static ProducerConfig Quick() =>
+        new()
+        {
+            Acks = Acks.All,
+            LingerMs = 0,
+            ReconnectBackoffMs = 10,
+            ReconnectBackoffMaxMs = 50,
+            RetryBackoffMs = 10,
+            RetryBackoffMaxMs = 50,
+            TopicMetadataRefreshFastIntervalMs = 50,
+        };
 
     public void Dispose()
     {
@@ -63,8 +70,10 @@ internal sealed class GapClient : IDisposable
                     new Message<Null, byte[]> { Value = value },
                     report =>
                     {
-                        if (!report.Error.IsError) Gaps.OnAcknowledged(partition);
-                    });
+                        if (!report.Error.IsError)
+                            Gaps.OnAcknowledged(partition);
+                    }
+                );
             }
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
             {

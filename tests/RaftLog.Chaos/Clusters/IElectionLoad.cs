@@ -2,7 +2,9 @@ using RaftLog.LogChecker;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Clients that write and read one topic while its leaders change, and put what they do and learn into a history.</summary>
+/// <summary>
+/// Clients that write and read one topic while its leaders change, and put what they do and learn into a history.
+/// </summary>
 internal interface IElectionLoad : IDisposable
 {
     /// <summary>What was done and told.</summary>

@@ -14,24 +14,41 @@ internal static class KafkaCall
 
     /// <exception cref="IOException">The broker could not be reached, or closed the connection.</exception>
     /// <exception cref="InvalidDataException">The answer is not one.</exception>
-    internal static async Task<TResponse> RoundTripAsync<TRequest, TResponse>(string broker, TRequest request, short version)
+    internal static async Task<TResponse> RoundTripAsync<TRequest, TResponse>(
+        string broker,
+        TRequest request,
+        short version
+    )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse> =>
         (await AskAllAsync<TRequest, TResponse>(broker, [request], version))[0];
 
-    /// <summary>Many requests at once on one connection, all sent before the first answer is read; the answers in their order.</summary>
+    /// <summary>
+    /// Many requests at once on one connection, all sent before the first answer is read; the answers in their order.
+    /// </summary>
     /// <exception cref="IOException">The broker could not be reached, or closed the connection.</exception>
     /// <exception cref="InvalidDataException">An answer is not one.</exception>
-    internal static async Task<IReadOnlyList<TResponse>> AskAllAsync<TRequest, TResponse>(string broker, IReadOnlyList<TRequest> requests, short version)
+    internal static async Task<IReadOnlyList<TResponse>> AskAllAsync<TRequest, TResponse>(
+        string broker,
+        IReadOnlyList<TRequest> requests,
+        short version
+    )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         using var limit = new CancellationTokenSource(AnswerMax);
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+        };
         var colon = broker.LastIndexOf(':');
         try
         {
-            await socket.ConnectAsync(broker[..colon], int.Parse(broker.AsSpan(colon + 1), CultureInfo.InvariantCulture), limit.Token);
+            await socket.ConnectAsync(
+                broker[..colon],
+                int.Parse(broker.AsSpan(colon + 1), CultureInfo.InvariantCulture),
+                limit.Token
+            );
         }
         catch (SocketException e)
         {
@@ -40,12 +57,14 @@ internal static class KafkaCall
 
         using var stream = new NetworkStream(socket);
         var output = new ArrayBufferWriter<byte>();
-        for (var i = 0; i < requests.Count; i++) FrameEncoder.WriteRequest(output, TRequest.Api, version, i, "chaos", requests[i]);
+        for (var i = 0; i < requests.Count; i++)
+            FrameEncoder.WriteRequest(output, TRequest.Api, version, i, "chaos", requests[i]);
 
         // The broker may stop reading until its answers are read.
         var sending = stream.WriteAsync(output.WrittenMemory, limit.Token).AsTask();
         var responses = new List<TResponse>(requests.Count);
-        while (responses.Count < requests.Count) responses.Add(await ReadAsync<TRequest, TResponse>(broker, stream, version, limit.Token));
+        while (responses.Count < requests.Count)
+            responses.Add(await ReadAsync<TRequest, TResponse>(broker, stream, version, limit.Token));
         await sending;
         return responses;
     }
@@ -53,22 +72,36 @@ internal static class KafkaCall
     /// <summary>True when the broker says that it serves an API.</summary>
     internal static async Task<bool> IsServedAsync(string broker, ApiKey api)
     {
-        var response = await RoundTripAsync<Protocol.Messages.ApiVersionsRequest, Protocol.Messages.ApiVersionsResponse>(
-            broker, new Protocol.Messages.ApiVersionsRequest { ClientSoftwareName = "chaos", ClientSoftwareVersion = "1" }, 3);
+        var response = await RoundTripAsync<
+            Protocol.Messages.ApiVersionsRequest,
+            Protocol.Messages.ApiVersionsResponse
+        >(
+            broker,
+            new Protocol.Messages.ApiVersionsRequest { ClientSoftwareName = "chaos", ClientSoftwareVersion = "1" },
+            3
+        );
         return response.ApiKeys.Any(a => a.ApiKey == (short)api);
     }
 
-    private static async Task<TResponse> ReadAsync<TRequest, TResponse>(string broker, NetworkStream stream, short version, CancellationToken cancel)
+    private static async Task<TResponse> ReadAsync<TRequest, TResponse>(
+        string broker,
+        NetworkStream stream,
+        short version,
+        CancellationToken cancel
+    )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         var prefix = new byte[4];
         await stream.ReadExactlyAsync(prefix, cancel);
         var length = BinaryPrimitives.ReadInt32BigEndian(prefix);
-        if (length is < 4 or > ResponseBytesMax) throw new InvalidDataException($"{broker} announces an answer of {length} bytes.");
+        if (length is < 4 or > ResponseBytesMax)
+            throw new InvalidDataException($"{broker} announces an answer of {length} bytes.");
         var frame = new byte[length];
         await stream.ReadExactlyAsync(frame, cancel);
-        return ResponseDecoder.TryDecode(frame, TRequest.Api, version, out _, out var response) == DecodeStatus.Done && response is TResponse answer
+        return
+            ResponseDecoder.TryDecode(frame, TRequest.Api, version, out _, out var response) == DecodeStatus.Done
+            && response is TResponse answer
             ? answer
             : throw new InvalidDataException($"{broker} answers {TRequest.Api} with something else.");
     }

@@ -3,8 +3,9 @@ using RaftLog.Chaos.Operations;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Two of a partition's three brokers are lost permanently, while the metadata quorum survives. Kafka's tool forces an unclean election of the third
-/// (docs/operating/lost-majority.md). The partition is re-replicated to empty brokers, and a lost disk that returns does no harm.
+/// Two of a partition's three brokers are lost permanently, while the metadata quorum survives. Kafka's tool forces an
+/// unclean election of the third (docs/operating/lost-majority.md). The partition is re-replicated to empty brokers,
+/// and a lost disk that returns does no harm.
 /// </summary>
 internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -18,7 +19,10 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
         using var cluster = new ChaosCluster(broker, 5, "logging.level=info") { Seeds = 3 };
         if (!KafkaTools.Provide(cluster.Work))
         {
-            verdict.Skip("an unclean election by Kafka's tool", "needs Java and Kafka's tools, in the PATH or as a folder of jars in RAFTLOG_KAFKA");
+            verdict.Skip(
+                "an unclean election by Kafka's tool",
+                "needs Java and Kafka's tools, in the PATH or as a folder of jars in RAFTLOG_KAFKA"
+            );
             return;
         }
 
@@ -27,17 +31,27 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
         using var view = new ClusterView(cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, 1, 3);
         var problem = await Reassignment.MoveAsync(cluster, Topic, 0, [3, 4, 5]);
-        if (problem.Length > 0 || !view.WaitUntilWhole(Topic, 3, WholeMax)) throw new TimeoutException($"Not whole: {problem} {view.Describe(Topic)}");
+        if (problem.Length > 0 || !view.WaitUntilWhole(Topic, 3, WholeMax))
+            throw new TimeoutException($"Not whole: {problem} {view.Describe(Topic)}");
         var acknowledged = await NumberedRecords.ProduceAsync(cluster, Topic, 0, Records);
 
         cluster.Kill(Lost);
-        foreach (var i in Lost) Directory.Move(cluster.DataDir(i), OldDisk(cluster, i));
+        foreach (var i in Lost)
+            Directory.Move(cluster.DataDir(i), OldDisk(cluster, i));
         await ElectAsync(cluster);
         acknowledged += await NumberedRecords.ProduceAsync(cluster, Topic, Records, Records);
-        verdict.Check("writes go on with the replica that is left", acknowledged == 2 * Records, $"{acknowledged} of {2 * Records} records were acknowledged");
+        verdict.Check(
+            "writes go on with the replica that is left",
+            acknowledged == 2 * Records,
+            $"{acknowledged} of {2 * Records} records were acknowledged"
+        );
 
         await cluster.StartAsync(Lost);
-        verdict.Check("empty brokers make the partition whole again", view.WaitUntilWhole(Topic, 3, WholeMax), view.Describe(Topic));
+        verdict.Check(
+            "empty brokers make the partition whole again",
+            view.WaitUntilWhole(Topic, 3, WholeMax),
+            view.Describe(Topic)
+        );
 
         // One after the other: the empty brokers have become the majority.
         foreach (var i in Lost)
@@ -47,30 +61,52 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
             Directory.Move(OldDisk(cluster, i), cluster.DataDir(i));
             acknowledged += await NumberedRecords.ProduceAsync(cluster, Topic, (2 * Records) + i, 1);
             await cluster.StartAsync(i);
-            verdict.Check($"the lost disk of broker {i + 1} is filled again when it returns", view.WaitUntilWhole(Topic, 3, WholeMax), view.Describe(Topic));
+            verdict.Check(
+                $"the lost disk of broker {i + 1} is filled again when it returns",
+                view.WaitUntilWhole(Topic, 3, WholeMax),
+                view.Describe(Topic)
+            );
         }
 
         var found = NumberedRecords.Consume(cluster, Topic, acknowledged);
-        verdict.Check("every acknowledged record is there", found == acknowledged && found > 2 * Records, $"{found} of {acknowledged} records are there");
-        if (verdict.HasFailed) cluster.KeepWork();
+        verdict.Check(
+            "every acknowledged record is there",
+            found == acknowledged && found > 2 * Records,
+            $"{found} of {acknowledged} records are there"
+        );
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
-    /// <summary>As docs/operating/lost-majority.md says: until the brokers count as lost, the tool is told to come again.</summary>
+    /// <summary>
+    /// As docs/operating/lost-majority.md says: until the brokers count as lost, the tool is told to come again.
+    /// </summary>
     private async Task ElectAsync(ChaosCluster cluster)
     {
-        using var shell = new Shell(new Dictionary<string, string> { ["PATH"] = $"{cluster.Work}:{Environment.GetEnvironmentVariable("PATH")}" });
+        using var shell = new Shell(
+            new Dictionary<string, string> { ["PATH"] = $"{cluster.Work}:{Environment.GetEnvironmentVariable("PATH")}" }
+        );
         var output = "";
         var isElected = await Polling.UntilAsync(
             async () =>
             {
-                var command = $"kafka-leader-election.sh --bootstrap-server {cluster.BootstrapOf(0)} --election-type unclean --topic {Topic} --partition 0 || true";
+                var command =
+                    $"kafka-leader-election.sh --bootstrap-server {cluster.BootstrapOf(0)} --election-type unclean --topic {Topic} --partition 0 || true";
                 (_, output) = await shell.RunAsync(command, WholeMax);
                 return output.Contains("Successfully completed leader election (UNCLEAN)", StringComparison.Ordinal);
             },
-            WholeMax);
+            WholeMax
+        );
         verdict.Check("Kafka's tool has the surviving replica lead", isElected, output.ReplaceLineEndings(" "));
-        var told = Enumerable.Range(0, 3).SelectMany(i => File.ReadLines(cluster.LogOf(i))).Count(static line =>
-            line.Contains($"starting at offset {Records} may be lost; no other replica that responded had more records", StringComparison.Ordinal));
+        var told = Enumerable
+            .Range(0, 3)
+            .SelectMany(i => File.ReadLines(cluster.LogOf(i)))
+            .Count(static line =>
+                line.Contains(
+                    $"starting at offset {Records} may be lost; no other replica that responded had more records",
+                    StringComparison.Ordinal
+                )
+            );
         verdict.Check("the controller says first which offsets may be missing", told == 1, $"{told} lines");
     }
 

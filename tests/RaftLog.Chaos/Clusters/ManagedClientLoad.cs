@@ -6,8 +6,8 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Producers and a consumer group of RaftLog.Client on all partitions of one topic. Nothing here handles a failure of theirs: what a program would have
-/// to see counts as a client error.
+/// Producers and a consumer group of RaftLog.Client on all partitions of one topic. Nothing here handles a failure of
+/// theirs: what a program would have to see counts as a client error.
 /// </summary>
 internal sealed class ManagedClientLoad : IElectionLoad
 {
@@ -58,25 +58,24 @@ internal sealed class ManagedClientLoad : IElectionLoad
     {
         await _stopSending.CancelAsync();
         await Task.WhenAll(_sending);
-        if (!Polling.Until(() => _tally.Unread == 0, CatchUpMax)) Complain($"the group has not read {_tally.Unread} records that are acknowledged");
+        if (!Polling.Until(() => _tally.Unread == 0, CatchUpMax))
+            Complain($"the group has not read {_tally.Unread} records that are acknowledged");
         await _stopReading.CancelAsync();
         await Task.WhenAll(_reading);
         Console.WriteLine($"  the group read {_tally.Read} records, {_tally.Again} of them again");
     }
 
     /// <inheritdoc/>
-    public void ReadFinally() => FinalReading.Read(
-        () => new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig
-        {
-            BootstrapServers = _bootstrap,
-            GroupId = "unused",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            AutoOffsetReset = AutoOffsetReset.Error,
-        }).SetLogHandler((_, _) => { }).Build(),
-        _topic,
-        _partitions,
-        History);
+    public void ReadFinally() => FinalReading.Read(() => new ConsumerBuilder<Ignore, byte[]>(
+                    new ConsumerConfig
+                    {
+                        BootstrapServers = _bootstrap,
+                        GroupId = "unused",
+                        EnableAutoCommit = false,
+                        EnablePartitionEof = true,
+                        AutoOffsetReset = AutoOffsetReset.Error,
+                    }
+                ).SetLogHandler((_, _) => { }).Build(), _topic, _partitions, History);
 
     public void Dispose()
     {
@@ -94,12 +93,18 @@ internal sealed class ManagedClientLoad : IElectionLoad
         var clock = Stopwatch.StartNew();
         for (long sent = 0; !_stopSending.IsCancellationRequested; sent++)
         {
-            while (sent > clock.Elapsed.TotalSeconds * _recordsPerSecond / Producers) await pace.WaitForNextTickAsync();
+            while (sent > clock.Elapsed.TotalSeconds * _recordsPerSecond / Producers)
+                await pace.WaitForNextTickAsync();
             await lead.WaitAsync();
             var partition = (int)((sent + index) % _partitions);
             var number = Interlocked.Increment(ref _nextNumber) - 1;
             History.Record(HistoryEvent.Sent(index, partition, number));
-            var delivery = await producer.EnqueueAsync(_topic, $"{number}", RecordValue.Of(number), new() { Partition = partition });
+            var delivery = await producer.EnqueueAsync(
+                _topic,
+                $"{number}",
+                RecordValue.Of(number),
+                new() { Partition = partition }
+            );
             reports.RemoveAll(static report => report.IsCompletedSuccessfully);
             reports.Add(ReportAsync(index, partition, number, delivery, lead));
         }
@@ -127,22 +132,28 @@ internal sealed class ManagedClientLoad : IElectionLoad
 
     private async Task ReadAsync(int member)
     {
-        await using var consumer = _client.CreateConsumer<string, byte[]>(new()
-        {
-            GroupId = "elected",
-            Topics = [_topic],
-            OnPartitionsAssigned = (change, _) =>
+        await using var consumer = _client.CreateConsumer<string, byte[]>(
+            new()
             {
-                // Where its predecessor was, or a little before.
-                foreach (var (_, partition) in change.Partitions) History.Record(HistoryEvent.Positioned(member, partition, -1));
-                return ValueTask.CompletedTask;
-            },
-        });
+                GroupId = "elected",
+                Topics = [_topic],
+                OnPartitionsAssigned = (change, _) =>
+                {
+                    // Where its predecessor was, or a little before.
+                    foreach (var (_, partition) in change.Partitions)
+                        History.Record(HistoryEvent.Positioned(member, partition, -1));
+                    return ValueTask.CompletedTask;
+                },
+            }
+        );
         try
         {
             await foreach (var record in consumer.ReadAsync(_stopReading.Token))
             {
-                History.Record(HistoryEvent.Read(member, record.Partition, record.Offset, RecordValue.NumberIn(record.Value!))); // nobody sends tombstones
+                // nobody sends tombstones
+                History.Record(
+                    HistoryEvent.Read(member, record.Partition, record.Offset, RecordValue.NumberIn(record.Value!))
+                );
                 _tally.Consume(record.Partition, record.Offset);
             }
         }
@@ -158,6 +169,7 @@ internal sealed class ManagedClientLoad : IElectionLoad
 
     private void Complain(string what)
     {
-        if (Interlocked.Increment(ref _clientErrors) <= 10) Console.WriteLine($"  {what}");
+        if (Interlocked.Increment(ref _clientErrors) <= 10)
+            Console.WriteLine($"  {what}");
     }
 }

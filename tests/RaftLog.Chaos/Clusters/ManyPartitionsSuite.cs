@@ -6,9 +6,9 @@ using RaftLog.Chaos.Replicas;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// What a thousand partitions with three replicas each cost, and how long they take to be led: after their creation, and after the kill -9 of a
-/// broker. A partition is led when a produce to it was acknowledged. Prints figures beside a control of the disk; asserts the promised bounds
-/// times a slack.
+/// What a thousand partitions with three replicas each cost, and how long they take to be led: after their creation,
+/// and after the kill -9 of a broker. A partition is led when a produce to it was acknowledged. Prints figures beside a
+/// control of the disk; asserts the promised bounds times a slack.
 /// </summary>
 internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int partitions, double slack, Verdict verdict)
 {
@@ -17,7 +17,9 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan IdleFor = TimeSpan.FromSeconds(10);
 
-    /// <summary>What the creation left to do: groups fall asleep, and the runtime compiles once more what was called often.</summary>
+    /// <summary>
+    /// What the creation left to do: groups fall asleep, and the runtime compiles once more what was called often.
+    /// </summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(20);
 
     internal async Task RunAsync()
@@ -33,12 +35,14 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         var created = clock.Elapsed;
         await ProduceToAllAsync(producer);
         Judge("created and led", clock.Elapsed, 4, Text($"created in {created.TotalSeconds:F2} s"));
-        if (!view.WaitUntilWhole(Topic, 3, WaitMax)) throw new TimeoutException($"Not whole: {view.Describe(Topic)}");
+        if (!view.WaitUntilWhole(Topic, 3, WaitMax))
+            throw new TimeoutException($"Not whole: {view.Describe(Topic)}");
 
         Idle(cluster);
         await LoseOneAsync(cluster, view, producer);
         Console.WriteLine($"  fdatasync of 4 KiB after: {Quantiles.Of(DiskControl.Measure(cluster.Work))}");
-        if (verdict.HasFailed) cluster.KeepWork();
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
     private void Idle(ChaosCluster cluster)
@@ -51,17 +55,25 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         var cores = (processes.Sum(CpuSeconds) - before) / clock.Elapsed.TotalSeconds;
         var resident = processes.Max(Resident);
         verdict.Check(
-            Text($"idle, all brokers together use at most {0.05 * slack:F2} cores"), cores <= 0.05 * slack, Text($"{cores:F3} cores over {clock.Elapsed.TotalSeconds:F0} s"));
+            Text($"idle, all brokers together use at most {0.05 * slack:F2} cores"),
+            cores <= 0.05 * slack,
+            Text($"{cores:F3} cores over {clock.Elapsed.TotalSeconds:F0} s")
+        );
         verdict.Check(
             Text($"each broker holds at most {250 * slack:F0} MB"),
             resident <= 250e6 * slack,
-            string.Join(", ", processes.Select(p => Text($"{Resident(p) / 1e6:F0} MB, {Descriptors(p)} descriptors"))));
+            string.Join(", ", processes.Select(p => Text($"{Resident(p) / 1e6:F0} MB, {Descriptors(p)} descriptors")))
+        );
     }
 
     private async Task LoseOneAsync(ChaosCluster cluster, ClusterView view, IProducer<Null, string> producer)
     {
-        var victim = (view.Leaders(Topic) ?? throw new InvalidOperationException("No metadata.")).Values.GroupBy(l => l)
-            .OrderByDescending(g => g.Count()).First().Key - 1;
+        var victim =
+            (view.Leaders(Topic) ?? throw new InvalidOperationException("No metadata."))
+                .Values.GroupBy(l => l)
+                .OrderByDescending(g => g.Count())
+                .First()
+                .Key - 1;
         var led = view.Leaders(Topic)!.Count(l => l.Value == victim + 1); // it answered just before
         var clock = Stopwatch.StartNew();
         cluster.Kill(victim);
@@ -74,45 +86,71 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         var isWhole = view.WaitUntilWhole(Topic, 3, WaitMax);
         var whole = clock.Elapsed;
         var comparison = ReplicaComparison.WhenSettled(cluster.DataDirs, WaitMax, IsOurs);
-        Judge("in sync and byte-equal after its return", clock.Elapsed, 10, Text($"ready after {ready.TotalSeconds:F2} s, in sync after {whole.TotalSeconds:F2} s"));
+        Judge(
+            "in sync and byte-equal after its return",
+            clock.Elapsed,
+            10,
+            Text($"ready after {ready.TotalSeconds:F2} s, in sync after {whole.TotalSeconds:F2} s")
+        );
         verdict.Check(
             "the returned replicas are byte-equal",
             isWhole && comparison.IsEqual && comparison.Replicas == 3 * partitions,
-            $"{comparison.Replicas} replicas, {comparison.Differences.Count} differences{string.Concat(comparison.Differences.Take(5).Select(d => $"\n    {d}"))}");
+            $"{comparison.Replicas} replicas, {comparison.Differences.Count} differences{string.Concat(comparison.Differences.Take(5).Select(d => $"\n    {d}"))}"
+        );
     }
 
     private static bool IsOurs(string folder) => folder.StartsWith(Topic + "-", StringComparison.Ordinal);
 
-    private void Judge(string what, TimeSpan time, double seconds, string detail) => verdict.Check(
-        Text($"{partitions} partitions {what} in {seconds * slack:F0} s"), time.TotalSeconds <= seconds * slack, Text($"{time.TotalSeconds:F2} s, {detail}"));
+    private void Judge(string what, TimeSpan time, double seconds, string detail) =>
+        verdict.Check(
+            Text($"{partitions} partitions {what} in {seconds * slack:F0} s"),
+            time.TotalSeconds <= seconds * slack,
+            Text($"{time.TotalSeconds:F2} s, {detail}")
+        );
 
-    private async Task ProduceToAllAsync(IProducer<Null, string> producer) => await Task.WhenAll(Enumerable.Range(0, partitions)
-        .Select(p => producer.ProduceAsync(new TopicPartition(Topic, p), new Message<Null, string> { Value = Text($"{p}") })));
+    private async Task ProduceToAllAsync(IProducer<Null, string> producer) =>
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, partitions)
+                .Select(p =>
+                    producer.ProduceAsync(
+                        new TopicPartition(Topic, p),
+                        new Message<Null, string> { Value = Text($"{p}") }
+                    )
+                )
+        );
 
-    private static IProducer<Null, string> Producer(string bootstrap) => new ProducerBuilder<Null, string>(new ProducerConfig
-    {
-        BootstrapServers = bootstrap,
-        Acks = Acks.All,
-        LingerMs = 0,
-        ReconnectBackoffMs = 10,
-        ReconnectBackoffMaxMs = 100,
-        RetryBackoffMs = 20,
-        RetryBackoffMaxMs = 100,
-        TopicMetadataRefreshFastIntervalMs = 100,
-        MessageTimeoutMs = 120_000,
-    }).SetLogHandler((_, _) => { }).Build();
+    private static IProducer<Null, string> Producer(string bootstrap) => new ProducerBuilder<Null, string>(
+            new ProducerConfig
+            {
+                BootstrapServers = bootstrap,
+                Acks = Acks.All,
+                LingerMs = 0,
+                ReconnectBackoffMs = 10,
+                ReconnectBackoffMaxMs = 100,
+                RetryBackoffMs = 20,
+                RetryBackoffMaxMs = 100,
+                TopicMetadataRefreshFastIntervalMs = 100,
+                MessageTimeoutMs = 120_000,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
 
     private static double CpuSeconds(int process)
     {
         var stat = File.ReadAllText(Text($"/proc/{process}/stat"));
         var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        return (long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture)) / TicksPerSecond;
+        return (
+                long.Parse(fields[11], CultureInfo.InvariantCulture)
+                + long.Parse(fields[12], CultureInfo.InvariantCulture)
+            ) / TicksPerSecond;
     }
 
     private static long Resident(int process)
     {
-        var line = File.ReadLines(Text($"/proc/{process}/status")).First(l => l.StartsWith("VmRSS:", StringComparison.Ordinal));
-        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture) << 10;
+        var line = File.ReadLines(Text($"/proc/{process}/status"))
+            .First(l => l.StartsWith("VmRSS:", StringComparison.Ordinal));
+        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture)
+            << 10;
     }
 
     private static int Descriptors(int process) => Directory.GetFileSystemEntries(Text($"/proc/{process}/fd")).Length;

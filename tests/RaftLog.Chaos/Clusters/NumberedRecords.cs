@@ -11,13 +11,18 @@ internal static class NumberedRecords
     /// <summary>Produces records one after the other; returns how many were acknowledged.</summary>
     internal static async Task<int> ProduceAsync(ChaosCluster cluster, string topic, int first, int count)
     {
-        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig
-        {
-            BootstrapServers = cluster.Bootstrap,
-            Acks = Acks.All,
-            MessageTimeoutMs = (int)ElectionMax.TotalMilliseconds,
-        }).SetLogHandler((_, _) => { }).Build();
-        var sent = Enumerable.Range(first, count).Select(i => producer.ProduceAsync(topic, new Message<Null, string> { Value = $"{i}" })).ToList();
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig
+            {
+                BootstrapServers = cluster.Bootstrap,
+                Acks = Acks.All,
+                MessageTimeoutMs = (int)ElectionMax.TotalMilliseconds,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
+        var sent = Enumerable
+            .Range(first, count)
+            .Select(i => producer.ProduceAsync(topic, new Message<Null, string> { Value = $"{i}" }))
+            .ToList();
         var acknowledged = 0;
         foreach (var record in sent)
         {
@@ -38,19 +43,22 @@ internal static class NumberedRecords
     /// <summary>Reads partition 0 until so many different records are found, or too long.</summary>
     internal static int Consume(ChaosCluster cluster, string topic, int expected)
     {
-        using var consumer = new ConsumerBuilder<Ignore, string>(new ConsumerConfig
-        {
-            BootstrapServers = cluster.Bootstrap,
-            GroupId = "judge",
-            EnableAutoCommit = false,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-        }).SetLogHandler((_, _) => { }).Build();
+        using var consumer = new ConsumerBuilder<Ignore, string>(
+            new ConsumerConfig
+            {
+                BootstrapServers = cluster.Bootstrap,
+                GroupId = "judge",
+                EnableAutoCommit = false,
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         consumer.Assign(new TopicPartitionOffset(topic, 0, Offset.Beginning));
         var found = new HashSet<string>();
         var clock = Stopwatch.StartNew();
         while (found.Count < expected && clock.Elapsed < TimeSpan.FromSeconds(30))
         {
-            if (consumer.Consume(TimeSpan.FromMilliseconds(200)) is { } result) found.Add(result.Message.Value);
+            if (consumer.Consume(TimeSpan.FromMilliseconds(200)) is { } result)
+                found.Add(result.Message.Value);
         }
 
         return found.Count;

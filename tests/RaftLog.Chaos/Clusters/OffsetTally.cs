@@ -8,8 +8,14 @@ internal sealed class OffsetTally(int partitions)
     private const int FirstOffsets = 1 << 16;
 
     private readonly Lock _gate = new();
-    private readonly BitArray[] _acknowledged = [.. Enumerable.Range(0, partitions).Select(static _ => new BitArray(FirstOffsets))];
-    private readonly BitArray[] _read = [.. Enumerable.Range(0, partitions).Select(static _ => new BitArray(FirstOffsets))];
+    private readonly BitArray[] _acknowledged =
+    [
+        .. Enumerable.Range(0, partitions).Select(static _ => new BitArray(FirstOffsets)),
+    ];
+    private readonly BitArray[] _read =
+    [
+        .. Enumerable.Range(0, partitions).Select(static _ => new BitArray(FirstOffsets)),
+    ];
     private long _unread;
     private long _reads;
     private long _again;
@@ -19,7 +25,8 @@ internal sealed class OffsetTally(int partitions)
     {
         get
         {
-            lock (_gate) return _unread;
+            lock (_gate)
+                return _unread;
         }
     }
 
@@ -33,7 +40,8 @@ internal sealed class OffsetTally(int partitions)
     {
         lock (_gate)
         {
-            if (!Mark(_acknowledged[partition], offset) && !Has(_read[partition], offset)) _unread++;
+            if (!Mark(_acknowledged[partition], offset) && !Has(_read[partition], offset))
+                _unread++;
         }
     }
 
@@ -42,8 +50,10 @@ internal sealed class OffsetTally(int partitions)
         lock (_gate)
         {
             _reads++;
-            if (Mark(_read[partition], offset)) _again++;
-            else if (Has(_acknowledged[partition], offset)) _unread--;
+            if (Mark(_read[partition], offset))
+                _again++;
+            else if (Has(_acknowledged[partition], offset))
+                _unread--;
         }
     }
 
@@ -51,7 +61,8 @@ internal sealed class OffsetTally(int partitions)
     private static bool Mark(BitArray bits, long offset)
     {
         var at = checked((int)offset);
-        while (at >= bits.Length) bits.Length *= 2;
+        while (at >= bits.Length)
+            bits.Length *= 2;
         var was = bits[at];
         bits[at] = true;
         return was;

@@ -4,9 +4,10 @@ using RaftLog.Chaos.Replicas;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Three brokers and a partition with two replicas: one broker is killed, cut off, or loses its disk, each of them once in each way, while idempotent
-/// producers write. The others go on in time, the lost one is whole again by itself, and nothing acknowledged is lost. The slack says how many
-/// times the promised gap is still let pass: 1 for a quiet machine.
+/// Three brokers and a partition with two replicas: one broker is killed, cut off, or loses its disk, each of them once
+/// in each way, while idempotent producers write. The others go on in time, the lost one is whole again by itself, and
+/// nothing acknowledged is lost. The slack says how many times the promised gap is still let pass: 1 for a quiet
+/// machine.
 /// </summary>
 internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verdict verdict)
 {
@@ -32,20 +33,27 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
         {
             await LoseAsync("killed", lost, () => cluster.Kill(lost), () => cluster.StartAsync(lost));
             var faults = new PartitionFaults(cluster, new Random(lost));
-            await LoseAsync("cut off", lost, () => faults.Begin(PartitionFaults.FromAllPeers, lost, out _), () =>
-            {
-                faults.End();
-                return Task.CompletedTask;
-            });
+            await LoseAsync(
+                "cut off",
+                lost,
+                () => faults.Begin(PartitionFaults.FromAllPeers, lost, out _),
+                () =>
+                {
+                    faults.End();
+                    return Task.CompletedTask;
+                }
+            );
             await LoseAsync("wiped", lost, () => Wipe(cluster, lost), () => cluster.StartAsync(lost));
         }
 
         await FinishAsync(cluster, load);
-        if (verdict.HasFailed) cluster.KeepWork();
+        if (verdict.HasFailed)
+            cluster.KeepWork();
 
         async Task LoseAsync(string how, int lost, Action fault, Func<Task> repair)
         {
-            if (!view.WaitUntilWhole(Topic, Replicas, StepMax)) throw new TimeoutException($"Not whole before broker {lost + 1} is {how}: {view.Describe(Topic)}");
+            if (!view.WaitUntilWhole(Topic, Replicas, StepMax))
+                throw new TimeoutException($"Not whole before broker {lost + 1} is {how}: {view.Describe(Topic)}");
             if (!await Polling.UntilAsync(() => SparesOneAsync(cluster, http), StepMax))
                 throw new TimeoutException($"No broker could be spared before broker {lost + 1} is {how}.");
             load.Gaps.Restart();
@@ -55,21 +63,36 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
             var goesOn = Polling.Until(() => load.Gaps.AllAcknowledged(All, 200), StepMax);
             var gap = load.Gaps.Longest(All);
             verdict.Check(
-                string.Create(CultureInfo.InvariantCulture, $"broker {lost + 1} is {how}: writes go on within {GapMax.TotalSeconds * slack} s"),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"broker {lost + 1} is {how}: writes go on within {GapMax.TotalSeconds * slack} s"
+                ),
                 goesOn && gap <= GapMax * slack,
-                string.Create(CultureInfo.InvariantCulture, $"longest gap {gap.TotalMilliseconds:F0} ms; {view.Describe(Topic)}"));
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"longest gap {gap.TotalMilliseconds:F0} ms; {view.Describe(Topic)}"
+                )
+            );
             await repair();
-            verdict.Check($"broker {lost + 1}, which was {how}, is whole again by itself", view.WaitUntilWhole(Topic, Replicas, StepMax), view.Describe(Topic));
+            verdict.Check(
+                $"broker {lost + 1}, which was {how}, is whole again by itself",
+                view.WaitUntilWhole(Topic, Replicas, StepMax),
+                view.Describe(Topic)
+            );
         }
     }
 
-    /// <summary>Clients see the replicas, and not the witnesses: with one of these still away, the next loss would be the second.</summary>
+    /// <summary>
+    /// Clients see the replicas, and not the witnesses: with one of these still away, the next loss would be the
+    /// second.
+    /// </summary>
     private static async Task<bool> SparesOneAsync(ChaosCluster cluster, HttpClient http)
     {
         foreach (var broker in Enumerable.Range(0, Brokers))
         {
             using var response = await http.GetAsync(new Uri(cluster.AdminOf(broker), "restartz"));
-            if (!response.IsSuccessStatusCode) return false;
+            if (!response.IsSuccessStatusCode)
+                return false;
         }
 
         return true;
@@ -89,11 +112,19 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
         verdict.Check(
             "nothing is lost, doubled, reordered or changed, and clients met no error",
             report.IsClean && report.Acknowledged > 5000 && load.ClientErrors == 0,
-            string.Join("; ", report.Findings.Take(5).Select(f => f.ToString()).Prepend($"{report.Acknowledged} acknowledged, {load.ClientErrors} client errors")));
+            string.Join(
+                "; ",
+                report
+                    .Findings.Take(5)
+                    .Select(f => f.ToString())
+                    .Prepend($"{report.Acknowledged} acknowledged, {load.ClientErrors} client errors")
+            )
+        );
         var comparison = ReplicaComparison.WhenSettled(cluster.DataDirs, StepMax);
         verdict.Check(
             "the two replicas of each partition are byte-equal",
             comparison.IsEqual && comparison.Replicas >= Replicas * Partitions,
-            string.Join("; ", comparison.Differences.Take(5).Prepend($"{comparison.Replicas} replicas")));
+            string.Join("; ", comparison.Differences.Take(5).Prepend($"{comparison.Replicas} replicas"))
+        );
     }
 }

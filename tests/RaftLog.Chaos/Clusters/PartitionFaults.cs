@@ -25,15 +25,18 @@ internal sealed class PartitionFaults(ChaosCluster cluster, Random random)
         switch (number % Kinds)
         {
             case FromAllPeers:
-                foreach (var peer in others) Cut(victim, peer, both: true);
+                foreach (var peer in others)
+                    Cut(victim, peer, both: true);
                 what = $"broker {victim + 1} cut off from all others";
                 return true;
             case 1:
-                foreach (var peer in others) Cut(victim, peer, both: false);
+                foreach (var peer in others)
+                    Cut(victim, peer, both: false);
                 what = $"nothing from broker {victim + 1} arrives";
                 return true;
             case 2:
-                foreach (var peer in others) Cut(peer, victim, both: false);
+                foreach (var peer in others)
+                    Cut(peer, victim, both: false);
                 what = $"nothing arrives at broker {victim + 1}";
                 return true;
             case 3:
@@ -67,20 +70,25 @@ internal sealed class PartitionFaults(ChaosCluster cluster, Random random)
             var until = clock.Elapsed + TimeSpan.FromMilliseconds(50 + random.Next(500));
             if (_isFlapping)
             {
-                foreach (var peer in Enumerable.Range(0, cluster.Count).Where(i => i != _victim && random.Next(2) == 0)) Cut(_victim, peer, both: random.Next(2) == 0);
+                foreach (var peer in Enumerable.Range(0, cluster.Count).Where(i => i != _victim && random.Next(2) == 0))
+                    Cut(_victim, peer, both: random.Next(2) == 0);
             }
 
             SpinWait.SpinUntil(() => clock.Elapsed > until);
-            if (_isFlapping) cluster.Mesh.HealAll();
+            if (_isFlapping)
+                cluster.Mesh.HealAll();
         }
     }
 
-    /// <summary>Heals everything. Half of the time what was held arrives after all, late; otherwise the connections are reset.</summary>
+    /// <summary>
+    /// Heals everything. Half of the time what was held arrives after all, late; otherwise the connections are reset.
+    /// </summary>
     internal void End()
     {
         if (random.Next(2) == 0)
         {
-            foreach (var peer in Enumerable.Range(0, cluster.Count).Where(i => i != _victim)) cluster.Mesh.Reset(_victim, peer);
+            foreach (var peer in Enumerable.Range(0, cluster.Count).Where(i => i != _victim))
+                cluster.Mesh.Reset(_victim, peer);
         }
 
         cluster.Mesh.HealAll();
@@ -89,6 +97,7 @@ internal sealed class PartitionFaults(ChaosCluster cluster, Random random)
     private void Cut(int from, int to, bool both)
     {
         cluster.Mesh[from, to].Cut();
-        if (both) cluster.Mesh[to, from].Cut();
+        if (both)
+            cluster.Mesh[to, from].Cut();
     }
 }

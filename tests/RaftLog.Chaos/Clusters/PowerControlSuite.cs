@@ -3,8 +3,8 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// A power cut shows nothing unless it takes something: the same broker on a disk that lies about the syncs of its segments has to lose what it
-/// acknowledged, and the checker has to say so.
+/// A power cut shows nothing unless it takes something: the same broker on a disk that lies about the syncs of its
+/// segments has to lose what it acknowledged, and the checker has to say so.
 /// </summary>
 internal sealed class PowerControlSuite(Verdict verdict)
 {
@@ -22,7 +22,10 @@ internal sealed class PowerControlSuite(Verdict verdict)
         using var load = new ClusterLoad(cluster.Bootstrap, Topic, Partitions, producers: 1, recordsPerSecond: 1000);
 
         // How many syncs a thousand records take depends on the machine.
-        var hasLied = Polling.Until(() => File.ReadAllText(cluster.LogOf(0)).Contains(PowerCutHost.FirstLie, StringComparison.Ordinal), LieMax);
+        var hasLied = Polling.Until(
+            () => File.ReadAllText(cluster.LogOf(0)).Contains(PowerCutHost.FirstLie, StringComparison.Ordinal),
+            LieMax
+        );
         var before = load.Acknowledged;
         Polling.Until(() => load.Acknowledged > before + 1000, LieMax);
         var acknowledged = load.Acknowledged;
@@ -34,7 +37,10 @@ internal sealed class PowerControlSuite(Verdict verdict)
         var report = LogChecker.LogChecker.Check(load.History.Events());
         verdict.Check(
             "control: a disk that lies about syncs loses acknowledged records, and the checker sees it",
-            hasLied && acknowledged > before + 1000 && report.CountOf(Anomaly.Unseen) + report.CountOf(Anomaly.LostWrite) > 0,
-            $"{report.CountOf(Anomaly.Unseen) + report.CountOf(Anomaly.LostWrite)} of {acknowledged} lost");
+            hasLied
+                && acknowledged > before + 1000
+                && report.CountOf(Anomaly.Unseen) + report.CountOf(Anomaly.LostWrite) > 0,
+            $"{report.CountOf(Anomaly.Unseen) + report.CountOf(Anomaly.LostWrite)} of {acknowledged} lost"
+        );
     }
 }

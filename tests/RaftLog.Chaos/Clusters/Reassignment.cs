@@ -11,9 +11,18 @@ internal static class Reassignment
     internal static async Task<bool> IsServedAsync(ChaosCluster cluster) =>
         await KafkaCall.IsServedAsync(cluster.BootstrapOf(cluster.Running[0]), ApiKey.AlterPartitionReassignments);
 
-    /// <summary>One replica leaves a partition, for a broker that has none if there is one, and comes back as a learner that catches up.</summary>
+    /// <summary>
+    /// One replica leaves a partition, for a broker that has none if there is one, and comes back as a learner that
+    /// catches up.
+    /// </summary>
     /// <returns>What went wrong; empty when nothing did.</returns>
-    internal static async Task<string> LeaveAndReturnAsync(ChaosCluster cluster, string topic, int partition, List<int> replicas, int leaver)
+    internal static async Task<string> LeaveAndReturnAsync(
+        ChaosCluster cluster,
+        string topic,
+        int partition,
+        List<int> replicas,
+        int leaver
+    )
     {
         var spare = Enumerable.Range(1, cluster.Count).Except(replicas).Take(1);
         var problem = await MoveAsync(cluster, topic, partition, [.. replicas.Where(r => r != leaver), .. spare]);
@@ -28,12 +37,27 @@ internal static class Reassignment
         return problem.Length > 0 ? problem : await WaitAsync(cluster, topic, partition);
     }
 
-    /// <summary>Requests reassignments, and retries until all are accepted. Null replicas cancel a partition's reassignment, if it still has one.</summary>
+    /// <summary>
+    /// Requests reassignments, and retries until all are accepted. Null replicas cancel a partition's reassignment, if
+    /// it still has one.
+    /// </summary>
     /// <returns>The last error; empty when there is none.</returns>
-    internal static async Task<string> BeginAsync(ChaosCluster cluster, string topic, IReadOnlyList<(int Partition, List<int>? Replicas)> targets)
+    internal static async Task<string> BeginAsync(
+        ChaosCluster cluster,
+        string topic,
+        IReadOnlyList<(int Partition, List<int>? Replicas)> targets
+    )
     {
-        var rows = targets.Select(t => new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = t.Partition, Replicas = t.Replicas });
-        var request = new AlterPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
+        var rows = targets.Select(t => new AlterPartitionReassignmentsRequest.ReassignablePartition
+        {
+            PartitionIndex = t.Partition,
+            Replicas = t.Replicas,
+        });
+        var request = new AlterPartitionReassignmentsRequest
+        {
+            TimeoutMs = 30_000,
+            Topics = [new() { Name = topic, Partitions = [.. rows] }],
+        };
         var asked = 0;
         var problem = "nobody was asked";
         await Polling.UntilAsync(
@@ -43,11 +67,17 @@ internal static class Reassignment
                 var broker = cluster.BootstrapOf(cluster.Running[asked++ % cluster.Running.Count]);
                 try
                 {
-                    var response = await KafkaCall.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(broker, request, 0);
-                    var rejected = response.Responses.SelectMany(t => t.Partitions).Where(p => p.ErrorCode is not (ErrorCode.None or ErrorCode.NoReassignmentInProgress));
-                    problem = response.ErrorCode != ErrorCode.None
-                        ? $"{topic}: {response.ErrorCode}"
-                        : string.Join(", ", rejected.Select(p => $"{topic}-{p.PartitionIndex}: {p.ErrorCode}"));
+                    var response = await KafkaCall.RoundTripAsync<
+                        AlterPartitionReassignmentsRequest,
+                        AlterPartitionReassignmentsResponse
+                    >(broker, request, 0);
+                    var rejected = response
+                        .Responses.SelectMany(t => t.Partitions)
+                        .Where(p => p.ErrorCode is not (ErrorCode.None or ErrorCode.NoReassignmentInProgress));
+                    problem =
+                        response.ErrorCode != ErrorCode.None
+                            ? $"{topic}: {response.ErrorCode}"
+                            : string.Join(", ", rejected.Select(p => $"{topic}-{p.PartitionIndex}: {p.ErrorCode}"));
                 }
                 catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
                 {
@@ -56,7 +86,8 @@ internal static class Reassignment
 
                 return problem.Length == 0;
             },
-            MoveMax);
+            MoveMax
+        );
         return problem;
     }
 
@@ -64,12 +95,28 @@ internal static class Reassignment
     /// <exception cref="IOException">It could not be asked.</exception>
     internal static async Task<ErrorCode> BeginAllAsync(string broker, string topic, int partitions, List<int> replicas)
     {
-        var rows = Enumerable.Range(0, partitions)
-            .Select(p => new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = p, Replicas = [.. replicas] });
-        var request = new AlterPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
-        var response = await KafkaCall.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(broker, request, 0);
-        if (response.ErrorCode != ErrorCode.None) return response.ErrorCode;
-        return response.Responses.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).FirstOrDefault(e => e != ErrorCode.None);
+        var rows = Enumerable
+            .Range(0, partitions)
+            .Select(p => new AlterPartitionReassignmentsRequest.ReassignablePartition
+            {
+                PartitionIndex = p,
+                Replicas = [.. replicas],
+            });
+        var request = new AlterPartitionReassignmentsRequest
+        {
+            TimeoutMs = 30_000,
+            Topics = [new() { Name = topic, Partitions = [.. rows] }],
+        };
+        var response = await KafkaCall.RoundTripAsync<
+            AlterPartitionReassignmentsRequest,
+            AlterPartitionReassignmentsResponse
+        >(broker, request, 0);
+        if (response.ErrorCode != ErrorCode.None)
+            return response.ErrorCode;
+        return response
+            .Responses.SelectMany(t => t.Partitions)
+            .Select(p => p.ErrorCode)
+            .FirstOrDefault(e => e != ErrorCode.None);
     }
 
     /// <summary>How many partitions are on the move, as a broker tells it; null when it did not.</summary>
@@ -77,8 +124,10 @@ internal static class Reassignment
     {
         try
         {
-            var response = await KafkaCall.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-                broker, new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = null }, 0);
+            var response = await KafkaCall.RoundTripAsync<
+                ListPartitionReassignmentsRequest,
+                ListPartitionReassignmentsResponse
+            >(broker, new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = null }, 0);
             return response.ErrorCode == ErrorCode.None ? response.Topics.Sum(t => t.Partitions.Count) : null;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
@@ -95,16 +144,22 @@ internal static class Reassignment
             {
                 try
                 {
-                    var response = await KafkaCall.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-                        cluster.BootstrapOf(cluster.Running[0]), request, 0);
-                    return response.ErrorCode == ErrorCode.None && !response.Topics.Any(t => t.Name == topic && t.Partitions.Any(p => p.PartitionIndex == partition));
+                    var response = await KafkaCall.RoundTripAsync<
+                        ListPartitionReassignmentsRequest,
+                        ListPartitionReassignmentsResponse
+                    >(cluster.BootstrapOf(cluster.Running[0]), request, 0);
+                    return response.ErrorCode == ErrorCode.None
+                        && !response.Topics.Any(t =>
+                            t.Name == topic && t.Partitions.Any(p => p.PartitionIndex == partition)
+                        );
                 }
                 catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
                 {
                     return false; // asked again
                 }
             },
-            MoveMax);
+            MoveMax
+        );
         return isOver ? "" : $"{topic}-{partition} still moves after {MoveMax.TotalSeconds:F0} s";
     }
 }

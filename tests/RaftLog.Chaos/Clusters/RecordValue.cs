@@ -10,13 +10,19 @@ internal static class RecordValue
     internal const long Foreign = long.MaxValue - 1;
 
     internal static string Of(long number) =>
-        string.Create(CultureInfo.InvariantCulture, $"{number}:{new string((char)('a' + (number % 26)), (int)(number % 200))}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{number}:{new string((char)('a' + (number % 26)), (int)(number % 200))}"
+        );
 
     internal static long NumberIn(byte[] value)
     {
         var text = Encoding.ASCII.GetString(value);
         var colon = text.IndexOf(':', StringComparison.Ordinal);
-        return colon > 0 && long.TryParse(text.AsSpan(0, colon), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && Of(number) == text
+        return
+            colon > 0
+            && long.TryParse(text.AsSpan(0, colon), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            && Of(number) == text
             ? number
             : Foreign;
     }

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// One of three brokers is restored from an older state of its data directory, one was away while records were acknowledged, and the third, which has
-/// them all, is down: the two must not elect a leader without them.
+/// One of three brokers is restored from an older state of its data directory, one was away while records were
+/// acknowledged, and the third, which has them all, is down: the two must not elect a leader without them.
 /// </summary>
 internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -25,7 +25,8 @@ internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verd
         using (var view = new ClusterView(cluster.Bootstrap))
         {
             await view.CreateTopicAsync(Topic, 1, 3);
-            if (!view.WaitUntilWhole(Topic, 3, TimeSpan.FromSeconds(30))) throw new TimeoutException($"Not whole: {view.Describe(Topic)}");
+            if (!view.WaitUntilWhole(Topic, 3, TimeSpan.FromSeconds(30)))
+                throw new TimeoutException($"Not whole: {view.Describe(Topic)}");
         }
 
         var acknowledged = await NumberedRecords.ProduceAsync(cluster, Topic, 0, 10);
@@ -43,25 +44,36 @@ internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verd
         cluster.Launch(1);
         cluster.Launch(2);
         var strays = await NumberedRecords.ProduceAsync(cluster, Topic, 1_000_000, 1);
-        verdict.Check($"restored from {from}, a broker elects nobody beside one that was away", strays == 0, $"{strays} records were taken by a leader without the last {Records}");
+        verdict.Check(
+            $"restored from {from}, a broker elects nobody beside one that was away",
+            strays == 0,
+            $"{strays} records were taken by a leader without the last {Records}"
+        );
 
         cluster.Launch(0);
         await Task.WhenAll(cluster.Running.Select(i => cluster.ProcessOf(i).WaitUntilReadyAsync()));
         var found = NumberedRecords.Consume(cluster, Topic, acknowledged);
         verdict.Check(
-            $"restored from {from}, the cluster has all that was acknowledged", found == acknowledged, $"{found} of {acknowledged} records are there");
-        var told = File.ReadLines(cluster.LogOf(1)).Count(l => l.Contains("was copied, moved or rolled back", StringComparison.Ordinal));
+            $"restored from {from}, the cluster has all that was acknowledged",
+            found == acknowledged,
+            $"{found} of {acknowledged} records are there"
+        );
+        var told = File.ReadLines(cluster.LogOf(1))
+            .Count(l => l.Contains("was copied, moved or rolled back", StringComparison.Ordinal));
         verdict.Check($"restored from {from}, the broker says so once", told == 1, $"{told} lines");
-        if (verdict.HasFailed) cluster.KeepWork();
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
     /// <summary>
-    /// Copies a data directory. In a snapshot each file is still the same one; the broker looks at one of them only, of which a second name does for that.
+    /// Copies a data directory. In a snapshot each file is still the same one; the broker looks at one of them only, of
+    /// which a second name does for that.
     /// </summary>
     private static void Copy(string from, string to, bool isSnapshot)
     {
         Directory.CreateDirectory(to);
-        foreach (var folder in Directory.GetDirectories(from, "*", SearchOption.AllDirectories)) Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(from, folder)));
+        foreach (var folder in Directory.GetDirectories(from, "*", SearchOption.AllDirectories))
+            Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(from, folder)));
         foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
         {
             var target = Path.Combine(to, Path.GetRelativePath(from, file));
@@ -73,7 +85,8 @@ internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verd
 
             using var link = Process.Start("ln", [file, target]);
             link.WaitForExit();
-            if (link.ExitCode != 0) throw new IOException($"ln {file} {target} failed.");
+            if (link.ExitCode != 0)
+                throw new IOException($"ln {file} {target} failed.");
         }
     }
 }

@@ -3,7 +3,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Two of three seeds lose their disks: they must not take each other for a new cluster, alone or beside the third. The third keeps what it has.
+/// Two of three seeds lose their disks: they must not take each other for a new cluster, alone or beside the third. The
+/// third keeps what it has.
 /// </summary>
 internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -17,10 +18,15 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
         using (var view = new ClusterView(cluster.Bootstrap))
         {
             await view.CreateTopicAsync(Topic, 1, 3);
-            if (!view.WaitUntilWhole(Topic, 3, TimeSpan.FromSeconds(30))) throw new TimeoutException($"Not whole: {view.Describe(Topic)}");
+            if (!view.WaitUntilWhole(Topic, 3, TimeSpan.FromSeconds(30)))
+                throw new TimeoutException($"Not whole: {view.Describe(Topic)}");
         }
 
-        using (var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = cluster.Bootstrap, Acks = Acks.All }).Build())
+        using (
+            var producer = new ProducerBuilder<Null, string>(
+                new ProducerConfig { BootstrapServers = cluster.Bootstrap, Acks = Acks.All }
+            ).Build()
+        )
         {
             await producer.ProduceAsync(Topic, new Message<Null, string> { Value = "before" });
         }
@@ -36,44 +42,61 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
         Launch(cluster, 0);
         await JudgeAsync(cluster, "beside the third", 0, 1, 2);
         cluster.Kill(cluster.Running);
-        var difference = string.Join(", ", before.Keys.Where(f => f.EndsWith(".log", StringComparison.Ordinal)).Except(FolderHashes.Of(cluster.DataDir(0)).Keys));
-        verdict.Check("the third keeps its logs", difference.Length == 0, difference.Length == 0 ? "all are there" : $"{difference} is gone");
-        if (verdict.HasFailed) cluster.KeepWork();
+        var difference = string.Join(
+            ", ",
+            before
+                .Keys.Where(f => f.EndsWith(".log", StringComparison.Ordinal))
+                .Except(FolderHashes.Of(cluster.DataDir(0)).Keys)
+        );
+        verdict.Check(
+            "the third keeps its logs",
+            difference.Length == 0,
+            difference.Length == 0 ? "all are there" : $"{difference} is gone"
+        );
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
     private static void Launch(ChaosCluster cluster, params int[] brokers)
     {
-        foreach (var i in brokers) cluster.Launch(i);
+        foreach (var i in brokers)
+            cluster.Launch(i);
     }
 
     /// <summary>None gets ready, none answers for the topic, and no record is taken, however long one waits.</summary>
     private async Task JudgeAsync(ChaosCluster cluster, string when, params int[] brokers)
     {
         var ready = new List<int>();
-        await Task.WhenAll(brokers.Select(async i =>
-        {
-            try
+        await Task.WhenAll(
+            brokers.Select(async i =>
             {
-                await cluster.ProcessOf(i).ReadyWithinAsync(Wait);
-                lock (ready) ready.Add(i + 1);
-            }
-            catch (TimeoutException)
-            {
-                // As it should be.
-            }
-            catch (InvalidOperationException)
-            {
-                // It gave up, which is as good.
-            }
-        }));
+                try
+                {
+                    await cluster.ProcessOf(i).ReadyWithinAsync(Wait);
+                    lock (ready)
+                        ready.Add(i + 1);
+                }
+                catch (TimeoutException)
+                {
+                    // As it should be.
+                }
+                catch (InvalidOperationException)
+                {
+                    // It gave up, which is as good.
+                }
+            })
+        );
 
-        // A broker may open its doors and say that there is nobody to lead; what counts is that nothing is acknowledged.
-        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig
-        {
-            BootstrapServers = cluster.Bootstrap,
-            Acks = Acks.All,
-            MessageTimeoutMs = 5000,
-        }).SetLogHandler((_, _) => { }).Build();
+        // A broker may open its doors and say that there is nobody to lead; what counts is that nothing is
+        // acknowledged.
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig
+            {
+                BootstrapServers = cluster.Bootstrap,
+                Acks = Acks.All,
+                MessageTimeoutMs = 5000,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         var acknowledged = false;
         try
         {
@@ -88,15 +111,20 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
         var formed = brokers.Where(i => i != 0 && HasClusterId(cluster.DataDir(i))).Select(i => i + 1).ToList();
         verdict.Check(
             $"two wiped seeds of three form no cluster {when}",
-            !acknowledged && (formed.Count == 0 || when == "beside the third") && !(ready.Contains(2) && ready.Contains(3) && !ready.Contains(1)),
-            $"ready: [{string.Join(',', ready)}], acknowledged: {acknowledged}, bound to a cluster: [{string.Join(',', formed)}]");
+            !acknowledged
+                && (formed.Count == 0 || when == "beside the third")
+                && !(ready.Contains(2) && ready.Contains(3) && !ready.Contains(1)),
+            $"ready: [{string.Join(',', ready)}], acknowledged: {acknowledged}, bound to a cluster: [{string.Join(',', formed)}]"
+        );
     }
 
     private static bool HasClusterId(string dataDir)
     {
         var meta = Path.Combine(dataDir, "meta.json");
-        if (!File.Exists(meta)) return false;
+        if (!File.Exists(meta))
+            return false;
         using var document = System.Text.Json.JsonDocument.Parse(File.ReadAllBytes(meta));
-        return document.RootElement.TryGetProperty("clusterId", out var id) && id.ValueKind == System.Text.Json.JsonValueKind.String;
+        return document.RootElement.TryGetProperty("clusterId", out var id)
+            && id.ValueKind == System.Text.Json.JsonValueKind.String;
     }
 }

@@ -7,7 +7,8 @@ namespace RaftLog.Chaos.Groups;
 /// <param name="partitions">How many partitions its members share.</param>
 /// <param name="join">Makes another member; the number says which place in the group it takes.</param>
 /// <param name="isStatic">True when a place keeps its name over the members that take it (KIP-345).</param>
-internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory, int, GroupMember> join, bool isStatic) : IDisposable
+internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory, int, GroupMember> join, bool isStatic)
+    : IDisposable
 {
     private const int MembersMin = 3;
     private const int MembersMax = 10;
@@ -22,14 +23,19 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
     internal int Count => _members.Count;
 
     /// <summary>Why members ended by themselves, which none should.</summary>
-    internal IEnumerable<string> Failures => _members.Values.Concat(_gone).Where(static m => m.Failure is not null).Select(static m => $"{m.Name}: {m.Failure}");
+    internal IEnumerable<string> Failures =>
+        _members
+            .Values.Concat(_gone)
+            .Where(static m => m.Failure is not null)
+            .Select(static m => $"{m.Name}: {m.Failure}");
 
     /// <summary>How often clients gave up and began anew.</summary>
     internal int Restarts => _members.Values.Concat(_gone).Sum(static m => m.Restarts);
 
     internal void Fill(int members)
     {
-        while (_members.Count < members) Join();
+        while (_members.Count < members)
+            Join();
     }
 
     /// <summary>Something happens to its members.</summary>
@@ -37,16 +43,19 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
     internal async Task<string> ChangeAsync(Random random, int membersMax = MembersMax)
     {
         var kind = random.Next(isStatic ? 4 : 3);
-        if (kind == 0 && _members.Count < Math.Min(membersMax, partitions)) return $"{Join().Name} joins";
-        if (kind == 1 && _members.Count > MembersMin) return $"{(await TakeAsync(random, kill: false)).Member.Name} leaves";
+        if (kind == 0 && _members.Count < Math.Min(membersMax, partitions))
+            return $"{Join().Name} joins";
+        if (kind == 1 && _members.Count > MembersMin)
+            return $"{(await TakeAsync(random, kill: false)).Member.Name} leaves";
         var (place, victim) = await TakeAsync(random, kill: true);
-        if (_members.Count >= MembersMin && kind != 3) return $"{victim.Name} dies";
+        if (_members.Count >= MembersMin && kind != 3)
+            return $"{victim.Name} dies";
         return $"{victim.Name} dies, and {Join(place).Name} takes its place";
     }
 
     /// <summary>
-    /// True when the members share all partitions among them, each has some, and on each a commit that was sent after <paramref name="since"/> was
-    /// acknowledged to the one that holds it.
+    /// True when the members share all partitions among them, each has some, and on each a commit that was sent after
+    /// <paramref name="since"/> was acknowledged to the one that holds it.
     /// </summary>
     internal bool HasConverged(long since)
     {
@@ -54,10 +63,12 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
         foreach (var member in _members.Values)
         {
             var own = member.Held;
-            if (own.Count == 0) return false;
+            if (own.Count == 0)
+                return false;
             foreach (var partition in own)
             {
-                if (!held.Add(partition) || !member.CommittedSince(partition, since)) return false;
+                if (!held.Add(partition) || !member.CommittedSince(partition, since))
+                    return false;
             }
         }
 
@@ -65,8 +76,13 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
     }
 
     /// <summary>Describes each member's assignment, to diagnose a group that does not converge.</summary>
-    internal string Describe(long since) => string.Join("; ", _members.Values.Select(m =>
-        $"{m.Name} holds {string.Join(',', m.Held.Select(p => m.CommittedSince(p, since) ? Text(p) : Text(p) + " (no commit)"))}"));
+    internal string Describe(long since) =>
+        string.Join(
+            "; ",
+            _members.Values.Select(m =>
+                $"{m.Name} holds {string.Join(',', m.Held.Select(p => m.CommittedSince(p, since) ? Text(p) : Text(p) + " (no commit)"))}"
+            )
+        );
 
     internal async Task EndAsync()
     {
@@ -77,7 +93,8 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
 
     public void Dispose()
     {
-        foreach (var member in _members.Values.Concat(_gone)) member.Dispose();
+        foreach (var member in _members.Values.Concat(_gone))
+            member.Dispose();
     }
 
     private static string Text(int partition) => partition.ToString(CultureInfo.InvariantCulture);
@@ -91,8 +108,10 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
         var (place, victim) = _members.ElementAt(random.Next(_members.Count));
         _members.Remove(place);
         _gone.Add(victim);
-        if (kill) victim.Kill();
-        else await victim.LeaveAsync();
+        if (kill)
+            victim.Kill();
+        else
+            await victim.LeaveAsync();
         return (place, victim);
     }
 }

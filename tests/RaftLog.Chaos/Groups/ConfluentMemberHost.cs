@@ -4,10 +4,16 @@ using Confluent.Kafka;
 
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>This program as a member of a group: librdkafka, by way of Confluent.Kafka. What it says is described at <see cref="GroupMember"/>.</summary>
+/// <summary>
+/// This program as a member of a group: librdkafka, by way of Confluent.Kafka. What it says is described at
+/// <see cref="GroupMember"/>.
+/// </summary>
 internal sealed class ConfluentMemberHost : IDisposable
 {
-    /// <summary>The argument that makes this program one: <c>group-member BOOTSTRAP GROUP TOPIC SESSION_MS STRATEGY [INSTANCE]</c>.</summary>
+    /// <summary>
+    /// The argument that makes this program one: <c>group-member BOOTSTRAP GROUP TOPIC SESSION_MS STRATEGY
+    /// [INSTANCE]</c>.
+    /// </summary>
     internal const string Mode = "group-member";
 
     /// <summary>The strategy that is none: the coordinator assigns (KIP-848).</summary>
@@ -36,11 +42,13 @@ internal sealed class ConfluentMemberHost : IDisposable
         _topic = topic;
         _consumer = new ConsumerBuilder<Ignore, Ignore>(config)
             .SetPartitionsAssignedHandler((_, given) => Assigned(given.Select(static p => p.Partition.Value)))
-            .SetPartitionsRevokedHandler((_, taken) =>
-            {
-                Commit();
-                Revoked(taken.Select(static p => p.Partition.Value).ToList());
-            })
+            .SetPartitionsRevokedHandler(
+                (_, taken) =>
+                {
+                    Commit();
+                    Revoked(taken.Select(static p => p.Partition.Value).ToList());
+                }
+            )
             .SetPartitionsLostHandler((_, taken) => Revoked(taken.Select(static p => p.Partition.Value).ToList()))
             .SetErrorHandler((_, error) => Hear(error))
             .SetLogHandler(static (_, line) => Console.Error.WriteLine(line.Message))
@@ -50,7 +58,8 @@ internal sealed class ConfluentMemberHost : IDisposable
 
     internal static int Run(string[] arguments)
     {
-        if (arguments is not [var bootstrap, var group, var topic, var session, var strategy, .. var instance]) return 2;
+        if (arguments is not [var bootstrap, var group, var topic, var session, var strategy, .. var instance])
+            return 2;
         var sessionMs = int.Parse(session, CultureInfo.InvariantCulture);
         var config = new ConsumerConfig
         {
@@ -67,9 +76,9 @@ internal sealed class ConfluentMemberHost : IDisposable
             RetryBackoffMs = 50,
             TopicMetadataRefreshFastIntervalMs = 50,
 
-            // Of a leader it has just heard of, librdkafka first asks whether its position still holds, and does not read before it knows. When that
-            // leader dies in this moment, the question is put to the dead one again and again, each time for a whole socket timeout, until newer
-            // metadata come.
+            // Of a leader it has just heard of, librdkafka first asks whether its position still holds, and does not
+            // read before it knows. When that leader dies in this moment, the question is put to the dead one again and
+            // again, each time for a whole socket timeout, until newer metadata come.
             SocketTimeoutMs = sessionMs,
             TopicMetadataRefreshIntervalMs = 1000,
         };
@@ -94,7 +103,9 @@ internal sealed class ConfluentMemberHost : IDisposable
 
             member._isLeaving = true;
         })
-        { IsBackground = true }.Start();
+        {
+            IsBackground = true,
+        }.Start();
         member.Live();
         return 0;
     }
@@ -111,8 +122,10 @@ internal sealed class ConfluentMemberHost : IDisposable
         while (!_isLeaving)
         {
             Poll();
-            if (_isStuck) BeginAnew();
-            if (sinceCommit.Elapsed < BetweenCommits) continue;
+            if (_isStuck)
+                BeginAnew();
+            if (sinceCommit.Elapsed < BetweenCommits)
+                continue;
             Commit();
             sinceCommit.Restart();
         }
@@ -124,7 +137,8 @@ internal sealed class ConfluentMemberHost : IDisposable
     {
         try
         {
-            if (_consumer.Consume(PollMax) is not { } result) return;
+            if (_consumer.Consume(PollMax) is not { } result)
+                return;
             var (partition, offset) = (result.Partition.Value, result.Offset.Value);
             if (_delivered.TryGetValue(partition, out var run) && run.To == offset)
             {
@@ -132,7 +146,8 @@ internal sealed class ConfluentMemberHost : IDisposable
                 return;
             }
 
-            if (run.To > 0) SayDelivered(partition, run);
+            if (run.To > 0)
+                SayDelivered(partition, run);
             _delivered[partition] = (offset, offset + 1);
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
@@ -149,8 +164,8 @@ internal sealed class ConfluentMemberHost : IDisposable
     }
 
     /// <summary>
-    /// librdkafka asks three times where to begin with partitions it was assigned. When the coordinator moves in that moment and all three are
-    /// refused, it never reads them: they have to be assigned again.
+    /// librdkafka asks three times where to begin with partitions it was assigned. When the coordinator moves in that
+    /// moment and all three are refused, it never reads them: they have to be assigned again.
     /// </summary>
     private void BeginAnew()
     {
@@ -160,7 +175,9 @@ internal sealed class ConfluentMemberHost : IDisposable
         _consumer.Subscribe(_topic);
     }
 
-    /// <summary>What cannot be committed is tried again with the next commit, as long as the partition is held.</summary>
+    /// <summary>
+    /// What cannot be committed is tried again with the next commit, as long as the partition is held.
+    /// </summary>
     private void Commit()
     {
         foreach (var (partition, run) in _delivered)
@@ -170,8 +187,12 @@ internal sealed class ConfluentMemberHost : IDisposable
         }
 
         _delivered.Clear();
-        if (_positions.Count == 0) return;
-        var positions = string.Join(',', _positions.Select(static p => string.Create(CultureInfo.InvariantCulture, $"{p.Key}:{p.Value}")));
+        if (_positions.Count == 0)
+            return;
+        var positions = string.Join(
+            ',',
+            _positions.Select(static p => string.Create(CultureInfo.InvariantCulture, $"{p.Key}:{p.Value}"))
+        );
         Say("C", positions);
         try
         {
@@ -196,7 +217,8 @@ internal sealed class ConfluentMemberHost : IDisposable
         _held.ExceptWith(taken);
         foreach (var partition in taken)
         {
-            if (_delivered.Remove(partition, out var run)) SayDelivered(partition, run);
+            if (_delivered.Remove(partition, out var run))
+                SayDelivered(partition, run);
             _positions.Remove(partition);
         }
 
@@ -210,5 +232,9 @@ internal sealed class ConfluentMemberHost : IDisposable
 
     /// <summary>Written at once: what was said before a kill -9 must be heard.</summary>
     private void Say(string kind, string what) =>
-        _output.Write(System.Text.Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{kind} {GroupHistory.Now} {what}\n")));
+        _output.Write(
+            System.Text.Encoding.ASCII.GetBytes(
+                string.Create(CultureInfo.InvariantCulture, $"{kind} {GroupHistory.Now} {what}\n")
+            )
+        );
 }

@@ -11,14 +11,20 @@ internal sealed record GroupFinding(GroupAnomaly Anomaly, int Partition, long Of
 }
 
 /// <summary>What was judged, and what was found.</summary>
-internal sealed record GroupReport(long Delivered, long DeliveredAgain, int CommitsAcknowledged, int PositionsTold, IReadOnlyList<GroupFinding> Findings)
+internal sealed record GroupReport(
+    long Delivered,
+    long DeliveredAgain,
+    int CommitsAcknowledged,
+    int PositionsTold,
+    IReadOnlyList<GroupFinding> Findings
+)
 {
     internal int CountOf(GroupAnomaly anomaly) => Findings.Count(finding => finding.Anomaly == anomaly);
 }
 
 /// <summary>
-/// Checks the history of a group's members and observers against the consumer group guarantees. Uses only client-visible events, not coordinator
-/// state.
+/// Checks the history of a group's members and observers against the consumer group guarantees. Uses only
+/// client-visible events, not coordinator state.
 /// </summary>
 internal static class GroupChecker
 {
@@ -27,14 +33,17 @@ internal static class GroupChecker
     internal static GroupReport Check(IEnumerable<GroupEvent> events, IReadOnlyList<long> ends)
     {
         var partitions = ends.Select(static (end, index) => new PartitionOfGroup(index, end)).ToList();
-        foreach (var happened in events) partitions[happened.Partition].Take(happened);
-        foreach (var partition in partitions) partition.Close();
+        foreach (var happened in events)
+            partitions[happened.Partition].Take(happened);
+        foreach (var partition in partitions)
+            partition.Close();
         return new GroupReport(
             partitions.Sum(static p => p.Delivered),
             partitions.Sum(static p => p.DeliveredAgain),
             partitions.Sum(static p => p.CommitsAcknowledged),
             partitions.Sum(static p => p.PositionsTold),
-            [.. partitions.SelectMany(static p => p.Findings)]);
+            [.. partitions.SelectMany(static p => p.Findings)]
+        );
     }
 
     /// <summary>What one partition looks like to the group, as time passes.</summary>
@@ -91,7 +100,8 @@ internal static class GroupChecker
         {
             for (var offset = 0L; offset < end; offset++)
             {
-                if (!_delivered.Contains(offset)) Find(GroupAnomaly.NeverDelivered, offset, $"the log ends at {end}");
+                if (!_delivered.Contains(offset))
+                    Find(GroupAnomaly.NeverDelivered, offset, $"the log ends at {end}");
             }
         }
 
@@ -99,10 +109,12 @@ internal static class GroupChecker
         {
             for (var offset = from; offset < to; offset++)
             {
-                if (!_delivered.Add(offset)) DeliveredAgain++;
+                if (!_delivered.Add(offset))
+                    DeliveredAgain++;
             }
 
-            while (_delivered.Contains(_deliveredUpTo)) _deliveredUpTo++;
+            while (_delivered.Contains(_deliveredUpTo))
+                _deliveredUpTo++;
         }
 
         private void Committing(in GroupEvent happened)
@@ -116,34 +128,45 @@ internal static class GroupChecker
         private void Committed(in GroupEvent happened)
         {
             CommitsAcknowledged++;
-            if (_underWay.Remove((happened.Actor, happened.To), out var sent)) CheckOwner(happened, sent.Owner, sent.Since);
+            if (_underWay.Remove((happened.Actor, happened.To), out var sent))
+                CheckOwner(happened, sent.Owner, sent.Since);
             _known = Math.Max(_known, happened.To);
-            if (_lastOwner == happened.Actor) return;
+            if (_lastOwner == happened.Actor)
+                return;
             _lastOwner = happened.Actor;
             _lastOwnerSince = _assignedAt.GetValueOrDefault(happened.Actor, long.MaxValue);
         }
 
         /// <summary>
-        /// Before this commit was sent, another member had committed, which it could only in a generation that gave it the partition. This one
-        /// must have been given it again since.
+        /// Before this commit was sent, another member had committed, which it could only in a generation that gave it
+        /// the partition. This one must have been given it again since.
         /// </summary>
         private void CheckOwner(in GroupEvent happened, int lastOwner, long ownerSince)
         {
-            if (lastOwner < 0 || lastOwner == happened.Actor || ownerSince == long.MaxValue) return;
+            if (lastOwner < 0 || lastOwner == happened.Actor || ownerSince == long.MaxValue)
+                return;
             var since = _assignedAt.GetValueOrDefault(happened.Actor, long.MinValue);
-            if (since >= ownerSince) return;
-            Find(GroupAnomaly.FormerOwnerCommitted, happened.To, $"member {happened.Actor} commits although {lastOwner} was given the partition after it");
+            if (since >= ownerSince)
+                return;
+            Find(
+                GroupAnomaly.FormerOwnerCommitted,
+                happened.To,
+                $"member {happened.Actor} commits although {lastOwner} was given the partition after it"
+            );
         }
 
         private void Told(in GroupEvent happened)
         {
             PositionsTold++;
             var floor = _asked.GetValueOrDefault(happened.Actor, -1);
-            if (happened.To < floor) Find(GroupAnomaly.CommittedWentBack, happened.To, $"{floor} was committed before the question");
-            if (happened.To >= 0 && !_sent.Contains(happened.To)) Find(GroupAnomaly.CommittedOutOfNowhere, happened.To, "nobody sent it");
+            if (happened.To < floor)
+                Find(GroupAnomaly.CommittedWentBack, happened.To, $"{floor} was committed before the question");
+            if (happened.To >= 0 && !_sent.Contains(happened.To))
+                Find(GroupAnomaly.CommittedOutOfNowhere, happened.To, "nobody sent it");
             _known = Math.Max(_known, happened.To);
         }
 
-        private void Find(GroupAnomaly anomaly, long offset, string detail) => Findings.Add(new GroupFinding(anomaly, index, offset, detail));
+        private void Find(GroupAnomaly anomaly, long offset, string detail) =>
+            Findings.Add(new GroupFinding(anomaly, index, offset, detail));
     }
 }

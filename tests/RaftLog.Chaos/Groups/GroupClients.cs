@@ -18,22 +18,43 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
     internal string? WithoutPython { get; } = WhyNotPython();
 
     /// <summary>Why there are no members of kafkajs; null when there are.</summary>
-    internal string? WithoutKafkaJs => _interop is null || !Directory.Exists(Path.Combine(_interop, "kafkajs", "node_modules", "kafkajs"))
-        ? "kafkajs is not installed (npm install in tests/interop/kafkajs)"
-        : Programs.Find("node") is null ? "there is no node" : null;
+    internal string? WithoutKafkaJs =>
+        _interop is null || !Directory.Exists(Path.Combine(_interop, "kafkajs", "node_modules", "kafkajs"))
+            ? "kafkajs is not installed (npm install in tests/interop/kafkajs)"
+        : Programs.Find("node") is null ? "there is no node"
+        : null;
 
     internal GroupMember Confluent(GroupHistory history, string group, string strategy, string? instance = null)
     {
-        List<string> command = [Programs.Self, ConfluentMemberHost.Mode, bootstrap, group, topic, Session(sessionMs), strategy];
-        if (instance is not null) command.Add(instance);
+        List<string> command =
+        [
+            Programs.Self,
+            ConfluentMemberHost.Mode,
+            bootstrap,
+            group,
+            topic,
+            Session(sessionMs),
+            strategy,
+        ];
+        if (instance is not null)
+            command.Add(instance);
         return Start(instance is null ? "Confluent.Kafka" : $"Confluent.Kafka {instance}", history, command);
     }
 
     internal GroupMember Python(GroupHistory history, string group, string assignors) =>
-        Start("kafka-python", history, [PythonProgram, Script("group_member.py"), bootstrap, group, topic, Session(sessionMs), assignors]);
+        Start(
+            "kafka-python",
+            history,
+            [PythonProgram, Script("group_member.py"), bootstrap, group, topic, Session(sessionMs), assignors]
+        );
 
     internal GroupMember KafkaJs(GroupHistory history, string group) =>
-        Start("kafkajs", history, [Programs.Find("node")!, Script("kafkajs/member.js"), bootstrap, group, topic, Session(sessionMs)]); // WithoutKafkaJs
+        // WithoutKafkaJs
+        Start(
+            "kafkajs",
+            history,
+            [Programs.Find("node")!, Script("kafkajs/member.js"), bootstrap, group, topic, Session(sessionMs)]
+        );
 
     private static string Session(int sessionMs) => sessionMs.ToString(CultureInfo.InvariantCulture);
 
@@ -43,7 +64,8 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
         for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
         {
             var interop = Path.Combine(folder.FullName, "tests", "interop");
-            if (File.Exists(Path.Combine(interop, "group_member.py"))) return interop;
+            if (File.Exists(Path.Combine(interop, "group_member.py")))
+                return interop;
         }
 
         return null;
@@ -51,19 +73,32 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
 
     private static string? WhyNotPython()
     {
-        if (FindInterop() is null) return "tests/interop is not there";
-        if (!File.Exists(PythonProgram)) return "there is no " + PythonProgram;
+        if (FindInterop() is null)
+            return "tests/interop is not there";
+        if (!File.Exists(PythonProgram))
+            return "there is no " + PythonProgram;
         using var tried = System.Diagnostics.Process.Start(
-            new System.Diagnostics.ProcessStartInfo(PythonProgram, ["-c", "import kafka"]) { RedirectStandardError = true });
+            new System.Diagnostics.ProcessStartInfo(PythonProgram, ["-c", "import kafka"])
+            {
+                RedirectStandardError = true,
+            }
+        );
         tried?.WaitForExit();
         return tried?.ExitCode == 0 ? null : "python3-kafka is not installed";
     }
 
-    private string Script(string name) => Path.Combine(_interop ?? throw new InvalidOperationException("tests/interop is not there."), name);
+    private string Script(string name) =>
+        Path.Combine(_interop ?? throw new InvalidOperationException("tests/interop is not there."), name);
 
     private GroupMember Start(string client, GroupHistory history, IReadOnlyList<string> command)
     {
         var actor = ++_actors;
-        return new GroupMember(actor, string.Create(CultureInfo.InvariantCulture, $"member {actor} ({client})"), history, command, Path.Combine(work, "members.log"));
+        return new GroupMember(
+            actor,
+            string.Create(CultureInfo.InvariantCulture, $"member {actor} ({client})"),
+            history,
+            command,
+            Path.Combine(work, "members.log")
+        );
     }
 }

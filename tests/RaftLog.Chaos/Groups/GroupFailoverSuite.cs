@@ -5,11 +5,17 @@ using RaftLog.Chaos.Clusters;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// How long groups are without a coordinator when theirs dies by kill -9: from the kill to the first OffsetFetch and OffsetCommit of every group
-/// that succeed, with everything committed before it. Once with the groups spread over 50 partitions, once with all of them in one, which the
-/// next coordinator has to load as a whole.
+/// How long groups are without a coordinator when theirs dies by kill -9: from the kill to the first OffsetFetch and
+/// OffsetCommit of every group that succeed, with everything committed before it. Once with the groups spread over 50
+/// partitions, once with all of them in one, which the next coordinator has to load as a whole.
 /// </summary>
-internal sealed class GroupFailoverSuite(IReadOnlyList<string> broker, int groups, int kills, int slack, Verdict verdict)
+internal sealed class GroupFailoverSuite(
+    IReadOnlyList<string> broker,
+    int groups,
+    int kills,
+    int slack,
+    Verdict verdict
+)
 {
     private const string Topic = "read-by-many";
     private const string OffsetsTopic = "__consumer_offsets";
@@ -26,7 +32,11 @@ internal sealed class GroupFailoverSuite(IReadOnlyList<string> broker, int group
     private async Task RunAsync(int offsetsPartitions)
     {
         using var cluster = new ChaosCluster(
-            broker, 3, string.Create(CultureInfo.InvariantCulture, $"groups.offsets.topic.num.partitions={offsetsPartitions}"), "logging.level=info");
+            broker,
+            3,
+            string.Create(CultureInfo.InvariantCulture, $"groups.offsets.topic.num.partitions={offsetsPartitions}"),
+            "logging.level=info"
+        );
         await cluster.StartAllAsync();
         using var view = new ClusterView(cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, Partitions, 3);
@@ -37,27 +47,44 @@ internal sealed class GroupFailoverSuite(IReadOnlyList<string> broker, int group
         for (var i = 0; i < kills; i++)
         {
             Require(view);
-            var victim = (await many.CoordinatorsAsync()).Values.Where(static node => node > 0).GroupBy(static node => node).OrderByDescending(static g => g.Count()).First();
+            var victim = (await many.CoordinatorsAsync())
+                .Values.Where(static node => node > 0)
+                .GroupBy(static node => node)
+                .OrderByDescending(static g => g.Count())
+                .First();
             var clock = Stopwatch.StartNew();
             cluster.Kill(victim.Key - 1);
             var last = TimeSpan.Zero;
             var result = await many.ServeAllAsync(() => last = clock.Elapsed, RecoveryMax);
             (wrong, unserved) = (wrong + result.Wrong, unserved + result.Unserved);
             times.Add(last);
-            Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture,
-                $"  kill {i + 1} of broker {victim.Key}, which coordinates {victim.Count()} groups: all {groups} are served after {last.TotalMilliseconds:F0} ms"));
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"  kill {i + 1} of broker {victim.Key}, which coordinates {victim.Count()} groups: all {groups} are served after {last.TotalMilliseconds:F0} ms"
+                )
+            );
             await cluster.StartAsync(victim.Key - 1);
         }
 
         var where = string.Create(CultureInfo.InvariantCulture, $"{groups} groups in {offsetsPartitions} partitions");
-        verdict.Check($"{where}: served {FailoverMax.TotalSeconds * slack} s after the death of their coordinator", times.TrueForAll(t => t <= FailoverMax * slack), Quantiles.Of(times));
-        verdict.Check($"{where}: every group was served and had what was committed", wrong == 0 && unserved == 0, $"{wrong} had not, {unserved} were not served");
-        if (verdict.HasFailed) cluster.KeepWork();
+        verdict.Check(
+            $"{where}: served {FailoverMax.TotalSeconds * slack} s after the death of their coordinator",
+            times.TrueForAll(t => t <= FailoverMax * slack),
+            Quantiles.Of(times)
+        );
+        verdict.Check(
+            $"{where}: every group was served and had what was committed",
+            wrong == 0 && unserved == 0,
+            $"{wrong} had not, {unserved} were not served"
+        );
+        if (verdict.HasFailed)
+            cluster.KeepWork();
     }
 
     private static void Require(ClusterView view)
     {
-        if (!view.WaitUntilWhole(OffsetsTopic, 3, RecoveryMax)) throw new TimeoutException($"Not all replicas are in sync: {view.Describe(OffsetsTopic)}");
+        if (!view.WaitUntilWhole(OffsetsTopic, 3, RecoveryMax))
+            throw new TimeoutException($"Not all replicas are in sync: {view.Describe(OffsetsTopic)}");
     }
 }

@@ -19,18 +19,36 @@ internal sealed record GroupFaultCounts
     internal required int MembersMax { get; init; }
 
     /// <summary>For every change.</summary>
-    internal static GroupFaultCounts Short { get; } = new() { MemberRounds = 3, Kills = 2, Pauses = 1, Members = 3, MembersMax = 4 };
+    internal static GroupFaultCounts Short { get; } =
+        new()
+        {
+            MemberRounds = 3,
+            Kills = 2,
+            Pauses = 1,
+            Members = 3,
+            MembersMax = 4,
+        };
 
     /// <summary>Once for a release; takes about half an hour.</summary>
-    internal static GroupFaultCounts Long { get; } = new() { MemberRounds = 60, Kills = 40, Pauses = 20, Members = 5, MembersMax = 10 };
+    internal static GroupFaultCounts Long { get; } =
+        new()
+        {
+            MemberRounds = 60,
+            Kills = 40,
+            Pauses = 20,
+            Members = 5,
+            MembersMax = 10,
+        };
 
-    internal static GroupFaultCounts? Named(string name) => name switch
-    {
-        "short" => Short,
-        "long" => Long,
-        _ => null,
-    };
+    internal static GroupFaultCounts? Named(string name) =>
+        name switch
+        {
+            "short" => Short,
+            "long" => Long,
+            _ => null,
+        };
 
     /// <inheritdoc/>
-    public override string ToString() => $"{MemberRounds} rounds of members, {Kills} kills and {Pauses} pauses of coordinators";
+    public override string ToString() =>
+        $"{MemberRounds} rounds of members, {Kills} kills and {Pauses} pauses of coordinators";
 }

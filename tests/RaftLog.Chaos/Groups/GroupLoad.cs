@@ -16,16 +16,23 @@ internal sealed class GroupLoad : IDisposable
 
     internal GroupLoad(string bootstrap, string topic, int partitions, int recordsPerSecond)
     {
-        _producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig
-        {
-            BootstrapServers = bootstrap,
-            EnableIdempotence = true,
-            Acks = Acks.All,
-            ReconnectBackoffMs = 10,
-            ReconnectBackoffMaxMs = 200,
-            MessageTimeoutMs = 120_000,
-        }).SetLogHandler(static (_, _) => { }).Build();
-        _loop = Task.Factory.StartNew(() => Send(topic, partitions, recordsPerSecond), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _producer = new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig
+            {
+                BootstrapServers = bootstrap,
+                EnableIdempotence = true,
+                Acks = Acks.All,
+                ReconnectBackoffMs = 10,
+                ReconnectBackoffMaxMs = 200,
+                MessageTimeoutMs = 120_000,
+            }
+        ).SetLogHandler(static (_, _) => { }).Build();
+        _loop = Task.Factory.StartNew(
+            () => Send(topic, partitions, recordsPerSecond),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     /// <summary>Records that were not taken.</summary>
@@ -56,7 +63,11 @@ internal sealed class GroupLoad : IDisposable
             Polling.Pace(clock, sent, recordsPerSecond);
             try
             {
-                _producer.Produce(new TopicPartition(topic, (int)(sent % partitions)), new Message<Null, byte[]> { Value = value }, Report);
+                _producer.Produce(
+                    new TopicPartition(topic, (int)(sent % partitions)),
+                    new Message<Null, byte[]> { Value = value },
+                    Report
+                );
                 Interlocked.Increment(ref _sent);
             }
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
@@ -68,6 +79,7 @@ internal sealed class GroupLoad : IDisposable
 
     private void Report(DeliveryReport<Null, byte[]> report)
     {
-        if (report.Error.IsError) Interlocked.Increment(ref _failed);
+        if (report.Error.IsError)
+            Interlocked.Increment(ref _failed);
     }
 }

@@ -4,8 +4,9 @@ using System.Globalization;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// A consumer of a group, of whatever client, in a process of its own that can be killed with kill -9. It reads what it is given and commits what
-/// it was delivered, again and again. It writes a line for everything it does, and leaves the group when its input ends.
+/// A consumer of a group, of whatever client, in a process of its own that can be killed with kill -9. It reads what it
+/// is given and commits what it was delivered, again and again. It writes a line for everything it does, and leaves the
+/// group when its input ends.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -53,7 +54,8 @@ internal sealed class GroupMember : IDisposable
         _process.ErrorDataReceived += (_, line) => Note(line.Data);
         _process.Exited += (_, _) =>
         {
-            if (!_isEnding) _failure ??= "its process ended by itself";
+            if (!_isEnding)
+                _failure ??= "its process ended by itself";
         };
         _process.Start();
         _process.BeginOutputReadLine();
@@ -74,14 +76,18 @@ internal sealed class GroupMember : IDisposable
     {
         get
         {
-            lock (_gate) return [.. _held.Order()];
+            lock (_gate)
+                return [.. _held.Order()];
         }
     }
 
-    /// <summary>True when it holds the partition and a commit that it sent after <paramref name="since"/> was acknowledged.</summary>
+    /// <summary>
+    /// True when it holds the partition and a commit that it sent after <paramref name="since"/> was acknowledged.
+    /// </summary>
     internal bool CommittedSince(int partition, long since)
     {
-        lock (_gate) return _held.Contains(partition) && _committedAt.GetValueOrDefault(partition) > since;
+        lock (_gate)
+            return _held.Contains(partition) && _committedAt.GetValueOrDefault(partition) > since;
     }
 
     /// <summary>kill -9; all that it wrote has been heard when this returns.</summary>
@@ -110,12 +116,15 @@ internal sealed class GroupMember : IDisposable
 
     public void Dispose()
     {
-        if (!_process.HasExited) Kill();
+        if (!_process.HasExited)
+            Kill();
         _process.Dispose();
     }
 
     private static IEnumerable<(int Partition, long Position)> Positions(string text) =>
-        text.Split(',').Select(static pair => pair.Split(':')).Select(static pair => (Partition(pair[0]), Number(pair[1])));
+        text.Split(',')
+            .Select(static pair => pair.Split(':'))
+            .Select(static pair => (Partition(pair[0]), Number(pair[1])));
 
     private static int Partition(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
@@ -123,7 +132,8 @@ internal sealed class GroupMember : IDisposable
 
     private void Hear(string? line)
     {
-        if (line is null) return;
+        if (line is null)
+            return;
         switch (line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             case ["A", var at, .. var given]:
@@ -133,10 +143,12 @@ internal sealed class GroupMember : IDisposable
                 Record(Number(at), GroupEventKind.Delivered, Partition(partition), Number(from), Number(to));
                 break;
             case ["C", var at, var positions]:
-                foreach (var (partition, position) in Positions(positions)) Committing(Number(at), partition, position);
+                foreach (var (partition, position) in Positions(positions))
+                    Committing(Number(at), partition, position);
                 break;
             case ["K", var at, var positions]:
-                foreach (var (partition, position) in Positions(positions)) Committed(Number(at), partition, position);
+                foreach (var (partition, position) in Positions(positions))
+                    Committed(Number(at), partition, position);
                 break;
             case ["R", _]:
                 Interlocked.Increment(ref _restarts);
@@ -155,12 +167,14 @@ internal sealed class GroupMember : IDisposable
             _held.UnionWith(given);
         }
 
-        foreach (var partition in given) Record(at, GroupEventKind.Assigned, partition, 0, 0);
+        foreach (var partition in given)
+            Record(at, GroupEventKind.Assigned, partition, 0, 0);
     }
 
     private void Committing(long at, int partition, long position)
     {
-        lock (_gate) _underWay[(partition, position)] = at;
+        lock (_gate)
+            _underWay[(partition, position)] = at;
         Record(at, GroupEventKind.Committing, partition, 0, position);
     }
 
@@ -168,7 +182,8 @@ internal sealed class GroupMember : IDisposable
     {
         lock (_gate)
         {
-            if (_underWay.Remove((partition, position), out var sentAt)) _committedAt[partition] = sentAt;
+            if (_underWay.Remove((partition, position), out var sentAt))
+                _committedAt[partition] = sentAt;
         }
 
         Record(at, GroupEventKind.Committed, partition, 0, position);
@@ -179,7 +194,9 @@ internal sealed class GroupMember : IDisposable
 
     private void Note(string? line)
     {
-        if (line is null) return;
-        lock (_gate) File.AppendAllText(_log, $"{Name}: {line}\n");
+        if (line is null)
+            return;
+        lock (_gate)
+            File.AppendAllText(_log, $"{Name}: {line}\n");
     }
 }

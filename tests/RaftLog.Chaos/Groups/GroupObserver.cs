@@ -5,8 +5,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// Asks every broker for the committed positions of all groups, all the time: one that coordinates a group answers, and one that no longer
-/// does, or does not know yet, must not answer with what is over.
+/// Asks every broker for the committed positions of all groups, all the time: one that coordinates a group answers, and
+/// one that no longer does, or does not know yet, must not answer with what is over.
 /// </summary>
 internal sealed class GroupObserver : IDisposable
 {
@@ -22,13 +22,18 @@ internal sealed class GroupObserver : IDisposable
     internal GroupObserver(ChaosCluster cluster, IReadOnlyList<ChaosGroup> groups, int partitions)
     {
         (_groups, _partitions) = (groups, partitions);
-        _loops = Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(broker => Task.Run(() => WatchAsync(broker, cluster.BootstrapOf(broker)))));
+        _loops = Task.WhenAll(
+            Enumerable
+                .Range(0, cluster.Count)
+                .Select(broker => Task.Run(() => WatchAsync(broker, cluster.BootstrapOf(broker))))
+        );
     }
 
     /// <summary>What was last told of a group, by partition; empty when nothing was yet.</summary>
     internal IReadOnlyList<long> Newest(ChaosGroup group)
     {
-        lock (_newest) return _newest.GetValueOrDefault(group.Name) ?? [];
+        lock (_newest)
+            return _newest.GetValueOrDefault(group.Name) ?? [];
     }
 
     internal Task EndAsync()
@@ -53,13 +58,28 @@ internal sealed class GroupObserver : IDisposable
     private async Task AskAsync(int actor, string address)
     {
         var askedAt = GroupHistory.Now;
-        foreach (var group in _groups) Record(group, askedAt, GroupEventKind.Asked, actor, new long[_partitions]);
+        foreach (var group in _groups)
+            Record(group, askedAt, GroupEventKind.Asked, actor, new long[_partitions]);
         try
         {
             var response = await KafkaCall.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
-                address, new OffsetFetchRequest { Groups = [.. _groups.Select(static group => new OffsetFetchRequest.Group { GroupId = group.Name, Topics = null })] }, Version);
+                address,
+                new OffsetFetchRequest
+                {
+                    Groups =
+                    [
+                        .. _groups.Select(static group => new OffsetFetchRequest.Group
+                        {
+                            GroupId = group.Name,
+                            Topics = null,
+                        }),
+                    ],
+                },
+                Version
+            );
             var toldAt = GroupHistory.Now;
-            foreach (var row in response.Groups.Where(static row => row.ErrorCode == ErrorCode.None)) Take(row, toldAt, actor);
+            foreach (var row in response.Groups.Where(static row => row.ErrorCode == ErrorCode.None))
+                Take(row, toldAt, actor);
         }
         catch (IOException)
         {
@@ -77,16 +97,19 @@ internal sealed class GroupObserver : IDisposable
         var positions = Enumerable.Repeat(-1L, _partitions).ToArray();
         foreach (var partition in row.Topics.SelectMany(static topic => topic.Partitions))
         {
-            if (partition.ErrorCode != ErrorCode.None) return;
+            if (partition.ErrorCode != ErrorCode.None)
+                return;
             positions[partition.PartitionIndex] = partition.CommittedOffset;
         }
 
         Record(group, toldAt, GroupEventKind.Told, actor, positions);
-        lock (_newest) _newest[group.Name] = positions;
+        lock (_newest)
+            _newest[group.Name] = positions;
     }
 
     private static void Record(ChaosGroup group, long at, GroupEventKind kind, int actor, long[] positions)
     {
-        for (var p = 0; p < positions.Length; p++) group.History.Record(new GroupEvent(at, kind, actor, p, 0, positions[p]));
+        for (var p = 0; p < positions.Length; p++)
+            group.History.Record(new GroupEvent(at, kind, actor, p, 0, positions[p]));
     }
 }

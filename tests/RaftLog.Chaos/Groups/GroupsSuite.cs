@@ -6,11 +6,18 @@ using RaftLog.Chaos.Clusters;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// Groups of several clients on a cluster of three processes, whose members die, leave and join, and whose coordinators die and freeze. What members
-/// were delivered and committed, and what an observer was told, is judged by <see cref="GroupChecker"/>; after everything that happens, the
-/// groups have to share all partitions again within twice the session timeout (times the slack: 1 for a quiet machine).
+/// Groups of several clients on a cluster of three processes, whose members die, leave and join, and whose coordinators
+/// die and freeze. What members were delivered and committed, and what an observer was told, is judged by
+/// <see cref="GroupChecker"/>; after everything that happens, the groups have to share all partitions again within
+/// twice the session timeout (times the slack: 1 for a quiet machine).
 /// </summary>
-internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts faults, int seed, int slack, Verdict verdict) : IDisposable
+internal sealed class GroupsSuite(
+    IReadOnlyList<string> broker,
+    GroupFaultCounts faults,
+    int seed,
+    int slack,
+    Verdict verdict
+) : IDisposable
 {
     private const string Topic = "grouped";
     private const string OffsetsTopic = "__consumer_offsets";
@@ -69,13 +76,16 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
     {
         _observer?.Dispose();
         _load?.Dispose();
-        foreach (var group in _groups) group.Dispose();
+        foreach (var group in _groups)
+            group.Dispose();
         _view?.Dispose();
-        if (verdict.HasFailed) _cluster?.KeepWork();
+        if (verdict.HasFailed)
+            _cluster?.KeepWork();
         _cluster?.Dispose();
     }
 
-    private static string Setting(string name, int value) => string.Create(CultureInfo.InvariantCulture, $"{name}={value}");
+    private static string Setting(string name, int value) =>
+        string.Create(CultureInfo.InvariantCulture, $"{name}={value}");
 
     private void Gather(GroupClients clients)
     {
@@ -86,30 +96,58 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         }
         else
         {
-            _groups.Add(new ChaosGroup("shared", Partitions, (history, place) => place % 2 == 1
-                ? clients.Python(history, "shared", shared)
-                : clients.Confluent(history, "shared", shared), isStatic: false));
+            _groups.Add(
+                new ChaosGroup(
+                    "shared",
+                    Partitions,
+                    (history, place) =>
+                        place % 2 == 1
+                            ? clients.Python(history, "shared", shared)
+                            : clients.Confluent(history, "shared", shared),
+                    isStatic: false
+                )
+            );
         }
 
-        if (clients.WithoutKafkaJs is { } noKafkaJs) verdict.Skip("kafkajs", noKafkaJs);
-        else _groups.Add(new ChaosGroup("kafkajs", Partitions, (history, _) => clients.KafkaJs(history, "kafkajs"), isStatic: false));
+        if (clients.WithoutKafkaJs is { } noKafkaJs)
+            verdict.Skip("kafkajs", noKafkaJs);
+        else
+            _groups.Add(
+                new ChaosGroup(
+                    "kafkajs",
+                    Partitions,
+                    (history, _) => clients.KafkaJs(history, "kafkajs"),
+                    isStatic: false
+                )
+            );
         Add("round-robin", "roundrobin", isStatic: false);
         Add("cooperative", "cooperative-sticky", isStatic: false);
         Add("static", "range", isStatic: true);
         Add("consumer-protocol", ConfluentMemberHost.ConsumerProtocol, isStatic: false);
         return;
 
-        void Add(string name, string strategy, bool isStatic) => _groups.Add(new ChaosGroup(
-            name,
-            Partitions,
-            (history, place) => clients.Confluent(history, name, strategy, isStatic ? string.Create(CultureInfo.InvariantCulture, $"place-{place}") : null),
-            isStatic));
+        void Add(string name, string strategy, bool isStatic) =>
+            _groups.Add(
+                new ChaosGroup(
+                    name,
+                    Partitions,
+                    (history, place) =>
+                        clients.Confluent(
+                            history,
+                            name,
+                            strategy,
+                            isStatic ? string.Create(CultureInfo.InvariantCulture, $"place-{place}") : null
+                        ),
+                    isStatic
+                )
+            );
     }
 
     private Task FormAsync()
     {
         var since = GroupHistory.Now;
-        foreach (var group in _groups) group.Fill(faults.Members);
+        foreach (var group in _groups)
+            group.Fill(faults.Members);
         AwaitConvergence("the groups form", since);
         return Task.CompletedTask;
     }
@@ -119,16 +157,20 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         List<Func<Task>> steps =
         [
             .. Enumerable.Repeat<Func<Task>>(ChangeMembersAsync, faults.MemberRounds),
-            .. Enumerable.Range(0, faults.Kills).Select(i => (Func<Task>)(() => KillCoordinatorAsync(withMember: i % 2 == 1))),
+            .. Enumerable
+                .Range(0, faults.Kills)
+                .Select(i => (Func<Task>)(() => KillCoordinatorAsync(withMember: i % 2 == 1))),
             .. Enumerable.Repeat<Func<Task>>(PauseCoordinatorAsync, faults.Pauses),
         ];
-        foreach (var step in steps.OrderBy(_ => _random.Next()).ToList()) await step();
+        foreach (var step in steps.OrderBy(_ => _random.Next()).ToList())
+            await step();
     }
 
     private async Task ChangeMembersAsync()
     {
         var since = GroupHistory.Now;
-        foreach (var group in _groups) Console.WriteLine($"  {group.Name}: {await group.ChangeAsync(_random, faults.MembersMax)}");
+        foreach (var group in _groups)
+            Console.WriteLine($"  {group.Name}: {await group.ChangeAsync(_random, faults.MembersMax)}");
         AwaitConvergence("members change", since);
     }
 
@@ -138,7 +180,8 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         var since = GroupHistory.Now;
         Cluster.Kill(victim);
         Console.WriteLine($"  broker {victim + 1}, which coordinates {group.Name}, is killed");
-        if (withMember) Console.WriteLine($"  {group.Name}: {await group.ChangeAsync(_random, faults.MembersMax)}");
+        if (withMember)
+            Console.WriteLine($"  {group.Name}: {await group.ChangeAsync(_random, faults.MembersMax)}");
         AwaitConvergence(withMember ? "a coordinator dies, a member changes" : "a coordinator dies", since);
         await Cluster.StartAsync(victim);
         await RequireSettledAsync();
@@ -150,8 +193,12 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         var pause = TimeSpan.FromMilliseconds(1500 + _random.Next(3000));
         var since = GroupHistory.Now;
         Cluster.ProcessOf(victim).Pause();
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"  broker {victim + 1}, which coordinates {group.Name}, freezes for {pause.TotalSeconds:F1} s"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  broker {victim + 1}, which coordinates {group.Name}, freezes for {pause.TotalSeconds:F1} s"
+            )
+        );
         Polling.Rest(pause);
         Cluster.ProcessOf(victim).Resume();
         AwaitConvergence("a coordinator freezes", since);
@@ -174,23 +221,31 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
             {
                 pending.RemoveAll(group =>
                 {
-                    if (!group.HasConverged(since)) return false;
+                    if (!group.HasConverged(since))
+                        return false;
                     Note($"{after}: {group.Name}", started + clock.Elapsed);
                     return true;
                 });
                 return pending.Count == 0;
             },
-            (ConvergenceMax * slack) - started);
-        if (isInTime) return;
-        foreach (var group in pending) Console.WriteLine($"  NOT IN TIME {after}: {group.Name}: {group.Describe(since)}");
+            (ConvergenceMax * slack) - started
+        );
+        if (isInTime)
+            return;
+        foreach (var group in pending)
+            Console.WriteLine($"  NOT IN TIME {after}: {group.Name}: {group.Describe(since)}");
         _late += pending.Count;
-        if (Polling.Until(() => pending.TrueForAll(group => group.HasConverged(since)), RecoveryMax)) return;
-        throw new TimeoutException($"{after}: a group never converged: {string.Join(" | ", pending.Select(group => group.Describe(since)))}");
+        if (Polling.Until(() => pending.TrueForAll(group => group.HasConverged(since)), RecoveryMax))
+            return;
+        throw new TimeoutException(
+            $"{after}: a group never converged: {string.Join(" | ", pending.Select(group => group.Describe(since)))}"
+        );
     }
 
     private void Note(string what, TimeSpan time)
     {
-        if (!_convergences.TryGetValue(what, out var times)) _convergences[what] = times = [];
+        if (!_convergences.TryGetValue(what, out var times))
+            _convergences[what] = times = [];
         times.Add(time);
     }
 
@@ -201,56 +256,95 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
     }
 
     /// <summary>
-    /// A broker that comes back gets its partitions back one by one, and each new coordinator gives members a whole session: who dies meanwhile
-    /// is missed up to a session later than the bound allows for. The groups live through it, and only then the next thing happens.
+    /// A broker that comes back gets its partitions back one by one, and each new coordinator gives members a whole
+    /// session: who dies meanwhile is missed up to a session later than the bound allows for. The groups live through
+    /// it, and only then the next thing happens.
     /// </summary>
     private async Task RequireSettledAsync()
     {
         RequireWhole();
-        if (_view is null) return;
+        if (_view is null)
+            return;
         await _view.ElectPreferredAsync(OffsetsTopic); // does not wait for cluster.preferredLeaderDelay
         if (!Polling.Until(() => _view.IsSettled(OffsetsTopic), RecoveryMax))
-            Console.WriteLine($"  coordinators have not come to rest after {RecoveryMax.TotalSeconds} s: {_view.Describe(OffsetsTopic)}");
+            Console.WriteLine(
+                $"  coordinators have not come to rest after {RecoveryMax.TotalSeconds} s: {_view.Describe(OffsetsTopic)}"
+            );
     }
 
     private async Task FinishAsync()
     {
         await _load!.EndAsync(); // started, as everything here
         var ends = Ends();
-        var caughtUp = Polling.Until(() => _groups.TrueForAll(group => _observer!.Newest(group).SequenceEqual(ends)), RecoveryMax);
-        verdict.Check("in the end, every group has committed every partition to its end", caughtUp, $"{ends.Sum()} records{(caughtUp ? "" : Behind(ends))}");
+        var caughtUp = Polling.Until(
+            () => _groups.TrueForAll(group => _observer!.Newest(group).SequenceEqual(ends)),
+            RecoveryMax
+        );
+        verdict.Check(
+            "in the end, every group has committed every partition to its end",
+            caughtUp,
+            $"{ends.Sum()} records{(caughtUp ? "" : Behind(ends))}"
+        );
         await _observer!.EndAsync();
-        foreach (var group in _groups) await group.EndAsync();
-        foreach (var group in _groups) Judge(group, ends);
-        foreach (var (what, times) in _convergences) Console.WriteLine($"  converged after {what}: {Quantiles.Of(times)}");
-        verdict.Check($"all groups converged within {(ConvergenceMax * slack).TotalSeconds} s of every event", _late == 0, $"{_late} did not");
+        foreach (var group in _groups)
+            await group.EndAsync();
+        foreach (var group in _groups)
+            Judge(group, ends);
+        foreach (var (what, times) in _convergences)
+            Console.WriteLine($"  converged after {what}: {Quantiles.Of(times)}");
+        verdict.Check(
+            $"all groups converged within {(ConvergenceMax * slack).TotalSeconds} s of every event",
+            _late == 0,
+            $"{_late} did not"
+        );
         var failures = _groups.SelectMany(static group => group.Failures).ToList();
         verdict.Check("no member ended by itself", failures.Count == 0, string.Join("; ", failures));
         verdict.Check("every record was taken", _load.Failed == 0, $"{_load.Failed} were not");
     }
 
-    private string Behind(long[] ends) => string.Concat(_groups.Where(group => !_observer!.Newest(group).SequenceEqual(ends)) // started
-        .Select(group => $"\n    {group.Name} {string.Join(',', _observer!.Newest(group))} of {string.Join(',', ends)}: {group.Describe(0)}"));
+    // started
+    private string Behind(long[] ends) =>
+        string.Concat(
+            _groups
+                .Where(group => !_observer!.Newest(group).SequenceEqual(ends))
+                .Select(group =>
+                    $"\n    {group.Name} {string.Join(',', _observer!.Newest(group))} of {string.Join(',', ends)}: {group.Describe(0)}"
+                )
+        );
 
     private void Judge(ChaosGroup group, long[] ends)
     {
         var report = GroupChecker.Check(group.History.InOrder(), ends);
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"  {group.Name}: {report.Delivered} records delivered, {report.DeliveredAgain} of them again, {report.CommitsAcknowledged} commits, {report.PositionsTold} positions told, {group.Restarts} clients began anew"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {group.Name}: {report.Delivered} records delivered, {report.DeliveredAgain} of them again, {report.CommitsAcknowledged} commits, {report.PositionsTold} positions told, {group.Restarts} clients began anew"
+            )
+        );
         foreach (var anomaly in Enum.GetValues<GroupAnomaly>())
             verdict.Check($"{group.Name}: no {anomaly}", report.CountOf(anomaly) == 0, $"{report.CountOf(anomaly)}");
-        foreach (var finding in report.Findings.Take(10)) Console.WriteLine($"    {finding}");
+        foreach (var finding in report.Findings.Take(10))
+            Console.WriteLine($"    {finding}");
         verdict.Check(
             $"{group.Name}: enough was judged",
-            report.CommitsAcknowledged >= Partitions * (faults.MemberRounds + faults.Kills + faults.Pauses) && report.PositionsTold >= Partitions * 20,
-            $"{report.CommitsAcknowledged} commits, {report.PositionsTold} positions");
-        if (verdict.HasFailed) group.History.Save(Path.Combine(Cluster.Work, $"history-{group.Name}"));
+            report.CommitsAcknowledged >= Partitions * (faults.MemberRounds + faults.Kills + faults.Pauses)
+                && report.PositionsTold >= Partitions * 20,
+            $"{report.CommitsAcknowledged} commits, {report.PositionsTold} positions"
+        );
+        if (verdict.HasFailed)
+            group.History.Save(Path.Combine(Cluster.Work, $"history-{group.Name}"));
     }
 
     private long[] Ends()
     {
-        using var consumer = new ConsumerBuilder<Ignore, Ignore>(new ConsumerConfig { BootstrapServers = Cluster.Bootstrap, GroupId = "unused" }).Build();
-        return [.. Enumerable.Range(0, Partitions).Select(p => consumer.QueryWatermarkOffsets(new TopicPartition(Topic, p), RecoveryMax).High.Value)];
+        using var consumer = new ConsumerBuilder<Ignore, Ignore>(
+            new ConsumerConfig { BootstrapServers = Cluster.Bootstrap, GroupId = "unused" }
+        ).Build();
+        return
+        [
+            .. Enumerable
+                .Range(0, Partitions)
+                .Select(p => consumer.QueryWatermarkOffsets(new TopicPartition(Topic, p), RecoveryMax).High.Value),
+        ];
     }
 }

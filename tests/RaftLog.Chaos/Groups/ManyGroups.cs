@@ -6,8 +6,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// Many offset-only groups, one for each partition of a topic, and a client that commits and fetches their offsets as fast as the coordinators allow.
-/// Rejected requests are retried immediately.
+/// Many offset-only groups, one for each partition of a topic, and a client that commits and fetches their offsets as
+/// fast as the coordinators allow. Rejected requests are retried immediately.
 /// </summary>
 internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partitions, int groups)
 {
@@ -15,15 +15,24 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
     private const short CommitVersion = 8;
     private const short FetchVersion = 8;
 
-    private readonly string[] _names = [.. Enumerable.Range(0, groups).Select(i => string.Create(CultureInfo.InvariantCulture, $"many-{i}"))];
+    private readonly string[] _names =
+    [
+        .. Enumerable.Range(0, groups).Select(i => string.Create(CultureInfo.InvariantCulture, $"many-{i}")),
+    ];
     private long _position;
 
     /// <summary>The coordinator (node id) of each group, as one broker tells it; -1 where there is none.</summary>
     internal async Task<Dictionary<string, int>> CoordinatorsAsync(IReadOnlyCollection<string>? of = null)
     {
         var response = await KafkaCall.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
-            cluster.BootstrapOf(cluster.Running[0]), new FindCoordinatorRequest { CoordinatorKeys = [.. of ?? _names] }, FindVersion);
-        return response.Coordinators.ToDictionary(static row => row.Key, static row => row.ErrorCode == ErrorCode.None ? row.NodeId : -1);
+            cluster.BootstrapOf(cluster.Running[0]),
+            new FindCoordinatorRequest { CoordinatorKeys = [.. of ?? _names] },
+            FindVersion
+        );
+        return response.Coordinators.ToDictionary(
+            static row => row.Key,
+            static row => row.ErrorCode == ErrorCode.None ? row.NodeId : -1
+        );
     }
 
     /// <summary>
@@ -41,14 +50,20 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
         await Polling.UntilAsync(
             async () =>
             {
-                foreach (var (node, row) in (await FindAsync(waiting)).GroupBy(static row => row.Value).Select(static g => (g.Key, g.Select(static row => row.Key).ToList())))
+                foreach (
+                    var (node, row) in (await FindAsync(waiting))
+                        .GroupBy(static row => row.Value)
+                        .Select(static g => (g.Key, g.Select(static row => row.Key).ToList()))
+                )
                 {
-                    if (node > 0) wrong += await ServeAsync(node - 1, row, expected, waiting, served);
+                    if (node > 0)
+                        wrong += await ServeAsync(node - 1, row, expected, waiting, served);
                 }
 
                 return waiting.Count == 0;
             },
-            atMost);
+            atMost
+        );
         return (wrong, waiting.Count);
     }
 
@@ -64,16 +79,30 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
         }
     }
 
-    private async Task<int> ServeAsync(int broker, List<string> of, long expected, HashSet<string> waiting, Action served)
+    private async Task<int> ServeAsync(
+        int broker,
+        List<string> of,
+        long expected,
+        HashSet<string> waiting,
+        Action served
+    )
     {
         try
         {
             var (known, wrong) = await FetchAsync(broker, of, expected);
             var commits = await KafkaCall.AskAllAsync<OffsetCommitRequest, OffsetCommitResponse>(
-                cluster.BootstrapOf(broker), [.. known.Select(Commit)], CommitVersion);
+                cluster.BootstrapOf(broker),
+                [.. known.Select(Commit)],
+                CommitVersion
+            );
             for (var i = 0; i < known.Count; i++)
             {
-                if (!commits[i].Topics.SelectMany(static t => t.Partitions).All(static p => p.ErrorCode == ErrorCode.None)) continue;
+                if (
+                    !commits[i]
+                        .Topics.SelectMany(static t => t.Partitions)
+                        .All(static p => p.ErrorCode == ErrorCode.None)
+                )
+                    continue;
                 waiting.Remove(known[i]);
                 served();
             }
@@ -89,29 +118,49 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
     private async Task<(List<string> Known, int Wrong)> FetchAsync(int broker, List<string> of, long expected)
     {
         var response = await KafkaCall.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
-            cluster.BootstrapOf(broker), new OffsetFetchRequest { Groups = [.. of.Select(static g => new OffsetFetchRequest.Group { GroupId = g, Topics = null })] }, FetchVersion);
+            cluster.BootstrapOf(broker),
+            new OffsetFetchRequest
+            {
+                Groups = [.. of.Select(static g => new OffsetFetchRequest.Group { GroupId = g, Topics = null })],
+            },
+            FetchVersion
+        );
         var known = response.Groups.Where(static row => row.ErrorCode == ErrorCode.None).ToList();
         var wrong = known.Count(row =>
         {
             var told = row.Topics.SelectMany(static t => t.Partitions).ToList();
 
             // A commit whose answer was lost may have been taken.
-            return expected > 0 && (told.Count != partitions || told.Any(p => p.CommittedOffset != expected && p.CommittedOffset != expected + 1));
+            return expected > 0
+                && (
+                    told.Count != partitions
+                    || told.Any(p => p.CommittedOffset != expected && p.CommittedOffset != expected + 1)
+                );
         });
         return ([.. known.Select(static row => row.GroupId)], wrong);
     }
 
-    private OffsetCommitRequest Commit(string group) => new()
-    {
-        GroupId = group,
-        GenerationIdOrMemberEpoch = -1,
-        Topics =
-        [
-            new OffsetCommitRequest.Topic
-            {
-                Name = topic,
-                Partitions = [.. Enumerable.Range(0, partitions).Select(p => new OffsetCommitRequest.Partition { PartitionIndex = p, CommittedOffset = _position })],
-            },
-        ],
-    };
+    private OffsetCommitRequest Commit(string group) =>
+        new()
+        {
+            GroupId = group,
+            GenerationIdOrMemberEpoch = -1,
+            Topics =
+            [
+                new OffsetCommitRequest.Topic
+                {
+                    Name = topic,
+                    Partitions =
+                    [
+                        .. Enumerable
+                            .Range(0, partitions)
+                            .Select(p => new OffsetCommitRequest.Partition
+                            {
+                                PartitionIndex = p,
+                                CommittedOffset = _position,
+                            }),
+                    ],
+                },
+            ],
+        };
 }

@@ -14,7 +14,8 @@ internal sealed class IdleSockets : IDisposable
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         _sockets.Add(socket);
         socket.Connect(IPEndPoint.Parse(address));
-        if (!bytes.IsEmpty) socket.Send(bytes);
+        if (!bytes.IsEmpty)
+            socket.Send(bytes);
     }
 
     public void Dispose() => _sockets.ForEach(socket => socket.Dispose());

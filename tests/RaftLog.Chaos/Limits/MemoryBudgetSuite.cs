@@ -8,7 +8,12 @@ using RaftLog.Protocol;
 namespace RaftLog.Chaos.Limits;
 
 /// <summary>Brokers with a memory budget under 24 greedy producers, 400 stalled fetchers and compaction.</summary>
-internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, int budgetMiB, int brokers, Verdict verdict) : IDisposable
+internal sealed partial class MemoryBudgetSuite(
+    IReadOnlyList<string> broker,
+    int budgetMiB,
+    int brokers,
+    Verdict verdict
+) : IDisposable
 {
     private const string Topic = "greedy";
     private const string Compacted = "compacted";
@@ -30,23 +35,43 @@ internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, in
         await _cluster.StartAllAsync();
         using var view = new ClusterView(_cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, Producers, brokers);
-        await view.CreateTopicAsync(Compacted, 1, brokers, new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "8388608" });
+        await view.CreateTopicAsync(
+            Compacted,
+            1,
+            brokers,
+            new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "8388608" }
+        );
         view.WaitUntilWhole(Topic, brokers, WaitMax);
         view.WaitUntilWhole(Compacted, brokers, WaitMax);
-        for (var i = 0; i < 60; i++) await RawRecords.ProduceAsync(Leaders(view, Compacted)[0], Compacted, [(0, KeyedBatch(i % 50))]);
+        for (var i = 0; i < 60; i++)
+            await RawRecords.ProduceAsync(Leaders(view, Compacted)[0], Compacted, [(0, KeyedBatch(i % 50))]);
 
         await LoadAsync(view);
         var lost = 0;
-        foreach (var record in _acknowledged) lost += await IsFoundAsync(view, record) ? 0 : 1;
-        verdict.Check("no acknowledged record is lost", lost == 0 && _acknowledged.Count >= Producers * BatchesInFlight, $"{lost} of {_acknowledged.Count}");
+        foreach (var record in _acknowledged)
+            lost += await IsFoundAsync(view, record) ? 0 : 1;
+        verdict.Check(
+            "no acknowledged record is lost",
+            lost == 0 && _acknowledged.Count >= Producers * BatchesInFlight,
+            $"{lost} of {_acknowledged.Count}"
+        );
         var peaks = _cluster.Running.Select(i => MemorySuite.PeakResident(_cluster.ProcessOf(i).Id) >> 20).ToList();
-        verdict.Check($"resident memory stays below {budgetMiB} MiB", peaks.Max() < budgetMiB, $"peaks of {string.Join(", ", peaks)} MiB");
-        verdict.Check("memory returns after the burst", Polling.Until(() => MostResident() < IdleBytesMax, WaitMax), $"{MostResident() >> 20} MiB");
+        verdict.Check(
+            $"resident memory stays below {budgetMiB} MiB",
+            peaks.Max() < budgetMiB,
+            $"peaks of {string.Join(", ", peaks)} MiB"
+        );
+        verdict.Check(
+            "memory returns after the burst",
+            Polling.Until(() => MostResident() < IdleBytesMax, WaitMax),
+            $"{MostResident() >> 20} MiB"
+        );
     }
 
     public void Dispose()
     {
-        if (verdict.HasFailed) _cluster.KeepWork();
+        if (verdict.HasFailed)
+            _cluster.KeepWork();
         _cluster.Dispose();
     }
 
@@ -60,26 +85,40 @@ internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, in
         {
             var leaders = Leaders(view, Topic);
             var producing = Task.WhenAll(leaders.Select(leader => ProduceAsync(leader.Value, leader.Key, batches)));
-            for (var i = 0; round == 1 && i < StalledFetchers; i++) stalled.Add(leaders[i % Producers], Fetches(i % Producers));
+            for (var i = 0; round == 1 && i < StalledFetchers; i++)
+                stalled.Add(leaders[i % Producers], Fetches(i % Producers));
             await producing;
         }
 
-        verdict.Check("compaction runs under the load", await HasCompactedAsync(), $"{_acknowledged.Count * 0.9 / clock.Elapsed.TotalSeconds:F0} MB/s produced");
-        verdict.Check("a consumer is served beside the stalled ones", await IsFoundAsync(view, _acknowledged.First()), $"{StalledFetchers} stalled");
+        verdict.Check(
+            "compaction runs under the load",
+            await HasCompactedAsync(),
+            $"{_acknowledged.Count * 0.9 / clock.Elapsed.TotalSeconds:F0} MB/s produced"
+        );
+        verdict.Check(
+            "a consumer is served beside the stalled ones",
+            await IsFoundAsync(view, _acknowledged.First()),
+            $"{StalledFetchers} stalled"
+        );
     }
 
     private async Task ProduceAsync(string leader, int partition, List<byte[]> batches)
     {
         var offsets = await RawRecords.ProduceAsync(leader, Topic, batches.Select(batch => (partition, batch)));
-        foreach (var (offset, batch) in offsets.Zip(batches).Where(each => each.First >= 0)) _acknowledged.Add((partition, offset, batch));
+        foreach (var (offset, batch) in offsets.Zip(batches).Where(each => each.First >= 0))
+            _acknowledged.Add((partition, offset, batch));
     }
 
     private Task<bool> IsFoundAsync(ClusterView view, (int Partition, long Offset, byte[] Batch) record) =>
-        Polling.UntilAsync(async () => await RawRecords.CountFoundAsync(Leaders(view, Topic)[record.Partition], Topic, [record]) == 1, WaitMax);
+        Polling.UntilAsync(
+            async () => await RawRecords.CountFoundAsync(Leaders(view, Topic)[record.Partition], Topic, [record]) == 1,
+            WaitMax
+        );
 
     private Dictionary<int, string> Leaders(ClusterView view, string topic) =>
-        (view.Leaders(topic) ?? throw new TimeoutException("A Metadata request timed out under the load."))
-        .ToDictionary(leader => leader.Key, leader => _cluster.BootstrapOf(Math.Max(0, leader.Value - 1)));
+        (
+            view.Leaders(topic) ?? throw new TimeoutException("A Metadata request timed out under the load.")
+        ).ToDictionary(leader => leader.Key, leader => _cluster.BootstrapOf(Math.Max(0, leader.Value - 1)));
 
     private async Task<bool> HasCompactedAsync()
     {
@@ -87,17 +126,25 @@ internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, in
         return KeyMapInUse().IsMatch(await http.GetStringAsync(new Uri(_cluster.AdminOf(0), "metrics")));
     }
 
-    private long MostResident() => _cluster.Running.Max(i =>
-    {
-        using var process = Process.GetProcessById(_cluster.ProcessOf(i).Id);
-        return process.WorkingSet64;
-    });
+    private long MostResident() =>
+        _cluster.Running.Max(i =>
+        {
+            using var process = Process.GetProcessById(_cluster.ProcessOf(i).Id);
+            return process.WorkingSet64;
+        });
 
     private static ReadOnlySpan<byte> Fetches(int partition)
     {
         var output = new ArrayBufferWriter<byte>();
         for (var i = 0; i < BatchesInFlight; i++)
-            FrameEncoder.WriteRequest(output, ApiKey.Fetch, RawRecords.FetchVersion, i, "stalled", RawRecords.Fetch(Topic, partition, i, 50 << 20));
+            FrameEncoder.WriteRequest(
+                output,
+                ApiKey.Fetch,
+                RawRecords.FetchVersion,
+                i,
+                "stalled",
+                RawRecords.Fetch(Topic, partition, i, 50 << 20)
+            );
         return output.WrittenSpan;
     }
 
@@ -108,7 +155,8 @@ internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, in
         return RawRecords.Batch([(seed, value)]);
     }
 
-    private static byte[] KeyedBatch(int number) => RawRecords.Batch(Enumerable.Range(number * KeysPerBatch, KeysPerBatch).Select(key => (key, new byte[1])));
+    private static byte[] KeyedBatch(int number) =>
+        RawRecords.Batch(Enumerable.Range(number * KeysPerBatch, KeysPerBatch).Select(key => (key, new byte[1])));
 
     [GeneratedRegex(@"^raftlog_compaction_key_map_bytes [1-9]", RegexOptions.Multiline)]
     private static partial Regex KeyMapInUse();

@@ -2,24 +2,44 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>Those for whom a cluster is run: idempotent producers, readers, and a consumer group that commits.</summary>
+/// <summary>
+/// Those for whom a cluster is run: idempotent producers, readers, and a consumer group that commits.
+/// </summary>
 /// <param name="bootstrap">All brokers.</param>
 /// <param name="topic">A topic that exists.</param>
 /// <param name="timeout">The maximum time that the clients wait for a failover.</param>
 /// <param name="login">What librdkafka is told to get in; null where nobody is asked.</param>
-internal sealed class BackgroundClients(string bootstrap, string topic, TimeSpan timeout, IReadOnlyDictionary<string, string>? login = null) : IDisposable
+internal sealed class BackgroundClients(
+    string bootstrap,
+    string topic,
+    TimeSpan timeout,
+    IReadOnlyDictionary<string, string>? login = null
+) : IDisposable
 {
     private const int Partitions = 3;
 
-    private readonly ClusterLoad _load = new(bootstrap, topic, Partitions, producers: 2, recordsPerSecond: 600, login: login);
+    private readonly ClusterLoad _load = new(
+        bootstrap,
+        topic,
+        Partitions,
+        producers: 2,
+        recordsPerSecond: 600,
+        login: login
+    );
     private readonly CommittingGroup _group = new(bootstrap, topic, login);
 
-    /// <summary>Every partition takes records, and the group's coordinator takes commits; more than were on their way when this began.</summary>
+    /// <summary>
+    /// Every partition takes records, and the group's coordinator takes commits; more than were on their way when this
+    /// began.
+    /// </summary>
     internal bool AreAtWork()
     {
         _load.Gaps.Restart();
         var commits = _group.Commits;
-        return Polling.Until(() => _load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 150) && _group.Commits >= commits + 3, timeout);
+        return Polling.Until(
+            () => _load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 150) && _group.Commits >= commits + 3,
+            timeout
+        );
     }
 
     /// <summary>Lets them end, and judges what they were given.</summary>
@@ -31,13 +51,25 @@ internal sealed class BackgroundClients(string bootstrap, string topic, TimeSpan
         verdict.Check(
             $"{topic}: nothing is lost, doubled, reordered or changed, and clients met no error",
             report.IsClean && _load.ClientErrors == 0,
-            string.Join("; ", report.Findings.Take(5).Select(static f => f.ToString()).Prepend($"{report.Acknowledged} acknowledged, {_load.ClientErrors} client errors")));
+            string.Join(
+                "; ",
+                report
+                    .Findings.Take(5)
+                    .Select(static f => f.ToString())
+                    .Prepend($"{report.Acknowledged} acknowledged, {_load.ClientErrors} client errors")
+            )
+        );
         var next = await _group.EndAsync();
         verdict.Check(
             $"{topic}: the consumer group has read every record",
             _group.Gaps == 0 && next.Values.Sum() >= report.Acknowledged,
-            $"{next.Values.Sum()} records, {_group.Commits} commits, {_group.Gaps} gaps");
-        verdict.Check($"{topic}: no committed offset was forgotten", _group.Forgotten == 0, $"{_group.Forgotten} records came again");
+            $"{next.Values.Sum()} records, {_group.Commits} commits, {_group.Gaps} gaps"
+        );
+        verdict.Check(
+            $"{topic}: no committed offset was forgotten",
+            _group.Forgotten == 0,
+            $"{_group.Forgotten} records came again"
+        );
     }
 
     public void Dispose()

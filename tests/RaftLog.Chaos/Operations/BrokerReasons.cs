@@ -20,8 +20,14 @@ internal static class BrokerReasons
         {
             foreach (var question in Questions)
             {
-                var response = await AnswerAsync(http, new Uri(string.Create(CultureInfo.InvariantCulture, $"http://localhost:{ports}{id}/{question}")));
-                said.Append(CultureInfo.InvariantCulture, $"\nbroker {id}, /{question}: {response.TrimEnd().ReplaceLineEndings("; ")}");
+                var response = await AnswerAsync(
+                    http,
+                    new Uri(string.Create(CultureInfo.InvariantCulture, $"http://localhost:{ports}{id}/{question}"))
+                );
+                said.Append(
+                    CultureInfo.InvariantCulture,
+                    $"\nbroker {id}, /{question}: {response.TrimEnd().ReplaceLineEndings("; ")}"
+                );
             }
         }
 

@@ -5,7 +5,9 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>A cluster operated with the commands of a documentation page, in one shell. Disposal stops its brokers.</summary>
+/// <summary>
+/// A cluster operated with the commands of a documentation page, in one shell. Disposal stops its brokers.
+/// </summary>
 internal sealed class ClusterByCommands : IDisposable
 {
     /// <summary>How many brokers a page may start; their numbers begin at 1.</summary>
@@ -27,11 +29,14 @@ internal sealed class ClusterByCommands : IDisposable
 
         // Brokers that a shell has started outlive it, and this program when it is ended for taking too long.
         _ended = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => KillAll());
-        _shell = new Shell(new Dictionary<string, string>(_ports)
-        {
-            ["PATH"] = $"{_work.FullName}:{Path.GetDirectoryName(Path.GetFullPath(broker))}:{Environment.GetEnvironmentVariable("PATH")}",
-            ["DIR"] = DataDir,
-        });
+        _shell = new Shell(
+            new Dictionary<string, string>(_ports)
+            {
+                ["PATH"] =
+                    $"{_work.FullName}:{Path.GetDirectoryName(Path.GetFullPath(broker))}:{Environment.GetEnvironmentVariable("PATH")}",
+                ["DIR"] = DataDir,
+            }
+        );
     }
 
     /// <summary>What the page calls <c>$DIR</c>.</summary>
@@ -41,26 +46,37 @@ internal sealed class ClusterByCommands : IDisposable
     internal static ClusterByCommands? Create(string broker, double slack, Verdict verdict)
     {
         var work = Directory.CreateTempSubdirectory("raftlog-operations-");
-        if (KafkaTools.Provide(work.FullName)) return new ClusterByCommands(broker, work, slack, verdict);
-        verdict.Skip("the commands of the operations page", "they need Java, and Kafka's tools in the PATH or its folder in RAFTLOG_KAFKA");
+        if (KafkaTools.Provide(work.FullName))
+            return new ClusterByCommands(broker, work, slack, verdict);
+        verdict.Skip(
+            "the commands of the operations page",
+            "they need Java, and Kafka's tools in the PATH or its folder in RAFTLOG_KAFKA"
+        );
         work.Delete(recursive: true);
         return null;
     }
 
     /// <summary>Where clients find the brokers.</summary>
     /// <param name="ports">What the page calls the ports.</param>
-    internal string Bootstrap(string ports = "KAFKA") => string.Join(',', Enumerable.Range(1, BrokersMax).Select(id => $"127.0.0.1:{_ports[ports]}{id}"));
+    internal string Bootstrap(string ports = "KAFKA") =>
+        string.Join(',', Enumerable.Range(1, BrokersMax).Select(id => $"127.0.0.1:{_ports[ports]}{id}"));
 
     /// <summary>Runs the commands of a section, which must succeed.</summary>
     internal async Task<bool> RunAsync(string section, string commands)
     {
         var clock = Stopwatch.StartNew();
         var (succeeded, output) = await _shell.RunAsync(commands, _sectionMax);
-        _verdict.Check(section, succeeded, succeeded ? Seconds(clock) : $"{Seconds(clock)}\n{output}{await ReasonsAsync()}");
+        _verdict.Check(
+            section,
+            succeeded,
+            succeeded ? Seconds(clock) : $"{Seconds(clock)}\n{output}{await ReasonsAsync()}"
+        );
         return succeeded;
     }
 
-    /// <summary>Runs commands that are part of a check; null when they succeed, and otherwise what they and the brokers say.</summary>
+    /// <summary>
+    /// Runs commands that are part of a check; null when they succeed, and otherwise what they and the brokers say.
+    /// </summary>
     internal async Task<string?> TryAsync(string commands)
     {
         var (succeeded, output) = await _shell.RunAsync(commands, _sectionMax);
@@ -71,7 +87,8 @@ internal sealed class ClusterByCommands : IDisposable
     internal Task<string> ReasonsAsync() => BrokerReasons.AskAsync(Running(), _ports["ADMIN"]);
 
     /// <summary>The brokers that the page has started and not stopped, by what it keeps of them.</summary>
-    internal List<int> Running() => [.. Enumerable.Range(1, BrokersMax).Where(id => ProcessOf(id) is { HasExited: false })];
+    internal List<int> Running() =>
+        [.. Enumerable.Range(1, BrokersMax).Where(id => ProcessOf(id) is { HasExited: false })];
 
     internal void Kill(int id)
     {
@@ -85,16 +102,20 @@ internal sealed class ClusterByCommands : IDisposable
         KillAll();
         _shell.Dispose();
         _ended.Dispose();
-        if (_verdict.HasFailed) Console.WriteLine($"  what is left is in {_work.FullName}");
-        else _work.Delete(recursive: true);
+        if (_verdict.HasFailed)
+            Console.WriteLine($"  what is left is in {_work.FullName}");
+        else
+            _work.Delete(recursive: true);
     }
 
-    internal static string Seconds(Stopwatch clock) => string.Create(CultureInfo.InvariantCulture, $"{clock.Elapsed.TotalSeconds:F1} s");
+    internal static string Seconds(Stopwatch clock) =>
+        string.Create(CultureInfo.InvariantCulture, $"{clock.Elapsed.TotalSeconds:F1} s");
 
     private Process? ProcessOf(int id)
     {
         var file = Path.Combine(DataDir, $"{id}.pid");
-        if (!File.Exists(file)) return null;
+        if (!File.Exists(file))
+            return null;
         try
         {
             var process = Process.GetProcessById(int.Parse(File.ReadAllText(file), CultureInfo.InvariantCulture));
@@ -108,7 +129,8 @@ internal sealed class ClusterByCommands : IDisposable
 
     private void KillAll()
     {
-        foreach (var id in Running()) Kill(id);
+        foreach (var id in Running())
+            Kill(id);
     }
 
     /// <summary>Ports without their last digit, so that each broker's number makes it one.</summary>
@@ -118,7 +140,8 @@ internal sealed class ClusterByCommands : IDisposable
         while (tens.Count < PortNames.Length)
         {
             var ten = FreePorts.Take(1)[0] / 10;
-            if (FreePorts.AreFree(Enumerable.Range((ten * 10) + 1, BrokersMax))) tens.Add(ten);
+            if (FreePorts.AreFree(Enumerable.Range((ten * 10) + 1, BrokersMax)))
+                tens.Add(ten);
         }
 
         return tens.Select(static ten => ten.ToString(CultureInfo.InvariantCulture));

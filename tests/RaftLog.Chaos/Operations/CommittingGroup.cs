@@ -3,7 +3,9 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>A consumer group of one member that commits after each batch, and tries again what may be tried again.</summary>
+/// <summary>
+/// A consumer group of one member that commits after each batch, and tries again what may be tried again.
+/// </summary>
 internal sealed class CommittingGroup : IDisposable
 {
     private const int BatchMax = 200;
@@ -23,16 +25,23 @@ internal sealed class CommittingGroup : IDisposable
 
     internal CommittingGroup(string bootstrap, string topic, IReadOnlyDictionary<string, string>? login = null)
     {
-        _consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig(new Dictionary<string, string>(login ?? new Dictionary<string, string>()))
-        {
-            BootstrapServers = bootstrap,
-            GroupId = ClusterLoad.GroupId,
-            EnableAutoCommit = false,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            ReconnectBackoffMaxMs = 200,
-        }).SetLogHandler(static (_, _) => { }).Build();
+        _consumer = new ConsumerBuilder<Ignore, byte[]>(
+            new ConsumerConfig(new Dictionary<string, string>(login ?? new Dictionary<string, string>()))
+            {
+                BootstrapServers = bootstrap,
+                GroupId = ClusterLoad.GroupId,
+                EnableAutoCommit = false,
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+                ReconnectBackoffMaxMs = 200,
+            }
+        ).SetLogHandler(static (_, _) => { }).Build();
         _consumer.Subscribe(topic);
-        _loop = Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _loop = Task.Factory.StartNew(
+            Run,
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     /// <summary>Commits that the coordinator has taken.</summary>
@@ -44,7 +53,9 @@ internal sealed class CommittingGroup : IDisposable
     /// <summary>Records that came again although their offsets were committed.</summary>
     internal int Forgotten => Volatile.Read(ref _forgotten);
 
-    /// <summary>Reads to the end of what there is, commits, and leaves. Throws what the client could not get over.</summary>
+    /// <summary>
+    /// Reads to the end of what there is, commits, and leaves. Throws what the client could not get over.
+    /// </summary>
     internal async Task<Dictionary<int, long>> EndAsync()
     {
         _isEnding = true;
@@ -57,7 +68,8 @@ internal sealed class CommittingGroup : IDisposable
         _isEnding = true;
 
         // A client that is at work must not be taken away from under its thread.
-        if (Task.WaitAny([_loop], CloseMax) == 0) _consumer.Dispose();
+        if (Task.WaitAny([_loop], CloseMax) == 0)
+            _consumer.Dispose();
     }
 
     private void Run()
@@ -71,8 +83,10 @@ internal sealed class CommittingGroup : IDisposable
                 Note(record.Partition.Value, record.Offset.Value);
             }
 
-            if (read == 0 && _isEnding) break;
-            if (read > 0) Commit();
+            if (read == 0 && _isEnding)
+                break;
+            if (read > 0)
+                Commit();
         }
 
         _consumer.Close();
@@ -90,11 +104,16 @@ internal sealed class CommittingGroup : IDisposable
         }
     }
 
-    /// <summary>Only a transaction's marker or a trim would make a gap, and there are none. What is given twice must not have been committed.</summary>
+    /// <summary>
+    /// Only a transaction's marker or a trim would make a gap, and there are none. What is given twice must not have
+    /// been committed.
+    /// </summary>
     private void Note(int partition, long offset)
     {
-        if (offset < _committed.GetValueOrDefault(partition)) Interlocked.Increment(ref _forgotten);
-        if (offset > _next.GetValueOrDefault(partition)) Interlocked.Increment(ref _gaps);
+        if (offset < _committed.GetValueOrDefault(partition))
+            Interlocked.Increment(ref _forgotten);
+        if (offset > _next.GetValueOrDefault(partition))
+            Interlocked.Increment(ref _gaps);
         _next[partition] = offset + 1;
     }
 
@@ -106,14 +125,23 @@ internal sealed class CommittingGroup : IDisposable
             try
             {
                 // After a rebalance only those partitions have something to commit that records have come from.
-                foreach (var committed in _consumer.Commit().Where(static c => c.Offset.Value >= 0)) _committed[committed.Partition.Value] = committed.Offset.Value;
+                foreach (var committed in _consumer.Commit().Where(static c => c.Offset.Value >= 0))
+                    _committed[committed.Partition.Value] = committed.Offset.Value;
                 Interlocked.Increment(ref _commits);
                 return;
             }
             catch (KafkaException e) when (!e.Error.IsFatal && clock.Elapsed < PatienceMax)
             {
-                // The coordinator is on its way to another broker, or the group begins anew: then the next commit says as much.
-                if (e.Error.Code is ErrorCode.RebalanceInProgress or ErrorCode.IllegalGeneration or ErrorCode.UnknownMemberId or ErrorCode.Local_NoOffset) return;
+                // The coordinator is on its way to another broker, or the group begins anew: then the next commit says
+                // as much.
+                if (
+                    e.Error.Code
+                    is ErrorCode.RebalanceInProgress
+                        or ErrorCode.IllegalGeneration
+                        or ErrorCode.UnknownMemberId
+                        or ErrorCode.Local_NoOffset
+                )
+                    return;
                 Polling.Rest(TimeSpan.FromMilliseconds(50));
             }
         }

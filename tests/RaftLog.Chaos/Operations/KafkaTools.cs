@@ -1,6 +1,8 @@
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>Kafka's command-line tools under the names of its distribution, made from a folder that only has its jars.</summary>
+/// <summary>
+/// Kafka's command-line tools under the names of its distribution, made from a folder that only has its jars.
+/// </summary>
 internal static class KafkaTools
 {
     private static readonly (string Script, string Class)[] Tools =
@@ -14,11 +16,15 @@ internal static class KafkaTools
         ("kafka-reassign-partitions.sh", "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"),
     ];
 
-    /// <summary>Makes them in <paramref name="folder"/>; false when there are neither jars nor the tools themselves.</summary>
+    /// <summary>
+    /// Makes them in <paramref name="folder"/>; false when there are neither jars nor the tools themselves.
+    /// </summary>
     internal static bool Provide(string folder)
     {
-        if (Programs.Find("java") is null) return false;
-        if (Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") is not { Length: > 0 } kafka) return Programs.Find(Tools[0].Script) is not null;
+        if (Programs.Find("java") is null)
+            return false;
+        if (Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") is not { Length: > 0 } kafka)
+            return Programs.Find(Tools[0].Script) is not null;
         var classes = Path.Combine(folder, "classes.jsa");
         var logging = Path.Combine(folder, "log4j2.yaml");
         File.WriteAllText(logging, "Configuration:\n  status: error\n  Loggers:\n    Root: {level: ERROR}\n");
@@ -35,8 +41,10 @@ internal static class KafkaTools
                 exec java $share="$classes" -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.configurationFile='{logging}' \
                   -cp '{kafka}/libs/*' {type} "$@"
 
-                """);
-            if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                """
+            );
+            if (!OperatingSystem.IsWindows())
+                File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
 
         return true;

@@ -17,13 +17,16 @@ internal static class OperationsPage
         {
             if (fence is not null)
             {
-                if (line == Fence) fence = null;
-                else if (fence == Fence + "bash") sections[^1].Commands.Append(line).Append('\n');
+                if (line == Fence)
+                    fence = null;
+                else if (fence == Fence + "bash")
+                    sections[^1].Commands.Append(line).Append('\n');
             }
             else if (line.StartsWith(Fence, StringComparison.Ordinal))
             {
                 fence = line;
-                if (sections.Count == 0 || sections[^1].Section != title) sections.Add((title, new StringBuilder()));
+                if (sections.Count == 0 || sections[^1].Section != title)
+                    sections.Add((title, new StringBuilder()));
             }
             else if (line.StartsWith('#'))
             {
@@ -31,6 +34,9 @@ internal static class OperationsPage
             }
         }
 
-        return [.. sections.Where(static s => s.Commands.Length > 0).Select(static s => (s.Section, s.Commands.ToString()))];
+        return
+        [
+            .. sections.Where(static s => s.Commands.Length > 0).Select(static s => (s.Section, s.Commands.ToString())),
+        ];
     }
 }

@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Operations;
 
 /// <summary>
-/// The commands of docs/operating/runbook.md, run as they are written, while idempotent producers and a consumer group are at work. From the section on that
-/// makes the cluster one of three, each of its brokers is killed once after every section, and the others have to go on.
+/// The commands of docs/operating/runbook.md, run as they are written, while idempotent producers and a consumer group
+/// are at work. From the section on that makes the cluster one of three, each of its brokers is killed once after every
+/// section, and the others have to go on.
 /// </summary>
 /// <param name="broker">The executable.</param>
 /// <param name="page">The page's file.</param>
@@ -19,23 +20,33 @@ internal sealed class OperationsSuite(string broker, string page, double slack, 
     internal async Task RunAsync()
     {
         using var cluster = ClusterByCommands.Create(broker, slack, verdict);
-        if (cluster is null) return;
+        if (cluster is null)
+            return;
         BackgroundClients? customers = null;
         try
         {
             foreach (var (section, commands) in OperationsPage.Read(await File.ReadAllTextAsync(page)))
             {
-                if (!await cluster.RunAsync(section, commands)) return;
-                if (customers is not null && !await SurviveAsync(cluster, customers, section)) return;
-                if (section != FirstOfOne) continue;
+                if (!await cluster.RunAsync(section, commands))
+                    return;
+                if (customers is not null && !await SurviveAsync(cluster, customers, section))
+                    return;
+                if (section != FirstOfOne)
+                    continue;
                 customers = new BackgroundClients(cluster.Bootstrap(), "orders", _failoverMax);
-                if (customers.AreAtWork()) continue;
-                verdict.Check($"{section}: producers and a consumer group are at work", false, await TooLateAsync(cluster));
+                if (customers.AreAtWork())
+                    continue;
+                verdict.Check(
+                    $"{section}: producers and a consumer group are at work",
+                    false,
+                    await TooLateAsync(cluster)
+                );
                 return;
             }
 
             verdict.Check("the page has a broker to begin with", customers is not null, $"section '{FirstOfOne}'");
-            if (customers is not null) await customers.FinishAsync(verdict);
+            if (customers is not null)
+                await customers.FinishAsync(verdict);
         }
         catch (Exception e)
         {
@@ -61,14 +72,20 @@ internal sealed class OperationsSuite(string broker, string page, double slack, 
                 return false;
             }
 
-            if (await cluster.TryAsync($"start {id}\nsettle {string.Join(' ', running)}") is not { } problem) continue;
+            if (await cluster.TryAsync($"start {id}\nsettle {string.Join(' ', running)}") is not { } problem)
+                continue;
             verdict.Check($"{section}: broker {id} comes back", false, problem);
             return false;
         }
 
-        verdict.Check($"{section}: any one of brokers {string.Join(", ", running)} may die", running.Count > 2, ClusterByCommands.Seconds(clock));
+        verdict.Check(
+            $"{section}: any one of brokers {string.Join(", ", running)} may die",
+            running.Count > 2,
+            ClusterByCommands.Seconds(clock)
+        );
         return true;
     }
 
-    private async Task<string> TooLateAsync(ClusterByCommands cluster) => $"not within {_failoverMax.TotalSeconds:F0} s{await cluster.ReasonsAsync()}";
+    private async Task<string> TooLateAsync(ClusterByCommands cluster) =>
+        $"not within {_failoverMax.TotalSeconds:F0} s{await cluster.ReasonsAsync()}";
 }

@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Operations;
 
 /// <summary>
-/// The commands of docs/operating/security/securing-a-live-cluster.md, run as they are written on the cluster that docs/operating/runbook.md makes, while clients are at work: first those that
-/// nobody asks who they are, from the section on that lets them move also those that log in, and in the end only these.
+/// The commands of docs/operating/security/securing-a-live-cluster.md, run as they are written on the cluster that
+/// docs/operating/runbook.md makes, while clients are at work: first those that nobody asks who they are, from the
+/// section on that lets them move also those that log in, and in the end only these.
 /// </summary>
 /// <param name="broker">The executable.</param>
 /// <param name="operations">The page that makes the cluster.</param>
@@ -21,24 +22,34 @@ internal sealed class SecuringSuite(string broker, string operations, string pag
     internal async Task RunAsync()
     {
         using var cluster = ClusterByCommands.Create(broker, slack, verdict);
-        if (cluster is null) return;
-        BackgroundClients? open = null, secure = null;
+        if (cluster is null)
+            return;
+        BackgroundClients? open = null,
+            secure = null;
         try
         {
             var making = OperationsPage.Read(await File.ReadAllTextAsync(operations));
             foreach (var (section, commands) in making.Take(making.FindIndex(static s => s.Section == Formed) + 1))
             {
-                if (!await cluster.RunAsync(section, commands)) return;
+                if (!await cluster.RunAsync(section, commands))
+                    return;
             }
 
             open = new BackgroundClients(cluster.Bootstrap(), "orders", _failoverMax);
             foreach (var (section, commands) in OperationsPage.Read(await File.ReadAllTextAsync(page)))
             {
-                if (!await cluster.RunAsync(section, commands)) return;
+                if (!await cluster.RunAsync(section, commands))
+                    return;
                 if (section == Moving)
                 {
-                    secure = new BackgroundClients(cluster.Bootstrap("SECURE"), "payments", _failoverMax, ReadLogin(Path.Combine(cluster.DataDir, "billing.properties")));
-                    if (!await AreAtWorkAsync(cluster, secure, $"{section}: those that log in")) return;
+                    secure = new BackgroundClients(
+                        cluster.Bootstrap("SECURE"),
+                        "payments",
+                        _failoverMax,
+                        ReadLogin(Path.Combine(cluster.DataDir, "billing.properties"))
+                    );
+                    if (!await AreAtWorkAsync(cluster, secure, $"{section}: those that log in"))
+                        return;
                     await open.FinishAsync(verdict);
                 }
                 else if (!await AreAtWorkAsync(cluster, secure ?? open, $"{section}: clients"))
@@ -48,7 +59,8 @@ internal sealed class SecuringSuite(string broker, string operations, string pag
             }
 
             verdict.Check("the page lets clients move", secure is not null, $"section '{Moving}'");
-            if (secure is not null) await secure.FinishAsync(verdict);
+            if (secure is not null)
+                await secure.FinishAsync(verdict);
         }
         catch (Exception e)
         {
@@ -65,10 +77,18 @@ internal sealed class SecuringSuite(string broker, string operations, string pag
     {
         var clock = Stopwatch.StartNew();
         var areAtWork = customers.AreAtWork();
-        verdict.Check($"{who} are at work", areAtWork, areAtWork ? ClusterByCommands.Seconds(clock) : $"not within {_failoverMax.TotalSeconds:F0} s{await cluster.ReasonsAsync()}");
+        verdict.Check(
+            $"{who} are at work",
+            areAtWork,
+            areAtWork
+                ? ClusterByCommands.Seconds(clock)
+                : $"not within {_failoverMax.TotalSeconds:F0} s{await cluster.ReasonsAsync()}"
+        );
         return areAtWork;
     }
 
     private static Dictionary<string, string> ReadLogin(string file) =>
-        File.ReadAllLines(file).Select(static line => line.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]);
+        File.ReadAllLines(file)
+            .Select(static line => line.Split('=', 2))
+            .ToDictionary(static pair => pair[0], static pair => pair[1]);
 }

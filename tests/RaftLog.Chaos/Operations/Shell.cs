@@ -14,7 +14,8 @@ internal sealed class Shell : IDisposable
     internal Shell(IReadOnlyDictionary<string, string> environment)
     {
         var start = new ProcessStartInfo("bash") { RedirectStandardInput = true, RedirectStandardOutput = true };
-        foreach (var (name, value) in environment) start.Environment[name] = value;
+        foreach (var (name, value) in environment)
+            start.Environment[name] = value;
         _bash = Process.Start(start) ?? throw new InvalidOperationException("bash does not start.");
         _bash.StandardInput.WriteLine("exec 2>&1; set -eo pipefail");
     }
@@ -29,11 +30,15 @@ internal sealed class Shell : IDisposable
         try
         {
             // The commands have no input: bash reads the next ones from the same pipe.
-            await _bash.StandardInput.WriteAsync($"{{\n{commands}\n}} </dev/null\necho '{end}'\n".AsMemory(), limit.Token);
+            await _bash.StandardInput.WriteAsync(
+                $"{{\n{commands}\n}} </dev/null\necho '{end}'\n".AsMemory(),
+                limit.Token
+            );
             await _bash.StandardInput.FlushAsync(limit.Token);
             while (await _bash.StandardOutput.ReadLineAsync(limit.Token) is { } line)
             {
-                if (line == end) return (true, output.ToString());
+                if (line == end)
+                    return (true, output.ToString());
                 output.Append(line).Append('\n');
             }
 
@@ -41,7 +46,10 @@ internal sealed class Shell : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return (false, output.Append(CultureInfo.InvariantCulture, $"not over after {atMost.TotalSeconds:F0} s").ToString());
+            return (
+                false,
+                output.Append(CultureInfo.InvariantCulture, $"not over after {atMost.TotalSeconds:F0} s").ToString()
+            );
         }
         catch (IOException)
         {
@@ -51,7 +59,8 @@ internal sealed class Shell : IDisposable
 
     public void Dispose()
     {
-        if (!_bash.HasExited) _bash.Kill();
+        if (!_bash.HasExited)
+            _bash.Kill();
         _bash.Dispose();
     }
 }

@@ -12,10 +12,14 @@ internal sealed class Link
     /// <summary>Null for no limit.</summary>
     internal int? BytesPerSecond { get; set; }
 
-    /// <summary>Bytes are held from now on, as when packets get lost: nothing is refused or closed, and what was sent arrives after all when the link heals.</summary>
+    /// <summary>
+    /// Bytes are held from now on, as when packets get lost: nothing is refused or closed, and what was sent arrives
+    /// after all when the link heals.
+    /// </summary>
     internal void Cut()
     {
-        lock (_gate) _cut ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+            _cut ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     internal void Heal()
@@ -32,12 +36,15 @@ internal sealed class Link
     internal async Task PassAsync(int bytes, CancellationToken cancel)
     {
         var delay = Delay + (BytesPerSecond is { } limit ? TimeSpan.FromSeconds((double)bytes / limit) : TimeSpan.Zero);
-        if (delay > TimeSpan.Zero) await Polling.HoldAsync(delay, cancel);
+        if (delay > TimeSpan.Zero)
+            await Polling.HoldAsync(delay, cancel);
         while (true)
         {
             Task? cut;
-            lock (_gate) cut = _cut?.Task;
-            if (cut is null) return;
+            lock (_gate)
+                cut = _cut?.Task;
+            if (cut is null)
+                return;
             await cut.WaitAsync(cancel);
         }
     }

@@ -4,10 +4,13 @@ using System.Net.Sockets;
 namespace RaftLog.Chaos.Proxies;
 
 /// <summary>
-/// Stands between brokers: each is known to the others by an address of ours, and each pair has a <see cref="Link"/> for either direction. Who
-/// connects is found out from the kernel's table of sockets, so brokers need not know, and it takes no privileges.
+/// Stands between brokers: each is known to the others by an address of ours, and each pair has a <see cref="Link"/>
+/// for either direction. Who connects is found out from the kernel's table of sockets, so brokers need not know, and it
+/// takes no privileges.
 /// </summary>
-/// <remarks>Other listeners are not touched: a broker may be cut off from its peers and still be reached by clients.</remarks>
+/// <remarks>
+/// Other listeners are not touched: a broker may be cut off from its peers and still be reached by clients.
+/// </remarks>
 internal sealed class PeerMesh : IDisposable
 {
     private const int BufferBytes = 64 << 10;
@@ -24,14 +27,16 @@ internal sealed class PeerMesh : IDisposable
     /// <param name="fronts">The ports that brokers are known by.</param>
     /// <param name="targets">The ports that they listen on.</param>
     /// <param name="processOf">
-    /// The process of a broker by its place in the lists, null when it does not run. Without it, all who call are the <see cref="Client"/>.
+    /// The process of a broker by its place in the lists, null when it does not run. Without it, all who call are the
+    /// <see cref="Client"/>.
     /// </param>
     internal PeerMesh(IReadOnlyList<int> fronts, IReadOnlyList<int> targets, Func<int, int?>? processOf)
     {
         (_targets, _processOf) = ([.. targets], processOf);
         var places = fronts.Count + 1;
         _links = new Link[places, places];
-        for (var i = 0; i < _links.Length; i++) _links[i / places, i % places] = new Link();
+        for (var i = 0; i < _links.Length; i++)
+            _links[i / places, i % places] = new Link();
         for (var i = 0; i < fronts.Count; i++)
         {
             var listener = new TcpListener(IPAddress.Loopback, fronts[i]);
@@ -41,7 +46,9 @@ internal sealed class PeerMesh : IDisposable
         }
     }
 
-    /// <summary>Connections from callers that are none of the other brokers, or that were gone before we looked.</summary>
+    /// <summary>
+    /// Connections from callers that are none of the other brokers, or that were gone before we looked.
+    /// </summary>
     internal int RejectedConnections => Volatile.Read(ref _rejectedConnections);
 
     /// <summary>The place behind the brokers', in a mesh that stands between them and one client.</summary>
@@ -51,24 +58,29 @@ internal sealed class PeerMesh : IDisposable
 
     internal void HealAll()
     {
-        foreach (var link in _links) link.Heal();
+        foreach (var link in _links)
+            link.Heal();
     }
 
     /// <summary>Resets every connection between two brokers, in both directions.</summary>
     internal void Reset(int one, int other)
     {
         List<(int From, int To, Socket Near, Socket Far)> open;
-        lock (_open) open = [.. _open.Where(c => (c.From == one && c.To == other) || (c.From == other && c.To == one))];
-        foreach (var connection in open) Close(connection.Near, connection.Far);
+        lock (_open)
+            open = [.. _open.Where(c => (c.From == one && c.To == other) || (c.From == other && c.To == one))];
+        foreach (var connection in open)
+            Close(connection.Near, connection.Far);
     }
 
     public void Dispose()
     {
         _stop.Cancel();
-        foreach (var listener in _listeners) listener.Dispose();
+        foreach (var listener in _listeners)
+            listener.Dispose();
         lock (_open)
         {
-            foreach (var (_, _, near, far) in _open) Close(near, far);
+            foreach (var (_, _, near, far) in _open)
+                Close(near, far);
         }
     }
 
@@ -101,7 +113,8 @@ internal sealed class PeerMesh : IDisposable
             return;
         }
 
-        lock (_open) _open.Add((from, to, near, far));
+        lock (_open)
+            _open.Add((from, to, near, far));
         try
         {
             // A connection is made by packets in both directions.
@@ -116,7 +129,8 @@ internal sealed class PeerMesh : IDisposable
         }
         finally
         {
-            lock (_open) _open.Remove((from, to, near, far));
+            lock (_open)
+                _open.Remove((from, to, near, far));
             Close(near, far);
         }
     }
@@ -136,7 +150,8 @@ internal sealed class PeerMesh : IDisposable
                     return;
                 }
 
-                for (var sent = 0; sent < read;) sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), _stop.Token);
+                for (var sent = 0; sent < read; )
+                    sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), _stop.Token);
             }
         }
         catch
@@ -148,12 +163,14 @@ internal sealed class PeerMesh : IDisposable
 
     private int CallerOf(Socket near, int called)
     {
-        if (_processOf is null) return Client;
+        if (_processOf is null)
+            return Client;
         var port = ((IPEndPoint)near.RemoteEndPoint!).Port; // it was accepted, so it has one
         var inodes = SocketOwners.SocketsAt(port);
         for (var i = 0; i < _targets.Length; i++)
         {
-            if (i != called && _processOf(i) is { } process && SocketOwners.Holds(process, inodes)) return i;
+            if (i != called && _processOf(i) is { } process && SocketOwners.Holds(process, inodes))
+                return i;
         }
 
         return -1;

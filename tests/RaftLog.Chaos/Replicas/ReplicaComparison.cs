@@ -21,8 +21,14 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
                 var name = Path.GetFileName(folder);
 
                 // A witness has no records that could differ.
-                if (name == "trash" || name.EndsWith(".witness", StringComparison.Ordinal) || (only is not null && !only(name))) continue;
-                if (!folders.TryGetValue(name, out var holders)) folders[name] = holders = [];
+                if (
+                    name == "trash"
+                    || name.EndsWith(".witness", StringComparison.Ordinal)
+                    || (only is not null && !only(name))
+                )
+                    continue;
+                if (!folders.TryGetValue(name, out var holders))
+                    folders[name] = holders = [];
                 holders.Add(i);
             }
         }
@@ -48,11 +54,15 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
     }
 
     /// <summary>
-    /// Compares again and again until all are equal, and returns that comparison: brokers that run may elect a leader, which adds an entry, at any
-    /// moment after it.
+    /// Compares again and again until all are equal, and returns that comparison: brokers that run may elect a leader,
+    /// which adds an entry, at any moment after it.
     /// </summary>
     /// <returns>The last comparison; unequal when time ran out.</returns>
-    internal static ReplicaComparison WhenSettled(IReadOnlyList<string> dataDirs, TimeSpan atMost, Predicate<string>? only = null)
+    internal static ReplicaComparison WhenSettled(
+        IReadOnlyList<string> dataDirs,
+        TimeSpan atMost,
+        Predicate<string>? only = null
+    )
     {
         ReplicaComparison? last = null;
         Polling.Until(() => (last = Of(dataDirs, only)).IsEqual, atMost);
@@ -64,10 +74,14 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
     internal static int Run(IReadOnlyList<string> dataDirs)
     {
         var comparison = Of(dataDirs);
-        foreach (var difference in comparison.Differences) Console.WriteLine(difference);
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{comparison.Partitions} partitions, {comparison.Replicas} replicas, {comparison.Entries} entries, {comparison.Differences.Count} differences"));
+        foreach (var difference in comparison.Differences)
+            Console.WriteLine(difference);
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{comparison.Partitions} partitions, {comparison.Replicas} replicas, {comparison.Entries} entries, {comparison.Differences.Count} differences"
+            )
+        );
         return comparison.IsEqual ? 0 : 1;
     }
 
@@ -76,11 +90,17 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
         // A replica without entries has no line in the history, and is different all the same.
         if (found.Values.Any(f => f.Count == 0) && found.Values.Any(f => f.Count > 0))
         {
-            return [$"{name}: {string.Join(", ", found.Select(f => $"broker {f.Key + 1} holds {f.Value.Count} entries"))}"];
+            return
+            [
+                $"{name}: {string.Join(", ", found.Select(f => $"broker {f.Key + 1} holds {f.Value.Count} entries"))}",
+            ];
         }
 
-        var report = LogChecker.LogChecker.Check(found.SelectMany(
-            f => f.Value.Select(e => HistoryEvent.ReplicaEntry(f.Key + 1, 0, e.Index, e.Term, e.Fingerprint))));
+        var report = LogChecker.LogChecker.Check(
+            found.SelectMany(f =>
+                f.Value.Select(e => HistoryEvent.ReplicaEntry(f.Key + 1, 0, e.Index, e.Term, e.Fingerprint))
+            )
+        );
         return report.Findings.Select(f => $"{name}: {f.What}");
     }
 }

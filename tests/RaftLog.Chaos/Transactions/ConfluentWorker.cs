@@ -3,7 +3,10 @@ using RaftLog.Chaos.Groups;
 
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>This program as a <see cref="Worker"/> with Confluent.Kafka, which speaks the first version of the transaction protocol.</summary>
+/// <summary>
+/// This program as a <see cref="Worker"/> with Confluent.Kafka, which speaks the first version of the transaction
+/// protocol.
+/// </summary>
 internal sealed class ConfluentWorker : IDisposable
 {
     internal const string Mode = "worker";
@@ -22,7 +25,11 @@ internal sealed class ConfluentWorker : IDisposable
     private ConfluentWorker(string bootstrap, string group, string name)
     {
         _group = group;
-        var writing = new ProducerConfig(ShortTimeoutConfig(bootstrap)) { TransactionalId = name, TransactionTimeoutMs = Pipeline.TimeoutMs };
+        var writing = new ProducerConfig(ShortTimeoutConfig(bootstrap))
+        {
+            TransactionalId = name,
+            TransactionTimeoutMs = Pipeline.TimeoutMs,
+        };
         var reading = new ConsumerConfig(ShortTimeoutConfig(bootstrap))
         {
             GroupId = group,
@@ -37,29 +44,48 @@ internal sealed class ConfluentWorker : IDisposable
         };
         _producer = new ProducerBuilder<string, string>(writing).Build();
         _consumer = new ConsumerBuilder<Ignore, Ignore>(reading)
-            .SetPartitionsAssignedHandler((consumer, _) => { _generation = consumer.ConsumerGroupMetadata; })
+            .SetPartitionsAssignedHandler(
+                (consumer, _) =>
+                {
+                    _generation = consumer.ConsumerGroupMetadata;
+                }
+            )
             .SetPartitionsRevokedHandler((_, _) => _batch.Clear())
             .SetPartitionsLostHandler((_, _) => _batch.Clear())
-            .SetErrorHandler(static (_, error) =>
-            {
-                if (error.IsFatal || error.Reason.StartsWith(ConfluentMemberHost.NoOffsets, StringComparison.Ordinal)) throw new KafkaException(error);
-            })
+            .SetErrorHandler(
+                static (_, error) =>
+                {
+                    if (
+                        error.IsFatal
+                        || error.Reason.StartsWith(ConfluentMemberHost.NoOffsets, StringComparison.Ordinal)
+                    )
+                        throw new KafkaException(error);
+                }
+            )
             .Build();
     }
 
     /// <summary>
-    /// After a lost connection, a librdkafka call may hang indefinitely despite its timeout. Such clients are abandoned, and their successors fence
-    /// them.
+    /// After a lost connection, a librdkafka call may hang indefinitely despite its timeout. Such clients are
+    /// abandoned, and their successors fence them.
     /// </summary>
     private bool IsStuck => Environment.TickCount64 > Volatile.Read(ref _stuckAtMs);
 
     /// <summary>A client that is back soon after its brokers are.</summary>
     internal static ClientConfig ShortTimeoutConfig(string bootstrap) =>
-        new() { BootstrapServers = bootstrap, ReconnectBackoffMs = 50, ReconnectBackoffMaxMs = 300, RetryBackoffMs = 50, RetryBackoffMaxMs = 200 };
+        new()
+        {
+            BootstrapServers = bootstrap,
+            ReconnectBackoffMs = 50,
+            ReconnectBackoffMaxMs = 300,
+            RetryBackoffMs = 50,
+            RetryBackoffMaxMs = 200,
+        };
 
     internal static int Run(string[] arguments)
     {
-        if (arguments is not [var bootstrap, var group, var name, var life]) return 2;
+        if (arguments is not [var bootstrap, var group, var name, var life])
+            return 2;
         new Thread(static () =>
         {
             Console.In.ReadToEnd();
@@ -71,7 +97,8 @@ internal sealed class ConfluentWorker : IDisposable
             var work = new Thread(() => worker.WorkUntilFailure(prefix));
             work.Start();
             Polling.Until(() => !work.IsAlive || worker.IsStuck, TimeSpan.MaxValue);
-            if (work.IsAlive) Console.WriteLine("R Stuck");
+            if (work.IsAlive)
+                Console.WriteLine("R Stuck");
         }
     }
 
@@ -94,7 +121,8 @@ internal sealed class ConfluentWorker : IDisposable
         }
     }
 
-    private void Allow(TimeSpan time) => Volatile.Write(ref _stuckAtMs, Environment.TickCount64 + (long)time.TotalMilliseconds);
+    private void Allow(TimeSpan time) =>
+        Volatile.Write(ref _stuckAtMs, Environment.TickCount64 + (long)time.TotalMilliseconds);
 
     private void Work(string prefix)
     {
@@ -109,10 +137,12 @@ internal sealed class ConfluentWorker : IDisposable
             while (_consumer.Consume(_batch.Count == 0 ? PollMax : TimeSpan.Zero) is { } record)
             {
                 _batch.Add(record.TopicPartitionOffset);
-                if (_batch.Count >= BatchMax) break;
+                if (_batch.Count >= BatchMax)
+                    break;
             }
 
-            if (_batch.Count > 0) Transact($"{prefix}.{number}", commits: number % AbortEvery != 0);
+            if (_batch.Count > 0)
+                Transact($"{prefix}.{number}", commits: number % AbortEvery != 0);
         }
     }
 
@@ -148,12 +178,19 @@ internal sealed class ConfluentWorker : IDisposable
     {
         foreach (var input in _batch)
         {
-            var result = new Message<string, string> { Key = $"{_group} {input.Partition.Value} {input.Offset.Value}", Value = transaction };
-            foreach (var topic in Pipeline.Outputs) _producer.Produce(new TopicPartition(topic, (int)(input.Offset.Value % Pipeline.Partitions)), result);
+            var result = new Message<string, string>
+            {
+                Key = $"{_group} {input.Partition.Value} {input.Offset.Value}",
+                Value = transaction,
+            };
+            foreach (var topic in Pipeline.Outputs)
+                _producer.Produce(new TopicPartition(topic, (int)(input.Offset.Value % Pipeline.Partitions)), result);
         }
 
         _producer.Flush(CallMax);
-        var positions = _batch.GroupBy(static input => input.TopicPartition).Select(static read => new TopicPartitionOffset(read.Key, read.Last().Offset + 1));
+        var positions = _batch
+            .GroupBy(static input => input.TopicPartition)
+            .Select(static read => new TopicPartitionOffset(read.Key, read.Last().Offset + 1));
         _producer.SendOffsetsToTransaction(positions, _generation, CallMax);
     }
 }

@@ -1,8 +1,9 @@
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// What the workers do, whatever their client: each group turns every record of the input into one <see cref="Result"/> in each output, in the
-/// partition <c>offset % Partitions</c>. So all workers' transactions interleave in all partitions. <c>Clients/JavaWorker.java</c> has the same figures.
+/// What the workers do, whatever their client: each group turns every record of the input into one <see cref="Result"/>
+/// in each output, in the partition <c>offset % Partitions</c>. So all workers' transactions interleave in all
+/// partitions. <c>Clients/JavaWorker.java</c> has the same figures.
 /// </summary>
 internal static class Pipeline
 {

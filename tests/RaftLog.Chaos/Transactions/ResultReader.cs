@@ -9,19 +9,30 @@ internal sealed class ResultReader : IAsyncDisposable
     private static readonly TimeSpan PollMax = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentQueue<Result> _results = new();
-    private readonly ConcurrentDictionary<(string Group, int InputPartition, string Topic, int Partition), long> _routes = new();
+    private readonly ConcurrentDictionary<
+        (string Group, int InputPartition, string Topic, int Partition),
+        long
+    > _routes = new();
     private readonly ConcurrentDictionary<TopicPartition, long> _ends = new();
     private readonly Task _loop;
     private volatile bool _isEnding;
 
     internal ResultReader(string bootstrap) =>
-        _loop = Task.Factory.StartNew(() => Read(bootstrap), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _loop = Task.Factory.StartNew(
+            () => Read(bootstrap),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     internal IReadOnlyCollection<Result> Results => _results;
 
-    /// <summary>True when every route of a group has brought a result for this offset of the input, or a later one.</summary>
+    /// <summary>
+    /// True when every route of a group has brought a result for this offset of the input, or a later one.
+    /// </summary>
     internal bool HasPassed(string group, long inputOffset) =>
-        _routes.Count(route => route.Key.Group == group && route.Value >= inputOffset) == Pipeline.Partitions * Pipeline.Outputs.Count * Pipeline.Partitions;
+        _routes.Count(route => route.Key.Group == group && route.Value >= inputOffset)
+        == Pipeline.Partitions * Pipeline.Outputs.Count * Pipeline.Partitions;
 
     /// <summary>True when it has read all partitions of a topic to these ends.</summary>
     internal bool HasReached(string topic, IEnumerable<long> ends) =>
@@ -47,10 +58,15 @@ internal sealed class ResultReader : IAsyncDisposable
             CheckCrcs = true,
         };
         using var consumer = new ConsumerBuilder<string, string>(config).SetLogHandler(static (_, _) => { }).Build();
-        consumer.Assign(Pipeline.Outputs.SelectMany(static topic => Enumerable.Range(0, Pipeline.Partitions).Select(p => new TopicPartitionOffset(topic, p, 0))));
+        consumer.Assign(
+            Pipeline.Outputs.SelectMany(static topic =>
+                Enumerable.Range(0, Pipeline.Partitions).Select(p => new TopicPartitionOffset(topic, p, 0))
+            )
+        );
         while (!_isEnding)
         {
-            if (consumer.Consume(PollMax) is not { } record) continue;
+            if (consumer.Consume(PollMax) is not { } record)
+                continue;
             if (record.IsPartitionEOF)
             {
                 _ends[record.TopicPartition] = record.Offset;

@@ -5,7 +5,9 @@ namespace RaftLog.Chaos.Transactions;
 /// <param name="AskedAt">Since the start of the run.</param>
 /// <param name="ToldAt">Likewise.</param>
 /// <param name="Stable">The last stable offset, or the committed position.</param>
-/// <param name="End">The high watermark; or the committed position, and one more while a transaction holds another.</param>
+/// <param name="End">
+/// The high watermark; or the committed position, and one more while a transaction holds another.
+/// </param>
 internal readonly record struct StableSample(string Subject, TimeSpan AskedAt, TimeSpan ToldAt, long Stable, long End)
 {
     internal bool IsHeld => Stable < End;

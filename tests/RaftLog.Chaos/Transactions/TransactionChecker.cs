@@ -4,20 +4,28 @@ namespace RaftLog.Chaos.Transactions;
 internal static class TransactionChecker
 {
     internal static List<TransactionFinding> Check(TransactionHistory history) =>
-        [.. ExactlyOnce(history), .. InOrder(history), .. NothingAborted(history), .. AllOrNothing(history), .. ReadersAgree(history)];
+        [
+            .. ExactlyOnce(history),
+            .. InOrder(history),
+            .. NothingAborted(history),
+            .. AllOrNothing(history),
+            .. ReadersAgree(history),
+        ];
 
     private static IEnumerable<TransactionFinding> ExactlyOnce(TransactionHistory history)
     {
         var made = history.Final.ToLookup(static r => (r.Topic, r.Group, r.InputPartition, r.InputOffset));
-        return
-            from topic in Pipeline.Outputs
+        return from topic in Pipeline.Outputs
             from name in history.Groups
             from partition in Enumerable.Range(0, history.InputEnds.Count)
             from offset in Enumerable.Range(0, (int)history.InputEnds[partition])
             let results = made[(topic, name, partition, offset)].ToList()
             where results.Count != 1
             select results.Count == 0
-                ? new TransactionFinding(TransactionAnomaly.Missing, $"{topic} has nothing by {name} for offset {offset} of partition {partition}")
+                ? new TransactionFinding(
+                    TransactionAnomaly.Missing,
+                    $"{topic} has nothing by {name} for offset {offset} of partition {partition}"
+                )
                 : new TransactionFinding(TransactionAnomaly.Doubled, string.Join(" and ", results));
     }
 
@@ -39,8 +47,10 @@ internal static class TransactionChecker
         foreach (var (name, attempt) in history.Attempts)
         {
             var count = visible.GetValueOrDefault(name);
-            if (count == 0 && attempt.Outcome == Outcome.Committed) yield return new(TransactionAnomaly.CommitLost, name);
-            if (count > 0 && count < attempt.Results) yield return new(TransactionAnomaly.Torn, $"{name}: {count} of {attempt.Results} records");
+            if (count == 0 && attempt.Outcome == Outcome.Committed)
+                yield return new(TransactionAnomaly.CommitLost, name);
+            if (count > 0 && count < attempt.Results)
+                yield return new(TransactionAnomaly.Torn, $"{name}: {count} of {attempt.Results} records");
         }
     }
 
@@ -48,12 +58,15 @@ internal static class TransactionChecker
     {
         var live = history.Live.ToLookup(static r => (r.Topic, r.Partition));
         var final = history.Final.ToLookup(static r => (r.Topic, r.Partition));
-        return
-            from partition in live.Concat(final).Select(static results => results.Key).Distinct()
+        return from partition in live.Concat(final).Select(static results => results.Key).Distinct()
             where !live[partition].SequenceEqual(final[partition])
-            let alike = live[partition].Zip(final[partition]).TakeWhile(static pair => pair.First == pair.Second).Count()
+            let alike = live[partition]
+                .Zip(final[partition])
+                .TakeWhile(static pair => pair.First == pair.Second)
+                .Count()
             select new TransactionFinding(
                 TransactionAnomaly.ReadersDisagree,
-                $"record {alike} of {partition}: first [{live[partition].ElementAtOrDefault(alike)}], later [{final[partition].ElementAtOrDefault(alike)}]");
+                $"record {alike} of {partition}: first [{live[partition].ElementAtOrDefault(alike)}], later [{final[partition].ElementAtOrDefault(alike)}]"
+            );
     }
 }

@@ -4,10 +4,22 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>Brings faults upon workers and brokers, each while a transaction is under way, and notes when brokers were out.</summary>
-internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, WorkerGroups workforce, StabilityObserver observer, Random random, Stopwatch clock)
+/// <summary>
+/// Brings faults upon workers and brokers, each while a transaction is under way, and notes when brokers were out.
+/// </summary>
+internal sealed class TransactionFaults(
+    ChaosCluster cluster,
+    ClusterView view,
+    WorkerGroups workforce,
+    StabilityObserver observer,
+    Random random,
+    Stopwatch clock
+)
 {
-    /// <summary>A fault comes this close to the moment at which a worker ends a transaction: before the commit, during it, or early in the next.</summary>
+    /// <summary>
+    /// A fault comes this close to the moment at which a worker ends a transaction: before the commit, during it, or
+    /// early in the next.
+    /// </summary>
     private const int SpreadMs = 20;
 
     private static readonly TransactionFaultKind[] Harms = Enum.GetValues<TransactionFaultKind>();
@@ -26,11 +38,20 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
         random.Shuffle(joined);
         Func<Task>[] steps =
         [
-            .. Enumerable.Range(shift, counts.Absences).Select(n => (Func<Task>)(() => KeepAwayAsync(WorkerOf(n), HarmOf(n), awaitProgress))),
-            .. joined.Select((n, kind) => (Func<Task>)(() => HarmBrokerAsync(kind, WorkerOf(n), n < counts.OfWorkers ? HarmOf(n) : null))),
+            .. Enumerable
+                .Range(shift, counts.Absences)
+                .Select(n => (Func<Task>)(() => KeepAwayAsync(WorkerOf(n), HarmOf(n), awaitProgress))),
+            .. joined.Select(
+                (n, kind) =>
+                    (Func<Task>)(() => HarmBrokerAsync(kind, WorkerOf(n), n < counts.OfWorkers ? HarmOf(n) : null))
+            ),
         ];
         random.Shuffle(steps);
-        foreach (var step in steps.Concat(Enumerable.Range(0, 1 + counts.PowerCuts).Select(n => (Func<Task>)(() => EndAllAsync(n)))))
+        foreach (
+            var step in steps.Concat(
+                Enumerable.Range(0, 1 + counts.PowerCuts).Select(n => (Func<Task>)(() => EndAllAsync(n)))
+            )
+        )
         {
             await step();
             awaitProgress();
@@ -57,7 +78,10 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
         var partition = random.Next(Pipeline.Partitions);
         var (broker, role) = (kind / Harms.Length % 3) switch
         {
-            0 => (await Coordinators.OfTransactionsAsync(cluster, worker.Name), $"coordinates the transactions of {worker.Name}"),
+            0 => (
+                await Coordinators.OfTransactionsAsync(cluster, worker.Name),
+                $"coordinates the transactions of {worker.Name}"
+            ),
             1 => (await Coordinators.OfGroupAsync(cluster, worker.Group), $"coordinates the group {worker.Group}"),
             _ => (LeaderOf(partition), $"leads {Pipeline.Plain}-{partition}"),
         };
@@ -65,12 +89,15 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
         var endOfWorker = ofWorker is { } harm ? workforce.Inflict(harm, worker, random) : null;
         var endOfBroker = Inflict(HarmOf(kind), broker);
         Say($"{HarmOf(kind)} broker {broker + 1}, which {role}");
-        if (ofWorker is not null) Say($"{ofWorker} {worker.Name}");
+        if (ofWorker is not null)
+            Say($"{ofWorker} {worker.Name}");
 
         // A successor fences its predecessor while the brokers are still at their elections.
-        if (ofWorker == TransactionFaultKind.Kill) endOfWorker?.Invoke();
+        if (ofWorker == TransactionFaultKind.Kill)
+            endOfWorker?.Invoke();
         Polling.Rest(TimeSpan.FromMilliseconds(random.Next(1300, 1800)));
-        if (ofWorker != TransactionFaultKind.Kill) endOfWorker?.Invoke();
+        if (ofWorker != TransactionFaultKind.Kill)
+            endOfWorker?.Invoke();
         await endOfBroker();
         await AwaitWholeAsync(from);
     }
@@ -78,7 +105,10 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
     private int LeaderOf(int partition)
     {
         var node = 0;
-        return Polling.Until(() => (node = view.Leaders(Pipeline.Plain)?[partition] ?? 0) > 0, TransactionsSuite.RecoveryMax)
+        return Polling.Until(
+            () => (node = view.Leaders(Pipeline.Plain)?[partition] ?? 0) > 0,
+            TransactionsSuite.RecoveryMax
+        )
             ? node - 1
             : throw new TimeoutException($"Nobody leads {Pipeline.Plain}-{partition}.");
     }
@@ -100,12 +130,17 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
         }
     }
 
-    /// <summary>The first time by kill -9, after which they come back on disks that can lose power: all that was not synced, or some of it.</summary>
+    /// <summary>
+    /// The first time by kill -9, after which they come back on disks that can lose power: all that was not synced, or
+    /// some of it.
+    /// </summary>
     private async Task EndAllAsync(int number)
     {
         var from = AwaitMoment(WorkerOf(number));
-        if (number == 0) cluster.Kill(cluster.Running);
-        else cluster.CutPower(cluster.Running);
+        if (number == 0)
+            cluster.Kill(cluster.Running);
+        else
+            cluster.CutPower(cluster.Running);
         Say(number == 0 ? "Kill all brokers" : "All brokers lose power");
         cluster.Command = [Programs.Self, PowerCutHost.Mode];
         cluster.PowerCut = number % 2 == 0 ? "all" : $"{random.Next()}";
@@ -124,7 +159,12 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
     {
         // Metadata alone will not do: brokers that have just started name leaders who are not elected yet.
         var back = clock.Elapsed;
-        if (!await Polling.UntilAsync(async () => observer.HasSeenAll(back) && await AreAllCoordinatedAsync(), TransactionsSuite.RecoveryMax))
+        if (
+            !await Polling.UntilAsync(
+                async () => observer.HasSeenAll(back) && await AreAllCoordinatedAsync(),
+                TransactionsSuite.RecoveryMax
+            )
+        )
             throw new TimeoutException("Not all leaders and coordinators answer again.");
         foreach (var topic in TransactionsSuite.Topics)
         {
@@ -137,10 +177,17 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
 
     private async Task<bool> AreAllCoordinatedAsync()
     {
-        var responses = await Task.WhenAll(cluster.Running.Select(broker =>
-            KafkaCall.RoundTripAsync<ListTransactionsRequest, ListTransactionsResponse>(cluster.BootstrapOf(broker), new ListTransactionsRequest(), 0)));
+        var responses = await Task.WhenAll(
+            cluster.Running.Select(broker =>
+                KafkaCall.RoundTripAsync<ListTransactionsRequest, ListTransactionsResponse>(
+                    cluster.BootstrapOf(broker),
+                    new ListTransactionsRequest(),
+                    0
+                )
+            )
+        );
         return responses.Sum(static response => response.TransactionStates.Count) == workforce.Workers.Count;
     }
 
-    private void Say(string fault) => Console.WriteLine($"  {++_count,3} {clock.Elapsed:mm\\:ss\\.f} {fault}");
+    private void Say(string fault) => Console.WriteLine($"  {++_count, 3} {clock.Elapsed:mm\\:ss\\.f} {fault}");
 }

@@ -11,4 +11,5 @@ internal sealed record TransactionHistory(
     IReadOnlyList<long> InputEnds,
     IReadOnlyDictionary<string, Attempt> Attempts,
     IReadOnlyList<Result> Live,
-    IReadOnlyList<Result> Final);
+    IReadOnlyList<Result> Final
+);

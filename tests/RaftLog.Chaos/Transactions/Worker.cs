@@ -5,8 +5,9 @@ using System.Globalization;
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// One transactional id and static member of a group, through all the processes that bear its name: <c>PROGRAM BOOTSTRAP GROUP NAME LIFE</c>.
-/// Such a program does the work of the <see cref="Pipeline"/>, aborts every fifth transaction, and ends when its input does.
+/// One transactional id and static member of a group, through all the processes that bear its name: <c>PROGRAM
+/// BOOTSTRAP GROUP NAME LIFE</c>. Such a program does the work of the <see cref="Pipeline"/>, aborts every fifth
+/// transaction, and ends when its input does.
 /// </summary>
 /// <remarks>
 /// It says what it is about to do before it does it, so that a kill -9 hides nothing:
@@ -53,12 +54,14 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
     internal void AwaitOpenTransaction(TimeSpan atMost)
     {
         _written.Reset();
-        if (!_written.Wait(atMost)) throw new TimeoutException($"{name} has written nothing for {atMost.TotalSeconds} s.");
+        if (!_written.Wait(atMost))
+            throw new TimeoutException($"{name} has written nothing for {atMost.TotalSeconds} s.");
     }
 
     internal void Signal(int signal)
     {
-        if (_process is { HasExited: false }) Signals.Send(_process.Id, signal);
+        if (_process is { HasExited: false })
+            Signals.Send(_process.Id, signal);
     }
 
     /// <summary>kill -9; all that it wrote has been heard when this returns.</summary>
@@ -103,7 +106,8 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
         }
     }
 
-    private void Learn(string transaction, Outcome outcome) => _attempts[transaction] = _attempts[transaction] with { Outcome = outcome };
+    private void Learn(string transaction, Outcome outcome) =>
+        _attempts[transaction] = _attempts[transaction] with { Outcome = outcome };
 
     private void Note(string? line) => log.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {name}: {line ?? "ended"}");
 }

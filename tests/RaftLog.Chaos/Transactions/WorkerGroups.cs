@@ -3,7 +3,10 @@ using RaftLog.Chaos.Proxies;
 
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>A group of two workers for each client that the machine has. Each worker reaches the brokers through proxies and listeners of its own.</summary>
+/// <summary>
+/// A group of two workers for each client that the machine has. Each worker reaches the brokers through proxies and
+/// listeners of its own.
+/// </summary>
 internal sealed class WorkerGroups : IDisposable
 {
     private const int WorkersOfGroup = 2;
@@ -17,22 +20,41 @@ internal sealed class WorkerGroups : IDisposable
     internal WorkerGroups(ChaosCluster cluster, Verdict verdict)
     {
         _brokers = cluster.Count;
-        _log = TextWriter.Synchronized(new StreamWriter(Path.Combine(cluster.Work, "workers.log")) { AutoFlush = true });
+        _log = TextWriter.Synchronized(
+            new StreamWriter(Path.Combine(cluster.Work, "workers.log")) { AutoFlush = true }
+        );
         List<(string Group, string[] Command)> clients = [("confluent", [Programs.Self, ConfluentWorker.Mode])];
-        if (CompileJava(cluster.Work) is { } java) clients.Add(("java", java));
-        else verdict.Skip("workers with the Java client", "needs java, javac, and Apache Kafka's folder in RAFTLOG_KAFKA");
+        if (CompileJava(cluster.Work) is { } java)
+            clients.Add(("java", java));
+        else
+            verdict.Skip(
+                "workers with the Java client",
+                "needs java, javac, and Apache Kafka's folder in RAFTLOG_KAFKA"
+            );
         Groups = [.. clients.Select(static client => client.Group)];
         var listeners = new List<(int Broker, string Setting)>();
         foreach (var (group, command) in Enumerable.Repeat(clients, WorkersOfGroup).SelectMany(static all => all))
         {
             var (fronts, targets, number) = (FreePorts.Take(_brokers), FreePorts.Take(_brokers), Workers.Count + 1);
-            var worker = new Worker([.. command, string.Join(',', fronts.Select(static port => $"127.0.0.1:{port}"))], group, $"{group}{number}", _log);
+            var worker = new Worker(
+                [.. command, string.Join(',', fronts.Select(static port => $"127.0.0.1:{port}"))],
+                group,
+                $"{group}{number}",
+                _log
+            );
             Workers.Add(worker);
             _networks[worker] = new PeerMesh(fronts, targets, processOf: null);
             listeners.AddRange(
                 from broker in Enumerable.Range(0, _brokers)
-                from setting in new[] { $"name={worker.Name}", "address=127.0.0.1", $"port={targets[broker]}", $"advertised=127.0.0.1:{fronts[broker]}" }
-                select (broker, $"listeners.{number}.{setting}"));
+                from setting in new[]
+                {
+                    $"name={worker.Name}",
+                    "address=127.0.0.1",
+                    $"port={targets[broker]}",
+                    $"advertised=127.0.0.1:{fronts[broker]}",
+                }
+                select (broker, $"listeners.{number}.{setting}")
+            );
         }
 
         cluster.OwnSettings = broker => listeners.Where(l => l.Broker == broker).Select(static l => l.Setting);
@@ -57,10 +79,12 @@ internal sealed class WorkerGroups : IDisposable
             default:
                 // Either its requests arrive late, or they take effect and it does not learn of it.
                 var (mesh, holdsRequests) = (_networks[worker], random.Next(2) == 0);
-                for (var broker = 0; broker < _brokers; broker++) (holdsRequests ? mesh[mesh.Client, broker] : mesh[broker, mesh.Client]).Cut();
+                for (var broker = 0; broker < _brokers; broker++)
+                    (holdsRequests ? mesh[mesh.Client, broker] : mesh[broker, mesh.Client]).Cut();
                 return () =>
                 {
-                    for (var broker = 0; broker < _brokers && !holdsRequests; broker++) mesh.Reset(mesh.Client, broker);
+                    for (var broker = 0; broker < _brokers && !holdsRequests; broker++)
+                        mesh.Reset(mesh.Client, broker);
                     mesh.HealAll();
                 };
         }
@@ -68,23 +92,50 @@ internal sealed class WorkerGroups : IDisposable
 
     public void Dispose()
     {
-        foreach (var worker in Workers) worker.Dispose();
-        foreach (var mesh in _networks.Values) mesh.Dispose();
+        foreach (var worker in Workers)
+            worker.Dispose();
+        foreach (var mesh in _networks.Values)
+            mesh.Dispose();
         _log.Dispose();
     }
 
     /// <summary>The command that runs the worker; null when the machine lacks something for it.</summary>
     private static string[]? CompileJava(string folder)
     {
-        if (Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") is not { Length: > 0 } kafka) return null;
-        if (Programs.Find("java") is not { } java || Programs.Find("javac") is not { } javac) return null;
+        if (Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") is not { Length: > 0 } kafka)
+            return null;
+        if (Programs.Find("java") is not { } java || Programs.Find("javac") is not { } javac)
+            return null;
         var libs = Path.Combine(kafka, "libs");
-        var classes = string.Join(Path.PathSeparator, [folder, .. Directory.GetFiles(libs, "kafka-clients-*.jar"), .. Directory.GetFiles(libs, "slf4j-api-*.jar")]);
+        var classes = string.Join(
+            Path.PathSeparator,
+            [folder, .. Directory.GetFiles(libs, "kafka-clients-*.jar"), .. Directory.GetFiles(libs, "slf4j-api-*.jar")]
+        );
         using var compiler = ClientProcess.Start(
-            javac, ["-J-XX:TieredStopAtLevel=1", "-cp", classes, "-d", folder, Path.Combine(AppContext.BaseDirectory, "Clients", "JavaWorker.java")]);
-        if (!compiler.WaitForEnd(CompileMax)) throw new TimeoutException("javac does not end.");
+            javac,
+            [
+                "-J-XX:TieredStopAtLevel=1",
+                "-cp",
+                classes,
+                "-d",
+                folder,
+                Path.Combine(AppContext.BaseDirectory, "Clients", "JavaWorker.java"),
+            ]
+        );
+        if (!compiler.WaitForEnd(CompileMax))
+            throw new TimeoutException("javac does not end.");
         return compiler.Succeeded
-            ? [java, "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-cp", classes, "JavaWorker"]
+            ?
+            [
+                java,
+                "-Xmx128m",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-XX:-UsePerfData",
+                "-cp",
+                classes,
+                "JavaWorker",
+            ]
             : throw new InvalidOperationException($"JavaWorker.java does not compile: {compiler.Outcome}");
     }
 }

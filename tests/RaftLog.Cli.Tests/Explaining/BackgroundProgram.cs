@@ -9,55 +9,85 @@ internal sealed class BackgroundProgram : IAsyncDisposable
     private BackgroundProgram(Func<CancellationToken, Task> run) => _running = Task.Run(() => run(_end.Token));
 
     /// <summary>Sends a record to each partition of a topic at every tick, whatever becomes of them.</summary>
-    internal static BackgroundProgram Producer(CliScenario scene, string topic, int partitions, string clientId = "shop", int bytes = 10) => new(async end =>
-    {
-        await using var client = scene.Live.NewClient(clientId);
-        await using var producer = client.CreateProducer<string, byte[]>(new() { Linger = TimeSpan.Zero, DisposeTimeout = TimeSpan.FromMilliseconds(1) });
-        using var ticks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (await ticks.WaitForNextTickAsync(end))
+    internal static BackgroundProgram Producer(
+        CliScenario scene,
+        string topic,
+        int partitions,
+        string clientId = "shop",
+        int bytes = 10
+    ) =>
+        new(async end =>
         {
-            for (var partition = 0; partition < partitions; partition++) await producer.EnqueueAsync(topic, "", new byte[bytes], new RecordOptions { Partition = partition }, end);
-        }
-    });
+            await using var client = scene.Live.NewClient(clientId);
+            await using var producer = client.CreateProducer<string, byte[]>(
+                new() { Linger = TimeSpan.Zero, DisposeTimeout = TimeSpan.FromMilliseconds(1) }
+            );
+            using var ticks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+            while (await ticks.WaitForNextTickAsync(end))
+            {
+                for (var partition = 0; partition < partitions; partition++)
+                    await producer.EnqueueAsync(
+                        topic,
+                        "",
+                        new byte[bytes],
+                        new RecordOptions { Partition = partition },
+                        end
+                    );
+            }
+        });
 
     /// <summary>Runs a command again and again.</summary>
-    internal static BackgroundProgram Command(Shell shell, string line, string input) => new(async end =>
-    {
-        while (!end.IsCancellationRequested) await shell.RunAsync(line, input);
-    });
+    internal static BackgroundProgram Command(Shell shell, string line, string input) =>
+        new(async end =>
+        {
+            while (!end.IsCancellationRequested)
+                await shell.RunAsync(line, input);
+        });
 
     /// <summary>A member of <c>billing</c> that reads a topic, and commits often.</summary>
-    internal static BackgroundProgram Member(CliScenario scene, string topic, string clientId, Func<Consumer<string, byte[]>, CancellationToken, Task> read, AckMode acks = default) => new(async end =>
-    {
-        await using var client = scene.Live.NewClient(clientId);
-        await using var consumer = client.CreateConsumer(new ConsumerOptions<string, byte[]>
+    internal static BackgroundProgram Member(
+        CliScenario scene,
+        string topic,
+        string clientId,
+        Func<Consumer<string, byte[]>, CancellationToken, Task> read,
+        AckMode acks = default
+    ) =>
+        new(async end =>
         {
-            GroupId = scene.Billing,
-            Topics = [topic],
-            AckMode = acks,
-            CommitInterval = TimeSpan.FromMilliseconds(50),
-            FetchWaitMax = TimeSpan.FromMilliseconds(50),
+            await using var client = scene.Live.NewClient(clientId);
+            await using var consumer = client.CreateConsumer(
+                new ConsumerOptions<string, byte[]>
+                {
+                    GroupId = scene.Billing,
+                    Topics = [topic],
+                    AckMode = acks,
+                    CommitInterval = TimeSpan.FromMilliseconds(50),
+                    FetchWaitMax = TimeSpan.FromMilliseconds(50),
+                }
+            );
+            await read(consumer, end);
         });
-        await read(consumer, end);
-    });
 
     /// <summary>Reads what is written from now on, without a group. All have the same client id.</summary>
-    internal static BackgroundProgram Follower(CliScenario scene, string topic) => new(async end =>
-    {
-        await using var client = scene.Live.NewClient("follower");
-        await using var reader = client.CreateReader<string, byte[]>(topic);
-        await reader.ReadAsync(Position.End, ct: end).CountAsync(end);
-    });
+    internal static BackgroundProgram Follower(CliScenario scene, string topic) =>
+        new(async end =>
+        {
+            await using var client = scene.Live.NewClient("follower");
+            await using var reader = client.CreateReader<string, byte[]>(topic);
+            await reader.ReadAsync(Position.End, ct: end).CountAsync(end);
+        });
 
     /// <summary>Takes records as they come, or one at each tick.</summary>
-    internal static Func<Consumer<string, byte[]>, CancellationToken, Task> Reads(TimeSpan? each = null) => async (consumer, end) =>
-    {
-        using var ticks = new PeriodicTimer(each ?? Timeout.InfiniteTimeSpan);
-        await foreach (var _ in consumer.ReadAsync(end))
+    internal static Func<Consumer<string, byte[]>, CancellationToken, Task> Reads(TimeSpan? each = null) =>
+        async (consumer, end) =>
         {
-            if (each is not null) await ticks.WaitForNextTickAsync(end);
-        }
-    };
+            using var ticks = new PeriodicTimer(each ?? Timeout.InfiniteTimeSpan);
+            await foreach (var _ in consumer.ReadAsync(end))
+            {
+                if (each is not null)
+                    await ticks.WaitForNextTickAsync(end);
+            }
+        };
 
     public async ValueTask DisposeAsync()
     {

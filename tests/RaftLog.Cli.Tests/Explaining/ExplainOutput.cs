@@ -14,12 +14,17 @@ internal sealed record ExplainOutput(Outcome Outcome)
     internal JsonElement[] Figures => [.. Outcome.Item.GetProperty("figures").EnumerateArray()];
 
     /// <summary>False when a broker that runs was too late, as on a machine that stalls.</summary>
-    private bool IsWhole => Outcome.Item.GetProperty("missing").GetArrayLength() == 0 && !Codes.Contains("brokerSilent");
+    private bool IsWhole =>
+        Outcome.Item.GetProperty("missing").GetArrayLength() == 0 && !Codes.Contains("brokerSilent");
 
     /// <summary>Of the first cause, as all that follow.</summary>
     internal string Problem => Causes[0].GetProperty("problem").GetString()!;
 
-    internal string Evidence => string.Join(' ', Causes[0].GetProperty("evidence").EnumerateArray().Select(static sentence => sentence.GetString()));
+    internal string Evidence =>
+        string.Join(
+            ' ',
+            Causes[0].GetProperty("evidence").EnumerateArray().Select(static sentence => sentence.GetString())
+        );
 
     internal string Advice => Causes[0].GetProperty("try").GetString()!;
 
@@ -31,18 +36,32 @@ internal sealed record ExplainOutput(Outcome Outcome)
     /// <summary>The same of the command that the advice ends with.</summary>
     internal string AdvisedCommand => Advice.Split("raftlog ")[1];
 
-    /// <summary>Asks until this cause comes first: a fault takes a moment to show, and a busy machine adds some of its own.</summary>
-    internal static Task<ExplainOutput> ByAsync(Shell shell, string question, string code, Func<ExplainOutput, bool>? holds = null) =>
-        UntilAsync(shell, question, explained => explained.Codes.FirstOrDefault() == code && holds?.Invoke(explained) != false);
+    /// <summary>
+    /// Asks until this cause comes first: a fault takes a moment to show, and a busy machine adds some of its own.
+    /// </summary>
+    internal static Task<ExplainOutput> ByAsync(
+        Shell shell,
+        string question,
+        string code,
+        Func<ExplainOutput, bool>? holds = null
+    ) =>
+        UntilAsync(shell, question, explained =>
+            explained.Codes.FirstOrDefault() == code && holds?.Invoke(explained) != false
+        );
 
     /// <summary>Asks until there is nothing to explain, and the answer has these words.</summary>
     internal static Task<ExplainOutput> WellAsync(Shell shell, string question, string words) =>
-        UntilAsync(shell, question, explained => explained.Causes.Length == 0 && explained.Answer.Contains(words, StringComparison.Ordinal));
+        UntilAsync(shell, question, explained =>
+            explained.Causes.Length == 0 && explained.Answer.Contains(words, StringComparison.Ordinal)
+        );
 
     internal static async Task<ExplainOutput> UntilAsync(Shell shell, string question, Func<ExplainOutput, bool> holds)
     {
-        var line = $"explain {question}{(question.Contains("--for", StringComparison.Ordinal) ? "" : " --for 300ms")} -o json";
-        var outcome = await shell.UntilAsync(line, outcome => outcome.ExitCode == ExitCode.Success && new ExplainOutput(outcome) is { IsWhole: true } seen && holds(seen));
+        var line =
+            $"explain {question}{(question.Contains("--for", StringComparison.Ordinal) ? "" : " --for 300ms")} -o json";
+        var outcome = await shell.UntilAsync(line, outcome =>
+            outcome.ExitCode == ExitCode.Success && new ExplainOutput(outcome) is { IsWhole: true } seen && holds(seen)
+        );
         TestContext.Current.TestOutputHelper?.WriteLine(outcome.Out);
         return new ExplainOutput(outcome);
     }

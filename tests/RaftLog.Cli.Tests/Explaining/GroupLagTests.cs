@@ -16,13 +16,31 @@ public class GroupLagTests(LiveCluster live)
         var scene = await CliScenario.SetAsync(live);
         await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers");
 
-        var told = await scene.Shell.UntilAsync($"explain group {scene.Billing} --for 100ms", static outcome => outcome.Lines.Length == 9 && outcome.Error.Length == 0);
+        var told = await scene.Shell.UntilAsync($"explain group {scene.Billing} --for 100ms", static outcome =>
+            outcome.Lines.Length == 9 && outcome.Error.Length == 0
+        );
 
         Assert.Equal(
-            scene.Own("Group 'billing' is behind in 3 of 3 partitions, with a lag of 3 records. In 100 ms it committed 0 records/s, while producers wrote 0 records/s."), told.Lines[0]);
-        Assert.Equal(["warning: The group has no members, and is not committing offsets.", scene.Own("  why: The group is 3 records behind in orders/0, orders/1 and orders/2.")], told.Lines[1..3]);
+            scene.Own(
+                "Group 'billing' is behind in 3 of 3 partitions, with a lag of 3 records. In 100 ms it committed 0 records/s, while producers wrote 0 records/s."
+            ),
+            told.Lines[0]
+        );
+        Assert.Equal(
+            [
+                "warning: The group has no members, and is not committing offsets.",
+                scene.Own("  why: The group is 3 records behind in orders/0, orders/1 and orders/2."),
+            ],
+            told.Lines[1..3]
+        );
         Assert.Matches(@"^       The oldest unconsumed record is [\d.]+ h old\.$", told.Lines[3]);
-        Assert.Equal(["TOPIC PARTITION OFFSET LAG READ-PER-SECOND WRITTEN-PER-SECOND CLIENT-ID", scene.Own("orders 0 1 1 0 0 -")], told.Rows[5..7]);
+        Assert.Equal(
+            [
+                "TOPIC PARTITION OFFSET LAG READ-PER-SECOND WRITTEN-PER-SECOND CLIENT-ID",
+                scene.Own("orders 0 1 1 0 0 -"),
+            ],
+            told.Rows[5..7]
+        );
     }
 
     [Fact]
@@ -31,18 +49,31 @@ public class GroupLagTests(LiveCluster live)
         await using var own = await LiveCluster.StartAsync(1);
         var scene = await CliScenario.SetAsync(own);
         var alice = await OperatorScenario.AliceAsync(scene);
-        foreach (var what in (string[])["--cluster", "--topic orders", "--group billing"]) await scene.DoAsync($"acl add --user alice --operation describe {what}");
+        foreach (var what in (string[])["--cluster", "--topic orders", "--group billing"])
+            await scene.DoAsync($"acl add --user alice --operation describe {what}");
         foreach (var (group, clientId) in ((string, string)[])[(scene.Billing, "worker"), (scene.Payments, "other")])
         {
             await using var client = own.NewClient(clientId);
-            await using var consumer = client.CreateConsumer(new ConsumerOptions<string, byte[]> { GroupId = group, Topics = [scene.Orders], AckMode = AckMode.Explicit });
+            await using var consumer = client.CreateConsumer(
+                new ConsumerOptions<string, byte[]>
+                {
+                    GroupId = group,
+                    Topics = [scene.Orders],
+                    AckMode = AckMode.Explicit,
+                }
+            );
             await consumer.ReadAsync(Ct).FirstAsync(Ct);
         }
 
-        var told = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers", static seen => seen.Evidence.Contains(" left (", StringComparison.Ordinal));
+        var told = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers", static seen =>
+            seen.Evidence.Contains(" left (", StringComparison.Ordinal)
+        );
         var screened = await ExplainOutput.ByAsync(alice, $"group {scene.Billing}", "noMembers");
 
-        Assert.Matches($@"Z Group {scene.Billing}: client worker at 127.0.0.1 joined, .*Z Group {scene.Billing}: client worker at 127.0.0.1 left", told.Evidence);
+        Assert.Matches(
+            $@"Z Group {scene.Billing}: client worker at 127.0.0.1 joined, .*Z Group {scene.Billing}: client worker at 127.0.0.1 left",
+            told.Evidence
+        );
         Assert.DoesNotMatch("client other|: rebalance", told.Evidence);
         Assert.DoesNotContain("worker", screened.Evidence, StringComparison.Ordinal);
     }
@@ -51,25 +82,50 @@ public class GroupLagTests(LiveCluster live)
     public async Task A_transaction_that_stays_open()
     {
         var scene = await CliScenario.SetAsync(live);
-        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static _ => 2L), Ct);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            scene.Billing,
+            Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static _ => 2L),
+            Ct
+        );
         await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
 
-        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "openTransaction", static seen => seen.Command.StartsWith("txn describe", StringComparison.Ordinal));
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "openTransaction", static seen =>
+            seen.Command.StartsWith("txn describe", StringComparison.Ordinal)
+        );
 
-        Assert.Equal(scene.Own("Transaction 'payments' blocks read_committed consumers of orders/0 at offset 2."), seen.Problem);
+        Assert.Equal(
+            scene.Own("Transaction 'payments' blocks read_committed consumers of orders/0 at offset 2."),
+            seen.Problem
+        );
         Assert.Contains("Its timeout of 10 min aborts it in", seen.Evidence, StringComparison.Ordinal);
-        await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "openTransaction", other => other.Problem == seen.Problem);
+        await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "openTransaction", other =>
+            other.Problem == seen.Problem
+        );
 
         // Who has read past it does not wait for it.
         await scene.DoAsync("produce orders -p 0", "later\nstill later\n");
-        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Payments, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 3 }, Ct);
-        await ExplainOutput.UntilAsync(scene.Shell, $"group {scene.Payments}", static seen => seen.Codes is ["noMembers"]);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            scene.Payments,
+            new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 3 },
+            Ct
+        );
+        await ExplainOutput.UntilAsync(scene.Shell, $"group {scene.Payments}", static seen =>
+            seen.Codes is ["noMembers"]
+        );
 
         await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
-        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 5 }, Ct);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            scene.Billing,
+            new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 5 },
+            Ct
+        );
 
         // Its marker is a lag that nobody need look into.
-        await ExplainOutput.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records. Its lag of 1 counts offsets that consumers never receive");
+        await ExplainOutput.WellAsync(
+            scene.Shell,
+            $"group {scene.Billing}",
+            "has consumed all records. Its lag of 1 counts offsets that consumers never receive"
+        );
     }
 
     [Fact]
@@ -78,29 +134,57 @@ public class GroupLagTests(LiveCluster live)
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders);
         await scene.DoAsync("produce orders", "good\ngood\npoison\ngood\n");
-        var worker = BackgroundProgram.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
-        {
-            using var backOff = new PeriodicTimer(TimeSpan.FromMilliseconds(30));
-            await foreach (var record in consumer.ReadAsync(end))
+        var worker = BackgroundProgram.Member(
+            scene,
+            scene.Orders,
+            "worker",
+            acks: AckMode.Explicit,
+            read: async (consumer, end) =>
             {
-                if (record.Value is [(byte)'g', ..]) consumer.Acknowledge(record);
-                else if (await backOff.WaitForNextTickAsync(end)) await SeekAsync(consumer, record, end);
+                using var backOff = new PeriodicTimer(TimeSpan.FromMilliseconds(30));
+                await foreach (var record in consumer.ReadAsync(end))
+                {
+                    if (record.Value is [(byte)'g', ..])
+                        consumer.Acknowledge(record);
+                    else if (await backOff.WaitForNextTickAsync(end))
+                        await SeekAsync(consumer, record, end);
+                }
             }
-        });
+        );
         ExplainOutput seen;
-        await using (worker) seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Figures[0].GetProperty("offset").ToString() == "2");
+        await using (worker)
+            seen = await ExplainOutput.ByAsync(
+                scene.Shell,
+                $"group {scene.Billing} --for 1s",
+                "poisonRecord",
+                static seen => seen.Figures[0].GetProperty("offset").ToString() == "2"
+            );
 
-        Assert.Equal(scene.Own("The group keeps retrying a record of orders/0, at or shortly after offset 2."), seen.Problem);
-        Assert.Matches(@"^(A consumer|Member 'worker' at 127.0.0.1) fetched that offset \d+ times in 1 s", seen.Evidence);
+        Assert.Equal(
+            scene.Own("The group keeps retrying a record of orders/0, at or shortly after offset 2."),
+            seen.Problem
+        );
+        Assert.Matches(
+            @"^(A consumer|Member 'worker' at 127.0.0.1) fetched that offset \d+ times in 1 s",
+            seen.Evidence
+        );
         Assert.Contains("poison", (await scene.Shell.DoAsync(seen.Command)).Out, StringComparison.Ordinal);
         await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
         await using var mended = BackgroundProgram.Member(scene, scene.Orders, "worker", BackgroundProgram.Reads());
         await ExplainOutput.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records.");
 
-        static async Task SeekAsync(Consumer<string, byte[]> consumer, ConsumedRecord<string, byte[]> record, CancellationToken end)
+        static async Task SeekAsync(
+            Consumer<string, byte[]> consumer,
+            ConsumedRecord<string, byte[]> record,
+            CancellationToken end
+        )
         {
             await consumer.CommitAsync(end);
-            await consumer.SeekAsync(record.Topic, Client.Position.AtOffsets(new Dictionary<int, long> { [0] = record.Offset }), end);
+            await consumer.SeekAsync(
+                record.Topic,
+                Client.Position.AtOffsets(new Dictionary<int, long> { [0] = record.Offset }),
+                end
+            );
         }
     }
 
@@ -108,17 +192,31 @@ public class GroupLagTests(LiveCluster live)
     public async Task A_record_that_is_never_done_while_other_partitions_go_on()
     {
         var scene = await CliScenario.SetAsync(live);
-        await using var worker = BackgroundProgram.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
-        {
-            await foreach (var record in consumer.ReadAsync(end))
+        await using var worker = BackgroundProgram.Member(
+            scene,
+            scene.Orders,
+            "worker",
+            acks: AckMode.Explicit,
+            read: async (consumer, end) =>
             {
-                if (record.Partition != 2) consumer.Acknowledge(record);
+                await foreach (var record in consumer.ReadAsync(end))
+                {
+                    if (record.Partition != 2)
+                        consumer.Acknowledge(record);
+                }
             }
-        });
+        );
 
-        var idle = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "memberStuck", seen => seen.Problem.Contains($"committed in {scene.Orders}/2 for", StringComparison.Ordinal));
+        var idle = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "memberStuck", seen =>
+            seen.Problem.Contains($"committed in {scene.Orders}/2 for", StringComparison.Ordinal)
+        );
         await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 2);
-        var busy = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Problem.EndsWith("/2.", StringComparison.Ordinal));
+        var busy = await ExplainOutput.ByAsync(
+            scene.Shell,
+            $"group {scene.Billing} --for 1s",
+            "poisonRecord",
+            static seen => seen.Problem.EndsWith("/2.", StringComparison.Ordinal)
+        );
 
         Assert.Equal(scene.Own("The group is probably stuck on the record at offset 1 of orders/2."), busy.Problem);
         Assert.Equal(idle.Command, busy.Command);
@@ -130,16 +228,33 @@ public class GroupLagTests(LiveCluster live)
     {
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders);
-        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 }, Ct);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            scene.Billing,
+            new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 },
+            Ct
+        );
         await scene.DoAsync("produce orders", "first\n");
         await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 1);
         await using var first = BackgroundProgram.Follower(scene, scene.Orders);
         await using var second = BackgroundProgram.Follower(scene, scene.Orders);
         await using var third = BackgroundProgram.Follower(scene, scene.Orders);
 
-        Assert.DoesNotContain("poisonRecord", (await ExplainOutput.UntilAsync(scene.Shell, $"group {scene.Billing}", static seen => seen.Codes.Contains("noMembers"))).Codes);
+        Assert.DoesNotContain(
+            "poisonRecord",
+            (
+                await ExplainOutput.UntilAsync(scene.Shell, $"group {scene.Billing}", static seen =>
+                    seen.Codes.Contains("noMembers")
+                )
+            ).Codes
+        );
 
-        await using var streams = BackgroundProgram.Member(scene, scene.Orders, "streams", BackgroundProgram.Reads(), AckMode.Explicit);
+        await using var streams = BackgroundProgram.Member(
+            scene,
+            scene.Orders,
+            "streams",
+            BackgroundProgram.Reads(),
+            AckMode.Explicit
+        );
         await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "notCommittedYet");
     }
 
@@ -148,16 +263,35 @@ public class GroupLagTests(LiveCluster live)
     {
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders, partitions: 2);
-        await using var slow = BackgroundProgram.Member(scene, scene.Orders, "tortoise", BackgroundProgram.Reads(each: TimeSpan.FromMilliseconds(200)));
+        await using var slow = BackgroundProgram.Member(
+            scene,
+            scene.Orders,
+            "tortoise",
+            BackgroundProgram.Reads(each: TimeSpan.FromMilliseconds(200))
+        );
         await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 2);
-        var alone = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "tooSlow", static seen => seen.Evidence.EndsWith("The group has 1 member for 2 partitions.", StringComparison.Ordinal));
+        var alone = await ExplainOutput.ByAsync(
+            scene.Shell,
+            $"group {scene.Billing} --for 1s",
+            "tooSlow",
+            static seen => seen.Evidence.EndsWith("The group has 1 member for 2 partitions.", StringComparison.Ordinal)
+        );
         await using var quick = BackgroundProgram.Member(scene, scene.Orders, "hare", BackgroundProgram.Reads());
 
-        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "laggingMember", static seen => seen.Problem.StartsWith("Member 'tortoise' at 127.0.0.1 is behind in", StringComparison.Ordinal));
+        var seen = await ExplainOutput.ByAsync(
+            scene.Shell,
+            $"group {scene.Billing} --for 1s",
+            "laggingMember",
+            static seen =>
+                seen.Problem.StartsWith("Member 'tortoise' at 127.0.0.1 is behind in", StringComparison.Ordinal)
+        );
 
         Assert.StartsWith("Add members", alone.Advice, StringComparison.Ordinal);
         Assert.EndsWith(", while 1 other keeps up.", seen.Problem, StringComparison.Ordinal);
-        Assert.Equal(["hare", "tortoise"], seen.Figures.Select(static row => row.GetProperty("clientId").GetString()).Order());
+        Assert.Equal(
+            ["hare", "tortoise"],
+            seen.Figures.Select(static row => row.GetProperty("clientId").GetString()).Order()
+        );
     }
 
     [Fact]
@@ -179,14 +313,29 @@ public class GroupLagTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         var group = CliScenario.Unique("it's/$(true)");
-        await live.Client.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 }, Ct);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            group,
+            new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 },
+            Ct
+        );
         await scene.DoAsync("topic trim orders --before @1 --yes");
 
-        var seen = await ExplainOutput.UntilAsync(scene.Shell, $"group \"{group}\"", static seen => seen.Codes is ["noMembers", "recordsGone"]);
+        var seen = await ExplainOutput.UntilAsync(scene.Shell, $"group \"{group}\"", static seen =>
+            seen.Codes is ["noMembers", "recordsGone"]
+        );
 
-        Assert.Contains(scene.Own("The committed offset of orders/0 is 0, but the log start offset is 1."), seen.Causes[1].ToString(), StringComparison.Ordinal);
-        Assert.Equal(["'its/$(true)'", "eu.orders"], ((string[])["its/$(true)", "eu.orders"]).Select(Phrases.ShellArgument));
-        Assert.All(["--yes", "it's", "it\u2019s", @"a\"], static name => Assert.Equal("NAME", Phrases.ShellArgument(name)));
+        Assert.Contains(
+            scene.Own("The committed offset of orders/0 is 0, but the log start offset is 1."),
+            seen.Causes[1].ToString(),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            ["'its/$(true)'", "eu.orders"],
+            ((string[])["its/$(true)", "eu.orders"]).Select(Phrases.ShellArgument)
+        );
+        Assert.All(["--yes", "it's", "it\u2019s", @"a\"], static name =>
+            Assert.Equal("NAME", Phrases.ShellArgument(name))
+        );
     }
 
     [Fact]

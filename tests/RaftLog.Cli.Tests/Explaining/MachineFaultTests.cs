@@ -19,17 +19,29 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var certificates = Array.ConvertAll(_machines, machine => _files.Issue($"broker-{machine.Id}"));
-        await Task.WhenAll(_machines.Select(machine => machine.StartAsync(_machines, certificates[machine.Id - 1], _files.CaFile, TestContext.Current.CancellationToken)));
+        await Task.WhenAll(
+            _machines.Select(machine =>
+                machine.StartAsync(
+                    _machines,
+                    certificates[machine.Id - 1],
+                    _files.CaFile,
+                    TestContext.Current.CancellationToken
+                )
+            )
+        );
         _shell = live.WithoutBroker();
         _shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{_machines[0].Server!.KafkaEndpoints[0]}";
         _shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{_machines[0].Server!.AdminEndpoint}";
-        await _shell.UntilAsync("topic create orders --replicas 3", static outcome => outcome.ExitCode is ExitCode.Success or ExitCode.Conflict);
+        await _shell.UntilAsync("topic create orders --replicas 3", static outcome =>
+            outcome.ExitCode is ExitCode.Success or ExitCode.Conflict
+        );
         await ExplainOutput.WellAsync(_shell, Question, "3 of 3");
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var machine in _machines) await machine.DisposeAsync();
+        foreach (var machine in _machines)
+            await machine.DisposeAsync();
         _files.Dispose();
     }
 
@@ -38,7 +50,9 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
     {
         _machines[1].Ahead = TimeSpan.FromHours(-2);
 
-        var wrong = await ExplainOutput.ByAsync(_shell, Question, "clock", static seen => seen.Problem.Contains("behind", StringComparison.Ordinal));
+        var wrong = await ExplainOutput.ByAsync(_shell, Question, "clock", static seen =>
+            seen.Problem.Contains("behind", StringComparison.Ordinal)
+        );
 
         Assert.Matches("^The clock of broker 2 is behind that of broker [13].$", wrong.Problem);
         Assert.Matches("which is off by (2 h|1[12][0-9.]+ min).$", wrong.Evidence);
@@ -46,7 +60,10 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         _machines[1].Ahead = TimeSpan.FromDays(10);
 
         var expired = await ExplainOutput.ByAsync(_shell, "slow", "certificate");
-        Assert.Equal("The certificate of broker 2 for other brokers has expired: new TLS connections fail.", expired.Problem);
+        Assert.Equal(
+            "The certificate of broker 2 for other brokers has expired: new TLS connections fail.",
+            expired.Problem
+        );
         Assert.Contains("clock", expired.Codes);
     }
 
@@ -57,15 +74,25 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         using var giveUp = new CancellationTokenSource();
         await _machines[2].Server!.DisposeAsync();
         _machines[2].Server = null;
-        await ExplainOutput.ByAsync(_shell, Question, "brokerDown", static seen => seen.Evidence.Contains("refused", StringComparison.Ordinal));
+        await ExplainOutput.ByAsync(_shell, Question, "brokerDown", static seen =>
+            seen.Evidence.Contains("refused", StringComparison.Ordinal)
+        );
 
         var starting = _machines[2].StartAsync(_machines, other.Issue("stranger"), other.CaFile, giveUp.Token);
 
-        var seen = await ExplainOutput.ByAsync(_shell, Question, "certificate", static seen => seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal));
+        var seen = await ExplainOutput.ByAsync(_shell, Question, "certificate", static seen =>
+            seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal)
+        );
         Assert.Equal("Broker 3 is disconnected from its peers, because a TLS certificate was rejected.", seen.Problem);
-        Assert.Contains("its certificate is refused: CN=stranger is not trusted", seen.Evidence, StringComparison.Ordinal);
+        Assert.Contains(
+            "its certificate is refused: CN=stranger is not trusted",
+            seen.Evidence,
+            StringComparison.Ordinal
+        );
         await giveUp.CancelAsync();
-        await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await starting.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
     }
 
     private sealed class Machine : TimeProvider, IAsyncDisposable
@@ -92,13 +119,15 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
 
         public async ValueTask DisposeAsync()
         {
-            if (Server is not null) await Server.CrashAsync();
+            if (Server is not null)
+                await Server.CrashAsync();
             _held.Dispose();
         }
 
         internal async Task StartAsync(Machine[] all, string certificate, string authority, CancellationToken giveUp)
         {
-            if (!OperatingSystem.IsLinux()) _held.Dispose();
+            if (!OperatingSystem.IsLinux())
+                _held.Dispose();
             var options = new BrokerOptions
             {
                 Node = { Id = Id, DataDir = "/data" },
@@ -106,11 +135,32 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
                 Admin = { Address = "127.0.0.1", Port = 0 },
                 Cluster =
                 {
-                    Listener = { Address = "127.0.0.1", Port = _port, Tls = { Certificate = certificate, Key = certificate, Ca = authority } },
-                    Seeds = [.. all.Select(static machine => new SeedOptions { Id = machine.Id, Address = $"127.0.0.1:{machine._port}" })],
+                    Listener =
+                    {
+                        Address = "127.0.0.1",
+                        Port = _port,
+                        Tls =
+                        {
+                            Certificate = certificate,
+                            Key = certificate,
+                            Ca = authority,
+                        },
+                    },
+                    Seeds =
+                    [
+                        .. all.Select(static machine => new SeedOptions
+                        {
+                            Id = machine.Id,
+                            Address = $"127.0.0.1:{machine._port}",
+                        }),
+                    ],
                 },
             };
-            Server = await BrokerServer.StartAsync(options, new BrokerDependencies { Time = this, OpenDisk = _ => _disk }, giveUp);
+            Server = await BrokerServer.StartAsync(
+                options,
+                new BrokerDependencies { Time = this, OpenDisk = _ => _disk },
+                giveUp
+            );
         }
     }
 }

@@ -19,19 +19,27 @@ public class AdvisedCommandTests(LiveCluster live)
 
         Assert.Contains($": raftlog {flags} txn abort {scene.Payments}\n", explained.Out, StringComparison.Ordinal);
         Assert.DoesNotContain(LiveCluster.Password, explained.Out, StringComparison.Ordinal);
-        var pasted = Assert.Single(explained.Rows, static row => row.StartsWith("$ raftlog ", StringComparison.Ordinal) && row.Contains(" txn describe ", StringComparison.Ordinal));
+        var pasted = Assert.Single(explained.Rows, static row =>
+            row.StartsWith("$ raftlog ", StringComparison.Ordinal)
+            && row.Contains(" txn describe ", StringComparison.Ordinal)
+        );
         Assert.Contains("STATE Ongoing", (await elsewhere.DoAsync(pasted["$ raftlog ".Length..])).Rows);
         Assert.DoesNotContain("These commands go to", explained.Error, StringComparison.Ordinal);
         Assert.Contains($"These commands go to {live.LoginServers}.", byEndpoint.Error, StringComparison.Ordinal);
 
         Task<Outcome> ExplainAsync(Shell shell, string words) =>
-            shell.UntilAsync($"{words} explain partition {scene.Orders}/0 --for 100ms", static outcome => outcome.Out.Contains(" txn abort ", StringComparison.Ordinal));
+            shell.UntilAsync($"{words} explain partition {scene.Orders}/0 --for 100ms", static outcome =>
+                outcome.Out.Contains(" txn abort ", StringComparison.Ordinal)
+            );
     }
 
     [Fact]
     public async Task A_suggested_command_names_the_cluster_in_text_and_script_output()
     {
-        var (missing, flags) = (CliScenario.Unique("missing"), $"-b {live.LoginServers} --sasl-user {LiveCluster.User}");
+        var (missing, flags) = (
+            CliScenario.Unique("missing"),
+            $"-b {live.LoginServers} --sasl-user {LiveCluster.User}"
+        );
         var elsewhere = live.WithoutBroker();
         elsewhere.Variables["RAFTLOG_SASL_PASSWORD"] = LiveCluster.Password;
 
@@ -73,17 +81,28 @@ public class AdvisedCommandTests(LiveCluster live)
     [InlineData("raftlog --profile staging", "-o", "wide", "--profile", "staging")]
     [InlineData("raftlog -b '[::1]:9092' --tls=false", "--tls=false", "--bootstrap-servers", "[::1]:9092")]
     [InlineData(@"raftlog --tls --tls-ca 'bob'\''s $ca.crt'", "--tls", "--tls-ca", "bob's $ca.crt")]
-    public async Task Only_the_flags_of_the_connection_are_repeated_and_a_shell_reads_them_back(string start, params string[] flags)
+    public async Task Only_the_flags_of_the_connection_are_repeated_and_a_shell_reads_them_back(
+        string start,
+        params string[] flags
+    )
     {
         await using var run = RunWith(flags);
         const string Rest = " group describe 'my raftlog app'";
 
-        Assert.Equal(($"Run: {start}{Rest}", start + Rest), (run.WithConnectionFlags($"Run: raftlog{Rest}"), run.WithConnectionFlags($"raftlog{Rest}")));
+        Assert.Equal(
+            ($"Run: {start}{Rest}", start + Rest),
+            (run.WithConnectionFlags($"Run: raftlog{Rest}"), run.WithConnectionFlags($"raftlog{Rest}"))
+        );
     }
 
     private Invocation RunWith(params string[] flags)
     {
         var tree = new CommandTree();
-        return new Invocation(tree, tree.ParseArguments(["explain", "slow", .. flags]), live.WithoutBroker().CliEnvironmentOf(Stream.Null, new(), new()), CancellationToken.None);
+        return new Invocation(
+            tree,
+            tree.ParseArguments(["explain", "slow", .. flags]),
+            live.WithoutBroker().CliEnvironmentOf(Stream.Null, new(), new()),
+            CancellationToken.None
+        );
     }
 }

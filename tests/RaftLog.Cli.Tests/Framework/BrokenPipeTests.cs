@@ -13,7 +13,13 @@ public class BrokenPipeTests(LiveCluster live)
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);
 
-        var outcome = await scene.Shell.Start(["topic", "create", scene.Orders, scene.Payments, scene.Billing, "-o", format], Stream.Null, new BrokenPipe()).Ended;
+        var outcome = await scene
+            .Shell.Start(
+                ["topic", "create", scene.Orders, scene.Payments, scene.Billing, "-o", format],
+                Stream.Null,
+                new BrokenPipe()
+            )
+            .Ended;
 
         outcome.Fails(ExitCode.Failed, "1 of 3 changes failed.");
         await scene.SettleAsync();
@@ -26,7 +32,13 @@ public class BrokenPipeTests(LiveCluster live)
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);
 
-        var outcome = await scene.Shell.Start(["produce", scene.Payments, "-f", "%k:%v"], new MemoryStream("a:1\nbad"u8.ToArray()), new BrokenPipe()).Ended;
+        var outcome = await scene
+            .Shell.Start(
+                ["produce", scene.Payments, "-f", "%k:%v"],
+                new MemoryStream("a:1\nbad"u8.ToArray()),
+                new BrokenPipe()
+            )
+            .Ended;
 
         outcome.Fails(ExitCode.Failed, "Line 2", "All lines up to line 1 were written.");
     }

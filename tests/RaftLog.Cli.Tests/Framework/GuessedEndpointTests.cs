@@ -4,7 +4,9 @@ using System.Net.Sockets;
 
 namespace RaftLog.Cli.Tests.Framework;
 
-/// <summary>Without <c>--admin-url</c>, the usual port of the brokers' machine is asked, and any cluster may answer there.</summary>
+/// <summary>
+/// Without <c>--admin-url</c>, the usual port of the brokers' machine is asked, and any cluster may answer there.
+/// </summary>
 public class GuessedEndpointTests(LiveCluster live)
 {
     private const string Explain = "explain slow --for 100ms";
@@ -16,7 +18,9 @@ public class GuessedEndpointTests(LiveCluster live)
         var shell = Guessing(live.Administrator(), other);
 
         // Brokers that are slow to identify themselves count as unreachable, and the guessed endpoint is then trusted.
-        var rejection = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal));
+        var rejection = await shell.UntilAsync(Explain, static outcome =>
+            !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal)
+        );
         var bundle = await shell.DoAsync("debug bundle --file b.zip");
 
         rejection.Fails(ExitCode.UsageError, $"{other.AdminUrl}/ belongs to another cluster", "--admin-url");
@@ -41,7 +45,9 @@ public class GuessedEndpointTests(LiveCluster live)
     {
         var shell = Guessing(live.Administrator(), live);
 
-        var outcome = await shell.DoAsync($"{Explain} -b {live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"]} -o json");
+        var outcome = await shell.DoAsync(
+            $"{Explain} -b {live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"]} -o json"
+        );
 
         Assert.Equal("ProduceExplanation", outcome.Json.GetProperty("kind").GetString());
         Assert.Contains($"Showing the response from {live.AdminUrl}", outcome.Error, StringComparison.Ordinal);
@@ -59,8 +65,14 @@ public class GuessedEndpointTests(LiveCluster live)
         var outcome = shell.RunAsync(Explain);
         using var connection = await listener.AcceptTcpClientAsync(cancellation);
         using var reader = new StreamReader(connection.GetStream());
-        while (await reader.ReadLineAsync(cancellation) is { Length: > 0 } line) Assert.DoesNotContain("Authorization", line, StringComparison.Ordinal);
-        await connection.GetStream().WriteAsync("HTTP/1.1 401 No\r\nWWW-Authenticate: Basic realm=\"other\"\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellation);
+        while (await reader.ReadLineAsync(cancellation) is { Length: > 0 } line)
+            Assert.DoesNotContain("Authorization", line, StringComparison.Ordinal);
+        await connection
+            .GetStream()
+            .WriteAsync(
+                "HTTP/1.1 401 No\r\nWWW-Authenticate: Basic realm=\"other\"\r\nContent-Length: 0\r\n\r\n"u8.ToArray(),
+                cancellation
+            );
 
         (await outcome).Fails(ExitCode.NotAuthorized, "HTTP 401");
     }

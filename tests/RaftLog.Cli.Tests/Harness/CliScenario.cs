@@ -4,9 +4,10 @@ using RaftLog.Primitives;
 namespace RaftLog.Cli.Tests;
 
 /// <summary>
-/// What the examples of the help speak of, under names that no other test has. The topic <c>orders</c> has three partitions with two records each:
-/// keys <c>k0</c> to <c>k5</c>, values <c>order 0</c> to <c>order 5</c>, an hour apart from <see cref="Dawn"/> on. The group <c>billing</c> has no members,
-/// and has read one record of each partition. The topic <c>payments</c> and the user <c>alice</c> do not exist.
+/// What the examples of the help speak of, under names that no other test has. The topic <c>orders</c> has three
+/// partitions with two records each: keys <c>k0</c> to <c>k5</c>, values <c>order 0</c> to <c>order 5</c>, an hour
+/// apart from <see cref="Dawn"/> on. The group <c>billing</c> has no members, and has read one record of each
+/// partition. The topic <c>payments</c> and the user <c>alice</c> do not exist.
 /// </summary>
 internal sealed partial class CliScenario(LiveCluster live)
 {
@@ -35,25 +36,44 @@ internal sealed partial class CliScenario(LiveCluster live)
         var (scene, ct) = (new CliScenario(live), TestContext.Current.CancellationToken);
         await scene.CreateAsync(scene.Orders, partitions: 3);
         await using var producer = live.Client.CreateProducer<string, string>();
-        for (var i = 0; i < 6; i++) await producer.EnqueueAsync(scene.Orders, $"k{i}", $"order {i}", new RecordOptions { Partition = i % 3, Timestamp = Dawn.AddHours(i) }, ct);
+        for (var i = 0; i < 6; i++)
+            await producer.EnqueueAsync(
+                scene.Orders,
+                $"k{i}",
+                $"order {i}",
+                new RecordOptions { Partition = i % 3, Timestamp = Dawn.AddHours(i) },
+                ct
+            );
         await producer.FlushAsync(ct);
-        if (hasGroup) await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static _ => 1L), ct);
+        if (hasGroup)
+            await live.Client.Admin.AlterGroupOffsetsAsync(
+                scene.Billing,
+                Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static _ => 1L),
+                ct
+            );
         return scene;
     }
 
     /// <summary>Creates a topic, and waits until every broker knows it.</summary>
     internal async Task CreateAsync(string topic, int partitions = 1)
     {
-        await live.Client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = partitions }, ct: TestContext.Current.CancellationToken);
+        await live.Client.Admin.CreateTopicAsync(
+            new NewTopic(topic) { Partitions = partitions },
+            ct: TestContext.Current.CancellationToken
+        );
         await SettleAsync();
     }
 
     /// <summary>Waits until all brokers that run know what one of them knows.</summary>
     internal Task SettleAsync()
     {
-        var states = live.Cluster.Brokers.Where(static broker => broker.Server is not null).Select(static broker => broker.Server!.Member.State).ToList();
+        var states = live
+            .Cluster.Brokers.Where(static broker => broker.Server is not null)
+            .Select(static broker => broker.Server!.Member.State)
+            .ToList();
         var latest = new LogIndex(states.Max(static state => state.CommittedIndex.Value));
-        return Task.WhenAll(states.Select(state => state.ReachedAsync(latest))).WaitAsync(RunningCommand.WaitTimeout, TestContext.Current.CancellationToken);
+        return Task.WhenAll(states.Select(state => state.ReachedAsync(latest)))
+            .WaitAsync(RunningCommand.WaitTimeout, TestContext.Current.CancellationToken);
     }
 
     /// <summary>A text with this scene's names in place of those of the examples.</summary>
@@ -62,7 +82,9 @@ internal sealed partial class CliScenario(LiveCluster live)
     /// <summary>Runs a command with this scene's names.</summary>
     internal Task<Outcome> RunAsync(string line, string input = "") => Shell.RunAsync(Own(line), input);
 
-    /// <summary>Runs a command with this scene's names that has to succeed, and waits until all brokers know what it has done.</summary>
+    /// <summary>
+    /// Runs a command with this scene's names that has to succeed, and waits until all brokers know what it has done.
+    /// </summary>
     internal async Task<Outcome> DoAsync(string line, string input = "")
     {
         var outcome = await Shell.DoAsync(Own(line), input);

@@ -3,7 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>An example of the help, as a shell would read it: perhaps <c>echo TEXT |</c>, the command, and perhaps a pipe or a file that its output goes to.</summary>
+/// <summary>
+/// An example of the help, as a shell would read it: perhaps <c>echo TEXT |</c>, the command, and perhaps a pipe or a
+/// file that its output goes to.
+/// </summary>
 /// <param name="Words">Those behind <c>raftlog</c>.</param>
 /// <param name="Input">What is echoed; null when nothing is.</param>
 internal sealed partial record Example(string[] Words, string? Input)
@@ -12,11 +15,19 @@ internal sealed partial record Example(string[] Words, string? Input)
     {
         string[] words = [.. Word().Matches(line).Select(static word => word.Groups["text"].Value)];
         var start = Array.IndexOf(words, "raftlog");
-        Assert.True(start == 0 || (words[0] == "echo" && words[start - 1] == "|"), $"The tests cannot run this example: {line}");
-        return new Example([.. words[(start + 1)..].TakeWhile(static word => word is not ("|" or ">" or ">>"))], start == 0 ? null : string.Join(' ', words[1..(start - 1)]) + "\n");
+        Assert.True(
+            start == 0 || (words[0] == "echo" && words[start - 1] == "|"),
+            $"The tests cannot run this example: {line}"
+        );
+        return new Example(
+            [.. words[(start + 1)..].TakeWhile(static word => word is not ("|" or ">" or ">>"))],
+            start == 0 ? null : string.Join(' ', words[1..(start - 1)]) + "\n"
+        );
     }
 
-    /// <summary>Without an echo for input, simulates a user at a terminal who confirms every prompt. Output goes to a pipe.</summary>
+    /// <summary>
+    /// Without an echo for input, simulates a user at a terminal who confirms every prompt. Output goes to a pipe.
+    /// </summary>
     internal RunningCommand Start(Shell shell, params string[] more)
     {
         (shell.IsTerminal, shell.IsPiped) = (Input is null, true);

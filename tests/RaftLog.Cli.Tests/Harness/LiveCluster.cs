@@ -9,8 +9,9 @@ using RaftLog.Testing;
 namespace RaftLog.Cli.Tests;
 
 /// <summary>
-/// Real brokers with logins and permissions. The first listener of each is open, and who comes there may do nothing; at the second the administrator logs
-/// in. All tests share one of three brokers, and use names of their own in it. A test that stops brokers starts another.
+/// Real brokers with logins and permissions. The first listener of each is open, and who comes there may do nothing; at
+/// the second the administrator logs in. All tests share one of three brokers, and use names of their own in it. A test
+/// that stops brokers starts another.
 /// </summary>
 public sealed class LiveCluster : IAsyncLifetime
 {
@@ -24,7 +25,9 @@ public sealed class LiveCluster : IAsyncLifetime
 
     private int _nodes = 3;
 
-    /// <summary>No broker ever stops, as in the shared cluster, so a machine that stalls must not look like that.</summary>
+    /// <summary>
+    /// No broker ever stops, as in the shared cluster, so a machine that stalls must not look like that.
+    /// </summary>
     private bool _isSteady = true;
 
     internal TestCluster Cluster { get; private set; } = null!;
@@ -50,7 +53,15 @@ public sealed class LiveCluster : IAsyncLifetime
         var token = Path.Combine(_folder.FullName, "token");
         await File.WriteAllTextAsync(token, "a-token-that-makes-the-admin-endpoint-want-logins");
         var sessionTimeout = _isSteady ? TimeSpan.FromMinutes(1) : (TimeSpan?)null;
-        Cluster = await TestCluster.StartAsync(_nodes, new EmbeddedBrokerOptions { AutoCreateTopics = false, SessionTimeout = sessionTimeout, Alter = options => Alter(options, token) });
+        Cluster = await TestCluster.StartAsync(
+            _nodes,
+            new EmbeddedBrokerOptions
+            {
+                AutoCreateTopics = false,
+                SessionTimeout = sessionTimeout,
+                Alter = options => Alter(options, token),
+            }
+        );
         LoginServers = string.Join(',', Cluster.Brokers.Select(static broker => broker.Server!.KafkaEndpoints[1]));
         AdminUrl = $"http://{Cluster[1].Server!.AdminEndpoint}";
         Client = NewClient("raftlog");
@@ -58,7 +69,14 @@ public sealed class LiveCluster : IAsyncLifetime
 
     /// <summary>Another client of the administrator.</summary>
     internal RaftLogClient NewClient(string clientId) =>
-        new(new RaftLogClientOptions { BootstrapServers = LoginServers, ClientId = clientId, Sasl = new SaslOptions { Username = User, Password = Password } });
+        new(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = LoginServers,
+                ClientId = clientId,
+                Sasl = new SaslOptions { Username = User, Password = Password },
+            }
+        );
 
     public async ValueTask DisposeAsync()
     {
@@ -82,16 +100,33 @@ public sealed class LiveCluster : IAsyncLifetime
     /// <summary>A shell whose cluster does not run.</summary>
     internal Shell WithoutBroker() => ShellAt($"{_nobody.LocalEndPoint}", $"http://{_nobody.LocalEndPoint}");
 
-    private Shell ShellAt(string servers, string adminUrl) => new(_folder.CreateSubdirectory(CliScenario.Unique("shell")).FullName)
-    {
-        Variables = { ["RAFTLOG_BOOTSTRAP_SERVERS"] = servers, ["RAFTLOG_ADMIN_URL"] = adminUrl },
-    };
+    private Shell ShellAt(string servers, string adminUrl) =>
+        new(_folder.CreateSubdirectory(CliScenario.Unique("shell")).FullName)
+        {
+            Variables = { ["RAFTLOG_BOOTSTRAP_SERVERS"] = servers, ["RAFTLOG_ADMIN_URL"] = adminUrl },
+        };
 
     private void Alter(BrokerOptions options, string tokenFile)
     {
-        if (_isSteady) (options.Cluster.Heartbeat, options.Cluster.ElectionTimeout) = (TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(3));
-        options.Listeners.Add(new ListenerOptions { Name = "logins", Address = "127.0.0.1", Port = 0, Security = ListenerSecurity.SaslPlaintext });
-        options.Security = new SecurityOptions { Authorizer = AuthorizerKind.Acl, Administrator = { Name = User, Password = Password } };
+        if (_isSteady)
+            (options.Cluster.Heartbeat, options.Cluster.ElectionTimeout) = (
+                TimeSpan.FromMilliseconds(300),
+                TimeSpan.FromSeconds(3)
+            );
+        options.Listeners.Add(
+            new ListenerOptions
+            {
+                Name = "logins",
+                Address = "127.0.0.1",
+                Port = 0,
+                Security = ListenerSecurity.SaslPlaintext,
+            }
+        );
+        options.Security = new SecurityOptions
+        {
+            Authorizer = AuthorizerKind.Acl,
+            Administrator = { Name = User, Password = Password },
+        };
         options.Admin.TokenFile = tokenFile;
     }
 }

@@ -27,12 +27,16 @@ internal sealed partial record Outcome(string Line, ExitCode ExitCode, byte[] By
         return this;
     }
 
-    /// <summary>Asserts the exit code, that stderr ends with the three lines of an error, and that it has some texts.</summary>
+    /// <summary>
+    /// Asserts the exit code, that stderr ends with the three lines of an error, and that it has some texts.
+    /// </summary>
     internal Outcome Fails(ExitCode exitCode, params string[] texts)
     {
         Expect(exitCode);
         Assert.Matches(@"error:\S* \S.*\n  why: \S.*\n  try: \S.*\n\z", Error);
-        Assert.All(texts, text => Assert.True(Error.Contains(text, StringComparison.Ordinal), $"Expected '{text}': {this}"));
+        Assert.All(texts, text =>
+            Assert.True(Error.Contains(text, StringComparison.Ordinal), $"Expected '{text}': {this}")
+        );
         return this;
     }
 

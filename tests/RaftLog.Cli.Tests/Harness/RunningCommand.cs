@@ -25,8 +25,10 @@ internal sealed class RunningCommand
         {
             var (hasEnded, news) = (Ended.IsCompleted, Task.WhenAny(_out.Grown, _error.Grown, Ended));
             var said = _out.Text + _error.Text;
-            if (said.Contains(text, StringComparison.Ordinal)) return said;
-            if (hasEnded) Assert.Fail($"It ended without saying '{text}': {await Ended}");
+            if (said.Contains(text, StringComparison.Ordinal))
+                return said;
+            if (hasEnded)
+                Assert.Fail($"It ended without saying '{text}': {await Ended}");
             await news;
         }
     }
@@ -42,7 +44,8 @@ internal sealed class RunningCommand
     {
         using var interrupt = new CancellationTokenSource(WaitTimeout);
         var running = Task.Run(() => CliProgram.RunAsync(words, cliEnvironment, interrupt.Token));
-        if (await Task.WhenAny(running, _interrupt.Task) != running) await interrupt.CancelAsync();
+        if (await Task.WhenAny(running, _interrupt.Task) != running)
+            await interrupt.CancelAsync();
         return new Outcome(string.Join(' ', words), (ExitCode)await running, _out.ToArray(), _error.Text);
     }
 }

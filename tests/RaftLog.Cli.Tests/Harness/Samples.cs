@@ -13,12 +13,22 @@ internal static class Samples
         return null;
     }
 
-    /// <summary>A member of <c>billing</c> that is gone, and whose session goes on: one with an instance id does not leave.</summary>
+    /// <summary>
+    /// A member of <c>billing</c> that is gone, and whose session goes on: one with an instance id does not leave.
+    /// </summary>
     internal static async Task<IAsyncDisposable?> WorkerAsync(CliScenario scene)
     {
-        var options = new ConsumerOptions<byte[], byte[]> { GroupId = scene.Billing, Topics = [scene.Orders], InstanceId = "worker-1", AckMode = AckMode.Manual };
+        var options = new ConsumerOptions<byte[], byte[]>
+        {
+            GroupId = scene.Billing,
+            Topics = [scene.Orders],
+            InstanceId = "worker-1",
+            AckMode = AckMode.Manual,
+        };
         var consumer = scene.Live.Client.CreateConsumer(options);
-        await consumer.ReadAsync(TestContext.Current.CancellationToken).FirstAsync(TestContext.Current.CancellationToken);
+        await consumer
+            .ReadAsync(TestContext.Current.CancellationToken)
+            .FirstAsync(TestContext.Current.CancellationToken);
         await consumer.DisposeAsync();
         return null;
     }
@@ -31,21 +41,32 @@ internal static class Samples
 
     internal static Task<IAsyncDisposable?> BrokerYamlAsync(CliScenario scene)
     {
-        scene.Shell.Write("broker.yaml", "node: { dataDir: ':memory:' }\nlisteners: [{ port: 0 }]\nadmin: { port: 0 }\nlogging: { level: none }\n");
+        scene.Shell.Write(
+            "broker.yaml",
+            "node: { dataDir: ':memory:' }\nlisteners: [{ port: 0 }]\nadmin: { port: 0 }\nlogging: { level: none }\n"
+        );
         return Task.FromResult<IAsyncDisposable?>(null);
     }
 
-    /// <summary>The data of a broker that has stopped, in <c>.raftlog/node-1</c>: <c>orders</c> has the records <c>one</c>, <c>two</c> and <c>three</c>, in a batch each.</summary>
+    /// <summary>
+    /// The data of a broker that has stopped, in <c>.raftlog/node-1</c>: <c>orders</c> has the records <c>one</c>,
+    /// <c>two</c> and <c>three</c>, in a batch each.
+    /// </summary>
     internal static async Task<IAsyncDisposable?> DataAsync(CliScenario scene)
     {
         var (dev, client) = await StartDevAsync(scene.Live, scene.Shell);
-        foreach (var value in new[] { "one", "two", "three" }) await client.DoAsync($"produce {scene.Orders} -k key", value);
+        foreach (var value in new[] { "one", "two", "three" })
+            await client.DoAsync($"produce {scene.Orders} -k key", value);
         (await dev.InterruptAsync()).Expect(ExitCode.Success);
         return null;
     }
 
     /// <summary>Starts <c>raftlog dev</c> in a shell; returns it, and another shell whose commands go there.</summary>
-    internal static async Task<(RunningCommand Dev, Shell Client)> StartDevAsync(LiveCluster live, Shell shell, params string[] words)
+    internal static async Task<(RunningCommand Dev, Shell Client)> StartDevAsync(
+        LiveCluster live,
+        Shell shell,
+        params string[] words
+    )
     {
         var dev = shell.Start(["dev", "-o", "jsonl", .. FreePorts, .. words], Stream.Null);
         var ready = JsonElement.Parse((await dev.WaitForTextAsync("}\n")).Split('\n')[0]);

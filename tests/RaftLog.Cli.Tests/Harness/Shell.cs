@@ -4,7 +4,9 @@ using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>Runs the whole program inside the test's process, with a folder, variables and profiles of its own.</summary>
+/// <summary>
+/// Runs the whole program inside the test's process, with a folder, variables and profiles of its own.
+/// </summary>
 internal sealed class Shell(string folder)
 {
     internal string Folder => folder;
@@ -17,19 +19,26 @@ internal sealed class Shell(string folder)
     /// <summary>True when stdout leads to a pipe all the same.</summary>
     internal bool IsPiped { get; set; }
 
-    /// <summary>Tests that let the CLI guess the admin endpoint override this port, because an unrelated broker may be listening on it.</summary>
+    /// <summary>
+    /// Tests that let the CLI guess the admin endpoint override this port, because an unrelated broker may be listening
+    /// on it.
+    /// </summary>
     internal int UsualAdminPort { get; set; } = 9644;
 
     /// <param name="line">The words behind <c>raftlog</c>; double quotes keep some together.</param>
     /// <param name="input">Stdin.</param>
     internal Task<Outcome> RunAsync(string line, string input = "") => Start(line, input).Ended;
 
-    internal Task<Outcome> RunAsync(string[] words, byte[]? input = null) => Start(words, new MemoryStream(input ?? [])).Ended;
+    internal Task<Outcome> RunAsync(string[] words, byte[]? input = null) =>
+        Start(words, new MemoryStream(input ?? [])).Ended;
 
     /// <summary>Runs a command that has to succeed.</summary>
-    internal async Task<Outcome> DoAsync(string line, string input = "") => (await RunAsync(line, input)).Expect(ExitCode.Success);
+    internal async Task<Outcome> DoAsync(string line, string input = "") =>
+        (await RunAsync(line, input)).Expect(ExitCode.Success);
 
-    /// <summary>Repeats a command until its outcome is the expected one: brokers learn of a change one after the other.</summary>
+    /// <summary>
+    /// Repeats a command until its outcome is the expected one: brokers learn of a change one after the other.
+    /// </summary>
     internal async Task<Outcome> UntilAsync(string line, Func<Outcome, bool> isThere)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
@@ -37,13 +46,15 @@ internal sealed class Shell(string folder)
         while (true)
         {
             var outcome = await RunAsync(line);
-            if (isThere(outcome)) return outcome;
+            if (isThere(outcome))
+                return outcome;
             Assert.True(DateTime.UtcNow < deadline, $"{line} never got there: {outcome}");
             await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
         }
     }
 
-    internal RunningCommand Start(string line, string input = "") => Start([.. CommandLineParser.SplitCommandLine(line)], new MemoryStream(Encoding.UTF8.GetBytes(input)));
+    internal RunningCommand Start(string line, string input = "") =>
+        Start([.. CommandLineParser.SplitCommandLine(line)], new MemoryStream(Encoding.UTF8.GetBytes(input)));
 
     internal RunningCommand Start(string[] words, Stream input, Stream? output = null)
     {
@@ -62,7 +73,13 @@ internal sealed class Shell(string folder)
             Variables = new Dictionary<string, string>(Variables),
             WorkingDirectory = folder,
             ReadHidden = () => typed.ReadLine() ?? "",
-            RunBroker = (arguments, stop) => new BrokerProgram(results.Writer(), errors.Writer(), RunningServer.StartAsync, TimeProvider.System).RunAsync(arguments, stop),
+            RunBroker = (arguments, stop) =>
+                new BrokerProgram(
+                    results.Writer(),
+                    errors.Writer(),
+                    RunningServer.StartAsync,
+                    TimeProvider.System
+                ).RunAsync(arguments, stop),
             DefaultAdminPort = UsualAdminPort,
             IsStdinTerminal = IsTerminal,
             IsStdoutTerminal = IsTerminal && !IsPiped,

@@ -15,17 +15,22 @@ internal sealed class Transcript : MemoryStream
 
     public override byte[] ToArray()
     {
-        lock (_gate) return base.ToArray();
+        lock (_gate)
+            return base.ToArray();
     }
 
     /// <summary>All other ways to write to a class that is derived from a memory stream end here.</summary>
     public override void Write(byte[] buffer, int offset, int count)
     {
-        lock (_gate) base.Write(buffer, offset, count);
-        Interlocked.Exchange(ref _grown, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        lock (_gate)
+            base.Write(buffer, offset, count);
+        Interlocked
+            .Exchange(ref _grown, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
+            .SetResult();
     }
 
     public override void WriteByte(byte value) => Write([value], 0, 1);
 
-    internal TextWriter Writer() => TextWriter.Synchronized(new StreamWriter(this) { AutoFlush = true, NewLine = "\n" });
+    internal TextWriter Writer() =>
+        TextWriter.Synchronized(new StreamWriter(this) { AutoFlush = true, NewLine = "\n" });
 }

@@ -5,8 +5,19 @@ internal sealed record VerbTraits
 {
     private static readonly Dictionary<string, VerbTraits> ByVerb = new(Operating.OperatorScenario.Traits)
     {
-        ["dev"] = new() { IsLocal = true, RunsUntilItSays = "Press Ctrl-C to stop.", More = Samples.FreePorts },
-        ["broker run"] = new() { IsLocal = true, HasFormats = false, RunsUntilItSays = "RaftLog is ready", Prepare = Samples.BrokerYamlAsync },
+        ["dev"] = new()
+        {
+            IsLocal = true,
+            RunsUntilItSays = "Press Ctrl-C to stop.",
+            More = Samples.FreePorts,
+        },
+        ["broker run"] = new()
+        {
+            IsLocal = true,
+            HasFormats = false,
+            RunsUntilItSays = "RaftLog is ready",
+            Prepare = Samples.BrokerYamlAsync,
+        },
         ["broker config check"] = new() { IsLocal = true, Prepare = Samples.BrokerYamlAsync },
         ["broker config show"] = new() { IsLocal = true, Prepare = Samples.BrokerYamlAsync },
         ["broker storage verify"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
@@ -32,7 +43,10 @@ internal sealed record VerbTraits
     /// <summary>True when it talks to no cluster.</summary>
     internal bool IsLocal { get; init; }
 
-    /// <summary>True when brokers answer it without a refusal: they leave out what the user may not see, or it takes no permission.</summary>
+    /// <summary>
+    /// True when brokers answer it without a refusal: they leave out what the user may not see, or it takes no
+    /// permission.
+    /// </summary>
     internal bool HidesWhatIsForbidden { get; init; }
 
     /// <summary>False when what it prints is the same in every format.</summary>
@@ -44,10 +58,15 @@ internal sealed record VerbTraits
     /// <summary>Words that are added to each example: free ports, a shorter run.</summary>
     internal string[] More { get; init; } = [];
 
-    /// <summary>Makes what the examples need beside the <see cref="CliScenario"/>. What it returns is disposed after the example.</summary>
+    /// <summary>
+    /// Makes what the examples need beside the <see cref="CliScenario"/>. What it returns is disposed after the
+    /// example.
+    /// </summary>
     internal Func<CliScenario, Task<IAsyncDisposable?>>? Prepare { get; init; }
 
-    /// <summary>Brokers of a cluster for each example, when it would disturb the shared one; 0 for the shared one.</summary>
+    /// <summary>
+    /// Brokers of a cluster for each example, when it would disturb the shared one; 0 for the shared one.
+    /// </summary>
     internal int OwnBrokers { get; init; }
 
     internal static IEnumerable<string> Verbs => ByVerb.Keys;

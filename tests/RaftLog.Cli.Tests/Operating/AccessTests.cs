@@ -17,7 +17,12 @@ public class AccessTests(LiveCluster live)
         var rules = await scene.DoAsync("acl list --user alice");
         await scene.DoAsync("acl remove --user alice --consumer --topic orders --group billing --yes");
 
-        string[] expected = ["User:alice allow read topic orders literal *", "User:alice allow describe topic orders literal *", "User:alice allow read group billing literal *"];
+        string[] expected =
+        [
+            "User:alice allow read topic orders literal *",
+            "User:alice allow describe topic orders literal *",
+            "User:alice allow read group billing literal *",
+        ];
         Assert.Equal(expected.Select(scene.Own), rules.Rows[1..]);
         (await alice.RunAsync(read)).Fails(ExitCode.NotAuthorized);
     }
@@ -27,19 +32,28 @@ public class AccessTests(LiveCluster live)
     {
         var scene = new CliScenario(live);
         await scene.DoAsync("acl add --user alice --operation read --topic orders --prefixed");
-        await scene.DoAsync("acl add --user alice --operation DESCRIBE_CONFIGS --topic orders.eu --deny --host 127.0.0.2 --yes");
+        await scene.DoAsync(
+            "acl add --user alice --operation DESCRIBE_CONFIGS --topic orders.eu --deny --host 127.0.0.2 --yes"
+        );
 
         Assert.Equal(2, (await scene.DoAsync("acl list --user alice --topic orders.eu -o json")).Items.Length);
         (await scene.RunAsync("acl remove --user alice --topic orders.eu --yes")).Fails(ExitCode.NotFound);
         (await scene.RunAsync("acl remove --user alice")).Fails(ExitCode.UsageError, "--yes");
         await scene.DoAsync("acl remove --user alice --yes");
 
-        Assert.Equal(scene.Own("User:alice deny describe-configs topic orders.eu literal 127.0.0.2"), (await scene.DoAsync("acl list --user alice")).Rows[1..].Single());
+        Assert.Equal(
+            scene.Own("User:alice deny describe-configs topic orders.eu literal 127.0.0.2"),
+            (await scene.DoAsync("acl list --user alice")).Rows[1..].Single()
+        );
     }
 
     [Fact]
-    public async Task A_star_in_the_name_of_a_group_is_taken_with_a_hint() => Assert.Contains(
-        "The * in eu* is not a wildcard", (await new CliScenario(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error, StringComparison.Ordinal);
+    public async Task A_star_in_the_name_of_a_group_is_taken_with_a_hint() =>
+        Assert.Contains(
+            "The * in eu* is not a wildcard",
+            (await new CliScenario(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error,
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("acl add --topic t --producer", "--user is missing")]
@@ -105,9 +119,17 @@ public class AccessTests(LiveCluster live)
 
         await scene.DoAsync("quota unset --user alice request_percentage");
 
-        string[] expected = ["USER CLIENT-ID IP QUOTA VALUE", "alice - - producer_byte_rate 1 MiB/s", "alice <default> - consumer_byte_rate 2 KiB/s"];
+        string[] expected =
+        [
+            "USER CLIENT-ID IP QUOTA VALUE",
+            "alice - - producer_byte_rate 1 MiB/s",
+            "alice <default> - consumer_byte_rate 2 KiB/s",
+        ];
         Assert.Equal(expected.Select(scene.Own), (await scene.DoAsync("quota list --user alice")).Rows);
-        Assert.Equal(1 << 20, (await scene.DoAsync("quota list --user alice -o json")).Items[0].GetProperty("value").GetInt32());
+        Assert.Equal(
+            1 << 20,
+            (await scene.DoAsync("quota list --user alice -o json")).Items[0].GetProperty("value").GetInt32()
+        );
         (await scene.RunAsync("quota unset --user alice request_percentage")).Fails(ExitCode.NotFound);
     }
 }

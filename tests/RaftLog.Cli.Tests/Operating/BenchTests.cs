@@ -15,8 +15,15 @@ public partial class BenchTests(LiveCluster live)
     {
         var outcome = await new CliScenario(live).DoAsync($"bench {verb} -n 200 --size 100 --rate 5000 -p 2 -o json");
 
-        Assert.Equal((200, 20_000), (outcome.Item.GetProperty("records").GetInt32(), outcome.Item.GetProperty("sizeBytes").GetInt32()));
-        var latencies = outcome.Item.GetProperty("latencies").EnumerateArray().Select(static row => row.GetProperty("latencyMs").GetDouble()).ToList();
+        Assert.Equal(
+            (200, 20_000),
+            (outcome.Item.GetProperty("records").GetInt32(), outcome.Item.GetProperty("sizeBytes").GetInt32())
+        );
+        var latencies = outcome
+            .Item.GetProperty("latencies")
+            .EnumerateArray()
+            .Select(static row => row.GetProperty("latencyMs").GetDouble())
+            .ToList();
         Assert.Equal(latencies.Order(), latencies);
         Assert.True(latencies is [> 0, _, _, _, _]);
         await AssertGoneAsync(outcome);
@@ -32,8 +39,12 @@ public partial class BenchTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_record_that_is_refused_ends_the_run() => await AssertGoneAsync(
-        (await live.Administrator().RunAsync("bench produce -n 10 -p 1 --size 10KiB -c max.message.bytes=1KiB")).Fails(ExitCode.Failed, "MESSAGE_TOO_LARGE"));
+    public async Task A_record_that_is_refused_ends_the_run() =>
+        await AssertGoneAsync(
+            (
+                await live.Administrator().RunAsync("bench produce -n 10 -p 1 --size 10KiB -c max.message.bytes=1KiB")
+            ).Fails(ExitCode.Failed, "MESSAGE_TOO_LARGE")
+        );
 
     [Fact]
     public async Task A_record_that_is_held_up_counts_from_when_it_was_due()

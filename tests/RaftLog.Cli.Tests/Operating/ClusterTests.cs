@@ -17,8 +17,13 @@ public class ClusterTests(LiveCluster live)
         var raft = (await shell.DoAsync("cluster raft -o json")).Item;
 
         Assert.Contains("ID ADDRESS STATE VOTES LEADERS REPLICAS SIZE FREE", status.Rows);
-        Assert.All(live.LoginServers.Split(','), address => Assert.Contains(address, status.Out, StringComparison.Ordinal));
-        Assert.Equal(["leader", "voter", "voter"], raft.GetProperty("members").EnumerateArray().Select(static m => m.GetProperty("role").GetString()).Order());
+        Assert.All(live.LoginServers.Split(','), address =>
+            Assert.Contains(address, status.Out, StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            ["leader", "voter", "voter"],
+            raft.GetProperty("members").EnumerateArray().Select(static m => m.GetProperty("role").GetString()).Order()
+        );
     }
 
     [Fact]
@@ -26,13 +31,21 @@ public class ClusterTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
-        var removal = await scene.Shell.UntilAsync("cluster node remove 3 --yes", static outcome => !outcome.Error.Contains("raftlog cluster health", StringComparison.Ordinal));
+        var removal = await scene.Shell.UntilAsync("cluster node remove 3 --yes", static outcome =>
+            !outcome.Error.Contains("raftlog cluster health", StringComparison.Ordinal)
+        );
         removal.Fails(ExitCode.Conflict, "raftlog cluster node drain 3");
         (await scene.RunAsync("cluster node drain 9 --yes")).Fails(ExitCode.NotFound, "The broker ids are 1, 2, 3.");
         (await scene.RunAsync("cluster node drain three")).Fails(ExitCode.UsageError, "a whole number");
         (await scene.RunAsync("cluster rebalance --replicas 2")).Fails(ExitCode.UsageError, "needs a --topic");
-        (await scene.RunAsync("cluster rebalance --topic orders --replicas 4 --yes")).Fails(ExitCode.Conflict, "Nothing was changed.");
-        (await scene.RunAsync("cluster features upgrade group.version=0 --yes")).Fails(ExitCode.Failed, "is at level 1");
+        (await scene.RunAsync("cluster rebalance --topic orders --replicas 4 --yes")).Fails(
+            ExitCode.Conflict,
+            "Nothing was changed."
+        );
+        (await scene.RunAsync("cluster features upgrade group.version=0 --yes")).Fails(
+            ExitCode.Failed,
+            "is at level 1"
+        );
         (await scene.RunAsync("cluster features upgrade warp --yes")).Fails(ExitCode.NotFound, "group.version");
     }
 
@@ -43,7 +56,9 @@ public class ClusterTests(LiveCluster live)
         var alice = await OperatorScenario.AliceAsync(scene);
         await scene.DoAsync("acl add --user alice --cluster --operation alter");
 
-        var outcome = await alice.UntilAsync("cluster node drain 3 --dry-run", static outcome => outcome.ExitCode != ExitCode.Conflict);
+        var outcome = await alice.UntilAsync("cluster node drain 3 --dry-run", static outcome =>
+            outcome.ExitCode != ExitCode.Conflict
+        );
 
         outcome.Fails(ExitCode.NotAuthorized, "that you are not authorized to describe");
     }
@@ -59,10 +74,17 @@ public class ClusterTests(LiveCluster live)
         own.Cluster[2].Faults.LoseNextAnswer("DescribeLogDirs", times: int.MaxValue);
 
         // An election is another reason to refuse, and is told first.
-        var rejection = await scene.Shell.UntilAsync(
-            "cluster node drain 3 --yes", static outcome => outcome.ExitCode != ExitCode.Conflict || outcome.Error.Contains("Broker 2 did not report", StringComparison.Ordinal));
+        var rejection = await scene.Shell.UntilAsync("cluster node drain 3 --yes", static outcome =>
+            outcome.ExitCode != ExitCode.Conflict
+            || outcome.Error.Contains("Broker 2 did not report", StringComparison.Ordinal)
+        );
 
-        rejection.Fails(ExitCode.Conflict, "Nothing was changed.", "Broker 2 did not report its replicas within 5 s.", "raftlog cluster health");
+        rejection.Fails(
+            ExitCode.Conflict,
+            "Nothing was changed.",
+            "Broker 2 did not report its replicas within 5 s.",
+            "raftlog cluster health"
+        );
         Assert.Equal(before, await ReplicasAsync(scene));
         await own.Cluster[2].Faults.HealAsync();
         await OperatorScenario.ChangeAsync(scene, "cluster node drain 3 --dry-run");
@@ -82,13 +104,23 @@ public class ClusterTests(LiveCluster live)
 
         await OperatorScenario.ChangeAsync(scene, "cluster node drain 4 --yes");
         Assert.DoesNotContain('4', await ReplicasAsync(scene));
-        await scene.Shell.UntilAsync("cluster raft", static raft => raft.Rows.Any(static row => row.StartsWith("4 observer", StringComparison.Ordinal)));
-        await scene.Shell.UntilAsync("cluster node remove 4 --dry-run", static outcome => outcome.Error.Contains("The broker is running", StringComparison.Ordinal));
+        await scene.Shell.UntilAsync("cluster raft", static raft =>
+            raft.Rows.Any(static row => row.StartsWith("4 observer", StringComparison.Ordinal))
+        );
+        await scene.Shell.UntilAsync("cluster node remove 4 --dry-run", static outcome =>
+            outcome.Error.Contains("The broker is running", StringComparison.Ordinal)
+        );
         await OperatorScenario.ChangeAsync(scene, "cluster node promote 4 --yes");
 
         await OperatorScenario.StopAsync(scene, 4);
-        Assert.Contains("warning: Broker 4 is down or unreachable.", (await scene.RunAsync("cluster health")).Expect(ExitCode.Failed).Lines);
-        Assert.Equal(4, (await scene.RunAsync("debug ping -o json")).Fails(ExitCode.CannotConnect, "Broker 4").Items.Length);
+        Assert.Contains(
+            "warning: Broker 4 is down or unreachable.",
+            (await scene.RunAsync("cluster health")).Expect(ExitCode.Failed).Lines
+        );
+        Assert.Equal(
+            4,
+            (await scene.RunAsync("debug ping -o json")).Fails(ExitCode.CannotConnect, "Broker 4").Items.Length
+        );
         (await scene.RunAsync("cluster rebalance --yes")).Fails(ExitCode.Conflict, "Nothing was changed.");
         Assert.Contains("broker-4-configs.json The broker is down.", (await scene.DoAsync("debug bundle")).Rows);
 
@@ -105,14 +137,24 @@ public class ClusterTests(LiveCluster live)
         var scene = new CliScenario(live);
         var admin = live.Client.Admin;
         await admin.CreateTopicAsync(new(scene.Orders) { Partitions = 3, ReplicationFactor = 1 }, ct: Ct);
-        await admin.ReassignPartitionsAsync(Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static IReadOnlyList<int> (_) => [1]), Ct);
+        await admin.ReassignPartitionsAsync(
+            Enumerable
+                .Range(0, 3)
+                .ToDictionary(p => new TopicPartition(scene.Orders, p), static IReadOnlyList<int> (_) => [1]),
+            Ct
+        );
         await scene.SettleAsync();
 
         await OperatorScenario.ChangeAsync(scene, "cluster rebalance --topic orders --replicas 3 --yes");
 
         var partitions = (await admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions;
-        Assert.Equal([(1, 3), (2, 3), (3, 3)], partitions.Select(static p => (p.Replicas[0], p.Replicas.Count)).Order());
-        await scene.Shell.UntilAsync(scene.Own("cluster rebalance --topic orders --yes"), static again => again.Out.Contains("already", StringComparison.Ordinal));
+        Assert.Equal(
+            [(1, 3), (2, 3), (3, 3)],
+            partitions.Select(static p => (p.Replicas[0], p.Replicas.Count)).Order()
+        );
+        await scene.Shell.UntilAsync(scene.Own("cluster rebalance --topic orders --yes"), static again =>
+            again.Out.Contains("already", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -122,13 +164,18 @@ public class ClusterTests(LiveCluster live)
         var scene = new CliScenario(own);
         await OperatorScenario.StopAsync(scene, 3);
         await own.Client.Admin.CreateTopicAsync(new(scene.Orders) { Partitions = 1, ReplicationFactor = 1 }, ct: Ct);
-        await own.Client.Admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(scene.Orders, 0)] = [3] }, Ct);
+        await own.Client.Admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(scene.Orders, 0)] = [3] },
+            Ct
+        );
 
         var move = Assert.Single((await scene.DoAsync("cluster reassignments list -o json")).Items);
         await scene.DoAsync("cluster moves cancel --yes");
 
         Assert.Equal(3, move.GetProperty("adding")[0].GetInt32());
-        await scene.Shell.UntilAsync("cluster moves list", static left => left.Error.Contains("No reassignments are in progress.", StringComparison.Ordinal));
+        await scene.Shell.UntilAsync("cluster moves list", static left =>
+            left.Error.Contains("No reassignments are in progress.", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -136,7 +183,11 @@ public class ClusterTests(LiveCluster live)
     {
         await using var own = await LiveCluster.StartAsync(1);
         var scene = new CliScenario(own);
-        await own.Cluster[1].Server!.Member.Metadata.DecideAsync(static machine => machine.DecideUpdateFeatures([new FeatureUpdate("transaction.version", 0)], false), Ct);
+        await own.Cluster[1]
+            .Server!.Member.Metadata.DecideAsync(
+                static machine => machine.DecideUpdateFeatures([new FeatureUpdate("transaction.version", 0)], false),
+                Ct
+            );
 
         await scene.DoAsync("cluster features upgrade transaction.version --dry-run");
         Assert.Contains("transaction.version 0 0 2", (await scene.DoAsync("cluster features list")).Rows);
@@ -145,6 +196,11 @@ public class ClusterTests(LiveCluster live)
         Assert.Contains("transaction.version 2 0 2", (await scene.DoAsync("cluster features list")).Rows);
     }
 
-    private static async Task<string> ReplicasAsync(CliScenario scene) => string.Join(
-        ' ', (await scene.Live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions.Select(static partition => string.Join(',', partition.Replicas)));
+    private static async Task<string> ReplicasAsync(CliScenario scene) =>
+        string.Join(
+            ' ',
+            (await scene.Live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions.Select(static partition =>
+                string.Join(',', partition.Replicas)
+            )
+        );
 }

@@ -30,10 +30,20 @@ public class DebugTests(LiveCluster live)
         var files = zip.Entries.ToDictionary(static entry => entry.Name, TextOf);
         Assert.Contains(scene.Orders, files["partitions.json"], StringComparison.Ordinal);
         Assert.Contains("raftlog_kafka_requests_total", files["metrics.txt"], StringComparison.Ordinal);
-        Assert.Contains(files, static file => file.Key.StartsWith("broker-", StringComparison.Ordinal) && file.Value.Contains("log.retention.ms", StringComparison.Ordinal));
-        Assert.Contains(nobody, JsonElement.Parse(files["manifest.json"]).GetProperty("items")[0].GetProperty("gaps").ToString(), StringComparison.Ordinal);
-        Assert.All(files.Values, static text => Assert.DoesNotMatch($"{LiveCluster.Password}|a-token-that|order [0-5]", text));
-        if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
+        Assert.Contains(files, static file =>
+            file.Key.StartsWith("broker-", StringComparison.Ordinal)
+            && file.Value.Contains("log.retention.ms", StringComparison.Ordinal)
+        );
+        Assert.Contains(
+            nobody,
+            JsonElement.Parse(files["manifest.json"]).GetProperty("items")[0].GetProperty("gaps").ToString(),
+            StringComparison.Ordinal
+        );
+        Assert.All(files.Values, static text =>
+            Assert.DoesNotMatch($"{LiveCluster.Password}|a-token-that|order [0-5]", text)
+        );
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
         (await scene.RunAsync("debug bundle --file b.zip")).Fails(ExitCode.Conflict, "exists");
     }
 
@@ -45,7 +55,10 @@ public class DebugTests(LiveCluster live)
 
         var outcome = await shell.DoAsync($"debug bundle --file b.zip --endpoint {live.AdminUrl}");
 
-        using var zip = await ZipFile.OpenReadAsync(Path.Combine(shell.Folder, "b.zip"), TestContext.Current.CancellationToken);
+        using var zip = await ZipFile.OpenReadAsync(
+            Path.Combine(shell.Folder, "b.zip"),
+            TestContext.Current.CancellationToken
+        );
         Assert.Contains(zip.Entries, static entry => entry.Name == "readyz.txt");
         Assert.Contains(outcome.Rows, static row => row.StartsWith("cluster Cannot reach", StringComparison.Ordinal));
     }

@@ -12,12 +12,25 @@ public class HealthRulesTests
     [InlineData(149, "diskLow", false)]
     [InlineData(50, "diskLow", false)]
     [InlineData(49, "diskNearlyFull", true)]
-    public void The_CLI_reports_low_disk_space_by_the_shared_rules_and_fails_only_below_5_percent(long free, string? code, bool fails)
+    public void The_CLI_reports_low_disk_space_by_the_shared_rules_and_fails_only_below_5_percent(
+        long free,
+        string? code,
+        bool fails
+    )
     {
         var shared = Evaluate(new BrokerEvidence(1, IsFenced: false, null, [new("data", 1000, free)], []));
-        var cli = new Diagnosis(new ClusterStateSnapshot(
-            new ClusterDescription { Brokers = [new() { Id = 1 }] }, [], new QuorumDescription { Leader = 1, Voters = [new() { Id = 1 }] }, null,
-            new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = [new() { TotalBytes = 1000, UsableBytes = free }] }));
+        var cli = new Diagnosis(
+            new ClusterStateSnapshot(
+                new ClusterDescription { Brokers = [new() { Id = 1 }] },
+                [],
+                new QuorumDescription { Leader = 1, Voters = [new() { Id = 1 }] },
+                null,
+                new Dictionary<int, IReadOnlyList<LogDirDescription>>
+                {
+                    [1] = [new() { TotalBytes = 1000, UsableBytes = free }],
+                }
+            )
+        );
 
         Assert.Equal(shared, cli.Findings);
         Assert.Equal((code, fails), (shared.SingleOrDefault()?.Code, cli.Failure is not null));
@@ -25,16 +38,29 @@ public class HealthRulesTests
 
     [Fact]
     public void A_fenced_broker_is_not_also_reported_as_unresponsive_or_lagging() =>
-        Assert.Equal("brokerDown", Assert.Single(Evaluate(new BrokerEvidence(1, IsFenced: true, "Timed out.", [], []), 1)).Code);
+        Assert.Equal(
+            "brokerDown",
+            Assert.Single(Evaluate(new BrokerEvidence(1, IsFenced: true, "Timed out.", [], []), 1)).Code
+        );
 
     [Fact]
     public void Errors_in_a_broker_report_precede_its_warnings()
     {
-        BrokerCheck[] checks = [new("storage", false, "any text"), new("metadata", true, "any text"), new("clock", false, "any text")];
+        BrokerCheck[] checks =
+        [
+            new("storage", false, "any text"),
+            new("metadata", true, "any text"),
+            new("clock", false, "any text"),
+        ];
 
-        var findings = Evaluate(new BrokerEvidence(1, IsFenced: false, null, [new("data", 1000, 1, IsFull: true)], checks, "orders/0"));
+        var findings = Evaluate(
+            new BrokerEvidence(1, IsFenced: false, null, [new("data", 1000, 1, IsFull: true)], checks, "orders/0")
+        );
 
-        Assert.Equal(["diskFull", "underMinInSync", "replicasUnsound", "clock"], findings.Select(static each => each.Code));
+        Assert.Equal(
+            ["diskFull", "underMinInSync", "replicasUnsound", "clock"],
+            findings.Select(static each => each.Code)
+        );
     }
 
     private static List<Finding> Evaluate(BrokerEvidence broker, params int[] laggingVoters) =>

@@ -1,29 +1,32 @@
 namespace RaftLog.Cli.Tests.Operating;
 
-/// <summary>What the examples of the operators' verbs, and their tests, need beside a <see cref="CliScenario"/>.</summary>
+/// <summary>
+/// What the examples of the operators' verbs, and their tests, need beside a <see cref="CliScenario"/>.
+/// </summary>
 internal static class OperatorScenario
 {
-    internal static IReadOnlyDictionary<string, VerbTraits> Traits { get; } = new Dictionary<string, VerbTraits>
-    {
-        ["cluster health"] = new() { More = ["--wait"] }, // other tests create topics
-        ["cluster node drain"] = new() { OwnBrokers = 4, Prepare = After("cluster health --wait") },
-        ["cluster node remove"] = new() { OwnBrokers = 4, Prepare = RetireFourthAsync },
-        ["cluster features list"] = new() { HidesWhatIsForbidden = true },
-        ["explain partition"] = new() { More = ["--for", "100ms"] },
-        ["explain group"] = new() { More = ["--for", "100ms"] },
-        ["explain slow"] = new() { More = ["--for", "100ms"] },
-        ["txn list"] = new() { HidesWhatIsForbidden = true },
-        ["txn describe"] = new() { Prepare = OpenTransactionAsync },
-        ["txn abort"] = new() { Prepare = OpenTransactionAsync },
-        ["user passwd"] = new() { Prepare = After("user add alice", "secret\n") },
-        ["user remove"] = new() { Prepare = After("user add alice", "secret\n") },
-        ["acl remove"] = new() { Prepare = After("acl add --user alice --producer --topic orders") },
-        ["quota unset"] = new() { Prepare = After("quota set --user alice producer_byte_rate=1MiB") },
-        ["bench produce"] = new() { More = ["--records", "50"] },
-        ["bench roundtrip"] = new() { More = ["--records", "50"] },
-        ["debug ping"] = new() { HidesWhatIsForbidden = true },
-        ["debug api-versions"] = new() { HidesWhatIsForbidden = true },
-    };
+    internal static IReadOnlyDictionary<string, VerbTraits> Traits { get; } =
+        new Dictionary<string, VerbTraits>
+        {
+            ["cluster health"] = new() { More = ["--wait"] }, // other tests create topics
+            ["cluster node drain"] = new() { OwnBrokers = 4, Prepare = After("cluster health --wait") },
+            ["cluster node remove"] = new() { OwnBrokers = 4, Prepare = RetireFourthAsync },
+            ["cluster features list"] = new() { HidesWhatIsForbidden = true },
+            ["explain partition"] = new() { More = ["--for", "100ms"] },
+            ["explain group"] = new() { More = ["--for", "100ms"] },
+            ["explain slow"] = new() { More = ["--for", "100ms"] },
+            ["txn list"] = new() { HidesWhatIsForbidden = true },
+            ["txn describe"] = new() { Prepare = OpenTransactionAsync },
+            ["txn abort"] = new() { Prepare = OpenTransactionAsync },
+            ["user passwd"] = new() { Prepare = After("user add alice", "secret\n") },
+            ["user remove"] = new() { Prepare = After("user add alice", "secret\n") },
+            ["acl remove"] = new() { Prepare = After("acl add --user alice --producer --topic orders") },
+            ["quota unset"] = new() { Prepare = After("quota set --user alice producer_byte_rate=1MiB") },
+            ["bench produce"] = new() { More = ["--records", "50"] },
+            ["bench roundtrip"] = new() { More = ["--records", "50"] },
+            ["debug ping"] = new() { HidesWhatIsForbidden = true },
+            ["debug api-versions"] = new() { HidesWhatIsForbidden = true },
+        };
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -31,7 +34,9 @@ internal static class OperatorScenario
     /// <returns>Its producer.</returns>
     internal static async Task<IAsyncDisposable?> OpenTransactionAsync(CliScenario scene)
     {
-        var producer = scene.Live.Client.CreateProducer<string, string>(new() { TransactionalId = scene.Payments, TransactionTimeout = TimeSpan.FromMinutes(10) });
+        var producer = scene.Live.Client.CreateProducer<string, string>(
+            new() { TransactionalId = scene.Payments, TransactionTimeout = TimeSpan.FromMinutes(10) }
+        );
         var transaction = await producer.BeginTransactionAsync(Ct);
         await transaction.EnqueueAsync(scene.Orders, "k", "undecided", new RecordOptions { Partition = 0 }, Ct);
         await producer.FlushAsync(Ct);
@@ -45,10 +50,15 @@ internal static class OperatorScenario
         return null;
     }
 
-    /// <summary>Runs a command that refuses to plan while a partition or a voter is in an election, which a busy machine may cause at any time.</summary>
+    /// <summary>
+    /// Runs a command that refuses to plan while a partition or a voter is in an election, which a busy machine may
+    /// cause at any time.
+    /// </summary>
     internal static async Task<Outcome> ChangeAsync(CliScenario scene, string line)
     {
-        var outcome = (await scene.Shell.UntilAsync(scene.Own(line), static outcome => outcome.ExitCode != ExitCode.Conflict)).Expect(ExitCode.Success);
+        var outcome = (
+            await scene.Shell.UntilAsync(scene.Own(line), static outcome => outcome.ExitCode != ExitCode.Conflict)
+        ).Expect(ExitCode.Success);
         await scene.SettleAsync();
         return outcome;
     }
@@ -57,7 +67,9 @@ internal static class OperatorScenario
     internal static async Task StopAsync(CliScenario scene, int broker)
     {
         await scene.Live.Cluster[broker].StopAsync();
-        await Waiting.UntilAsync(async () => (await scene.Live.Client.Admin.DescribeClusterAsync(Ct)).Brokers.Single(b => b.Id == broker).IsFenced);
+        await Waiting.UntilAsync(async () =>
+            (await scene.Live.Client.Admin.DescribeClusterAsync(Ct)).Brokers.Single(b => b.Id == broker).IsFenced
+        );
         await scene.SettleAsync();
     }
 
@@ -66,14 +78,18 @@ internal static class OperatorScenario
     {
         await scene.DoAsync("user add alice", password + "\n");
         var shell = scene.Live.Administrator();
-        (shell.Variables["RAFTLOG_SASL_USER"], shell.Variables["RAFTLOG_SASL_PASSWORD"]) = (scene.Own("alice"), password);
+        (shell.Variables["RAFTLOG_SASL_USER"], shell.Variables["RAFTLOG_SASL_PASSWORD"]) = (
+            scene.Own("alice"),
+            password
+        );
         return shell;
     }
 
     /// <summary>Prepares an example by a command.</summary>
-    private static Func<CliScenario, Task<IAsyncDisposable?>> After(string line, string input = "") => async scene =>
-    {
-        await scene.DoAsync(line, input);
-        return null;
-    };
+    private static Func<CliScenario, Task<IAsyncDisposable?>> After(string line, string input = "") =>
+        async scene =>
+        {
+            await scene.DoAsync(line, input);
+            return null;
+        };
 }

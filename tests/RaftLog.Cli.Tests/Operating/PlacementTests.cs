@@ -25,14 +25,23 @@ public class PlacementTests
 
         placement.BalanceLeaders();
 
-        Assert.Equal([3, 3, 3], After(placement, partitions).CountBy(static p => p.Replicas[0]).Select(static led => led.Value));
+        Assert.Equal(
+            [3, 3, 3],
+            After(placement, partitions).CountBy(static p => p.Replicas[0]).Select(static led => led.Value)
+        );
         Assert.All(placement.Reassignments, static move => Assert.Equal(0, move.Copies));
     }
 
     [Fact]
     public void A_replica_goes_to_a_rack_that_has_none_before_it_goes_to_an_empty_broker()
     {
-        BrokerDescription[] brokers = [new() { Id = 1, Rack = "a" }, new() { Id = 2, Rack = "b" }, new() { Id = 3, Rack = "a" }, new() { Id = 4, Rack = "b" }];
+        BrokerDescription[] brokers =
+        [
+            new() { Id = 1, Rack = "a" },
+            new() { Id = 2, Rack = "b" },
+            new() { Id = 3, Rack = "a" },
+            new() { Id = 4, Rack = "b" },
+        ];
         var placement = new Placement(brokers, Topic("t", 1, [1, 2]).Concat(Topic("other", 5, [4])));
 
         placement.Drain(2);
@@ -47,7 +56,10 @@ public class PlacementTests
 
         Assert.Equal(ExitCode.Conflict, failure.ExitCode);
         Assert.EndsWith("raftlog cluster rebalance --topic t --replicas 2", failure.Advice, StringComparison.Ordinal);
-        Assert.Equal("Start another broker.", Assert.Throws<CliException>(() => new Placement(Brokers(1), Topic("t", 1, [1])).Drain(1)).Advice);
+        Assert.Equal(
+            "Start another broker.",
+            Assert.Throws<CliException>(() => new Placement(Brokers(1), Topic("t", 1, [1])).Drain(1)).Advice
+        );
     }
 
     [Theory]
@@ -59,7 +71,10 @@ public class PlacementTests
 
         placement.SetReplicationFactor(replicas);
 
-        Assert.Equal(Enumerable.Repeat((2, replicas), 4), placement.Reassignments.Select(static move => (move.To[0], move.To.Distinct().Count())));
+        Assert.Equal(
+            Enumerable.Repeat((2, replicas), 4),
+            placement.Reassignments.Select(static move => (move.To[0], move.To.Distinct().Count()))
+        );
     }
 
     [Theory]
@@ -70,15 +85,31 @@ public class PlacementTests
         for (var seed = 0; seed < 200; seed++)
         {
             var random = new Random(seed);
-            List<BrokerDescription> brokers = [.. Brokers(random.Next(1, 8)).Select(broker => broker with { Rack = hasRacks ? $"{random.Next(3)}" : null })];
+            List<BrokerDescription> brokers =
+            [
+                .. Brokers(random.Next(1, 8))
+                    .Select(broker => broker with { Rack = hasRacks ? $"{random.Next(3)}" : null }),
+            ];
             var used = brokers.Take(random.Next(1, brokers.Count + 1)).Select(static broker => broker.Id).ToList();
-            var before = Enumerable.Range(0, random.Next(40))
-                .Select(i => (Name: new TopicPartition($"t{i % 3}", i), Replicas: (IReadOnlyList<int>)[.. used.OrderBy(_ => random.Next()).Take(1 + (i % 3))])).ToList();
+            var before = Enumerable
+                .Range(0, random.Next(40))
+                .Select(i =>
+                    (
+                        Name: new TopicPartition($"t{i % 3}", i),
+                        Replicas: (IReadOnlyList<int>)[.. used.OrderBy(_ => random.Next()).Take(1 + (i % 3))]
+                    )
+                )
+                .ToList();
 
             var plan = Balance(before);
             var after = After(plan, before);
 
-            Assert.All(plan.Reassignments, move => Assert.True(move.To.Distinct().Count() == move.From.Count && RacksOf(move.To) >= RacksOf(move.From), $"seed {seed}"));
+            Assert.All(plan.Reassignments, move =>
+                Assert.True(
+                    move.To.Distinct().Count() == move.From.Count && RacksOf(move.To) >= RacksOf(move.From),
+                    $"seed {seed}"
+                )
+            );
             var loads = brokers.ConvertAll(broker => after.Count(p => p.Replicas.Contains(broker.Id)));
             Assert.True(hasRacks || loads.Max() - loads.Min() <= 1, $"seed {seed}");
             Assert.False(Balance(after).Reassignments.Any(), $"seed {seed}");
@@ -95,11 +126,20 @@ public class PlacementTests
         }
     }
 
-    private static IEnumerable<BrokerDescription> Brokers(int count) => Enumerable.Range(1, count).Select(static id => new BrokerDescription { Id = id });
+    private static IEnumerable<BrokerDescription> Brokers(int count) =>
+        Enumerable.Range(1, count).Select(static id => new BrokerDescription { Id = id });
 
-    private static IEnumerable<(TopicPartition Name, IReadOnlyList<int> Replicas)> Topic(string name, int partitions, IReadOnlyList<int> replicas) =>
-        Enumerable.Range(0, partitions).Select(index => (new TopicPartition(name, index), replicas));
+    private static IEnumerable<(TopicPartition Name, IReadOnlyList<int> Replicas)> Topic(
+        string name,
+        int partitions,
+        IReadOnlyList<int> replicas
+    ) => Enumerable.Range(0, partitions).Select(index => (new TopicPartition(name, index), replicas));
 
-    private static List<(TopicPartition Name, IReadOnlyList<int> Replicas)> After(Placement placement, List<(TopicPartition Name, IReadOnlyList<int> Replicas)> before) =>
-        before.ConvertAll(p => (p.Name, placement.Reassignments.FirstOrDefault(move => move.Partition == p.Name)?.To ?? p.Replicas));
+    private static List<(TopicPartition Name, IReadOnlyList<int> Replicas)> After(
+        Placement placement,
+        List<(TopicPartition Name, IReadOnlyList<int> Replicas)> before
+    ) =>
+        before.ConvertAll(p =>
+            (p.Name, placement.Reassignments.FirstOrDefault(move => move.Partition == p.Name)?.To ?? p.Replicas)
+        );
 }

@@ -14,20 +14,46 @@ public class SurveyTests
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = -1, Replicas = [1] }) with
         {
             Quorum = null,
-            LogDirs = new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = [new() { TotalBytes = 1000, UsableBytes = 49 }], [2] = [new() { IsOffline = true }] },
+            LogDirs = new Dictionary<int, IReadOnlyList<LogDirDescription>>
+            {
+                [1] = [new() { TotalBytes = 1000, UsableBytes = 49 }],
+                [2] = [new() { IsOffline = true }],
+            },
         };
 
         var diagnosis = new Diagnosis(survey);
 
         Assert.Equal("critical", diagnosis.Health);
-        Assert.Equal(["noController", "diskOffline", "leaderless", "diskNearlyFull", "brokerSilent", "brokerSilent"], diagnosis.Findings.Select(static f => f.Code));
+        Assert.Equal(
+            ["noController", "diskOffline", "leaderless", "diskNearlyFull", "brokerSilent", "brokerSilent"],
+            diagnosis.Findings.Select(static f => f.Code)
+        );
     }
 
     [Fact]
     public void A_replica_that_a_move_fills_is_no_problem()
     {
-        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1], InSyncReplicas = [1] });
-        var moving = survey with { Reassignments = new Dictionary<TopicPartition, Reassignment> { [new("t", 0)] = new() { Replicas = [2, 1], Adding = [2], Removing = [1] } } };
+        var survey = Survey(
+            [1, 2, 3],
+            new PartitionDescription
+            {
+                Leader = 1,
+                Replicas = [2, 1],
+                InSyncReplicas = [1],
+            }
+        );
+        var moving = survey with
+        {
+            Reassignments = new Dictionary<TopicPartition, Reassignment>
+            {
+                [new("t", 0)] = new()
+                {
+                    Replicas = [2, 1],
+                    Adding = [2],
+                    Removing = [1],
+                },
+            },
+        };
 
         Assert.Equal("underReplicated", Assert.Single(new Diagnosis(survey).Findings).Code);
         Assert.Equal("healthy", new Diagnosis(moving).Health);
@@ -36,12 +62,23 @@ public class SurveyTests
     [Fact]
     public void Advice_names_the_partition_to_explain_and_a_step_that_works_with_Kafka()
     {
-        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1], InSyncReplicas = [1] }, new PartitionDescription { Leader = -1, Replicas = [2] });
+        var survey = Survey(
+            [1, 2, 3],
+            new PartitionDescription
+            {
+                Leader = 1,
+                Replicas = [2, 1],
+                InSyncReplicas = [1],
+            },
+            new PartitionDescription { Leader = -1, Replicas = [2] }
+        );
 
         Assert.Collection(
             new Diagnosis(survey).Findings,
-            static leaderless => Assert.Matches("'topic describe'.*: raftlog explain partition t/1$", leaderless.Advice),
-            static behind => Assert.Matches("'cluster health --wait'.*: raftlog explain partition t/0$", behind.Advice));
+            static leaderless =>
+                Assert.Matches("'topic describe'.*: raftlog explain partition t/1$", leaderless.Advice),
+            static behind => Assert.Matches("'cluster health --wait'.*: raftlog explain partition t/0$", behind.Advice)
+        );
     }
 
     [Fact]
@@ -50,22 +87,38 @@ public class SurveyTests
         TopicPartition name = new("t", 0);
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1, 4] }) with
         {
-            Reassignments = new Dictionary<TopicPartition, Reassignment> { [name] = new() { Replicas = [2, 1, 4], Adding = [2], Removing = [4] } },
+            Reassignments = new Dictionary<TopicPartition, Reassignment>
+            {
+                [name] = new()
+                {
+                    Replicas = [2, 1, 4],
+                    Adding = [2],
+                    Removing = [4],
+                },
+            },
         };
         var resumed = new ReassignmentRunner(survey, []);
 
         Assert.Equal(name, resumed.FindMisplaced(new HashSet<TopicPartition> { name }, On(1, 4)));
         Assert.Null(resumed.FindMisplaced(new HashSet<TopicPartition> { name }, On(1, 2)));
 
-        static IReadOnlyList<TopicDescription> On(params int[] replicas) => Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = replicas }).Topics;
+        static IReadOnlyList<TopicDescription> On(params int[] replicas) =>
+            Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = replicas }).Topics;
     }
 
     [Fact]
     public void A_plan_knows_the_empty_brokers_that_it_fills()
     {
-        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [1, 3] }, new PartitionDescription { Leader = 2, Replicas = [2, 3] });
+        var survey = Survey(
+            [1, 2, 3],
+            new PartitionDescription { Leader = 1, Replicas = [1, 3] },
+            new PartitionDescription { Leader = 2, Replicas = [2, 3] }
+        );
 
-        var relocation = new ReassignmentRunner(survey, [new PlannedReassignment(new("t", 0), [1, 3], [1, 4]), new PlannedReassignment(new("t", 1), [2, 3], [2, 1])]);
+        var relocation = new ReassignmentRunner(
+            survey,
+            [new PlannedReassignment(new("t", 0), [1, 3], [1, 4]), new PlannedReassignment(new("t", 1), [2, 3], [2, 1])]
+        );
 
         Assert.Equal([4], relocation.EmptyTargets);
     }
@@ -82,13 +135,30 @@ public class SurveyTests
     public void No_vote_is_taken_that_the_majority_needs()
     {
         var survey = Survey([1, 2, 3]);
-        var ill = survey with { Quorum = survey.Quorum! with { Voters = [Member(1), Member(2) with { LastCaughtUpAt = Now.AddMinutes(-1) }, Member(3)], Observers = [] } };
+        var ill = survey with
+        {
+            Quorum = survey.Quorum! with
+            {
+                Voters = [Member(1), Member(2) with { LastCaughtUpAt = Now.AddMinutes(-1) }, Member(3)],
+                Observers = [],
+            },
+        };
 
-        Assert.Contains("2 voters, with 1 caught up", Assert.Throws<CliException>(() => VoterPlanner.Plan(ill, 3)).Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "2 voters, with 1 caught up",
+            Assert.Throws<CliException>(() => VoterPlanner.Plan(ill, 3)).Reason,
+            StringComparison.Ordinal
+        );
         Assert.Equal("voterBehind", Assert.Single(new Diagnosis(ill).Findings).Code);
     }
 
-    private static QuorumMember Member(int id) => new() { Id = id, LastHeardAt = Now, LastCaughtUpAt = Now };
+    private static QuorumMember Member(int id) =>
+        new()
+        {
+            Id = id,
+            LastHeardAt = Now,
+            LastCaughtUpAt = Now,
+        };
 
     /// <summary>Four brokers that run, and a topic.</summary>
     private static ClusterStateSnapshot Survey(int[] voters, params PartitionDescription[] partitions)
@@ -97,8 +167,14 @@ public class SurveyTests
         return new ClusterStateSnapshot(
             new ClusterDescription { Brokers = [.. brokers.Select(static id => new BrokerDescription { Id = id })] },
             [new TopicDescription { Name = "t", Partitions = partitions }],
-            new QuorumDescription { Leader = 1, Voters = [.. voters.Select(Member)], Observers = [.. brokers.Except(voters).Select(Member)] },
+            new QuorumDescription
+            {
+                Leader = 1,
+                Voters = [.. voters.Select(Member)],
+                Observers = [.. brokers.Except(voters).Select(Member)],
+            },
             new Dictionary<TopicPartition, Reassignment>(),
-            brokers.ToDictionary(static id => id, static IReadOnlyList<LogDirDescription> (_) => []));
+            brokers.ToDictionary(static id => id, static IReadOnlyList<LogDirDescription> (_) => [])
+        );
     }
 }

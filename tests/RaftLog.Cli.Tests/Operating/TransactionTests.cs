@@ -15,7 +15,14 @@ public class TransactionTests(LiveCluster live)
         await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
 
         var open = Assert.Single((await scene.DoAsync("txn list --topic orders -o json")).Items);
-        Assert.Equal((scene.Payments, "Ongoing", 2), (open.GetProperty("transactionalId").GetString(), open.GetProperty("state").GetString(), open.GetProperty("startOffset").GetInt32()));
+        Assert.Equal(
+            (scene.Payments, "Ongoing", 2),
+            (
+                open.GetProperty("transactionalId").GetString(),
+                open.GetProperty("state").GetString(),
+                open.GetProperty("startOffset").GetInt32()
+            )
+        );
         Assert.Empty((await scene.DoAsync("txn abort --hanging-in orders --silent-for 1ms --yes -o json")).Items);
         Assert.Contains(scene.Own("orders 0"), (await scene.DoAsync("txn describe payments")).Rows);
 
@@ -36,14 +43,34 @@ public class TransactionTests(LiveCluster live)
         await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
         await scene.DoAsync("produce orders -p 0", "behind it");
 
-        var refusals = await Task.WhenAll(scene.RunAsync("topic copy orders payments"), scene.RunAsync("topic copy orders payments --dry-run"));
+        var refusals = await Task.WhenAll(
+            scene.RunAsync("topic copy orders payments"),
+            scene.RunAsync("topic copy orders payments --dry-run")
+        );
 
-        Assert.All(refusals, rejection => rejection.Fails(ExitCode.Conflict, "Nothing was copied.", scene.Own("consumers of orders/0 at offset 2."), scene.Own("raftlog txn list --topic orders")));
+        Assert.All(refusals, rejection =>
+            rejection.Fails(
+                ExitCode.Conflict,
+                "Nothing was copied.",
+                scene.Own("consumers of orders/0 at offset 2."),
+                scene.Own("raftlog txn list --topic orders")
+            )
+        );
         Assert.Empty((await scene.DoAsync("consume payments --until end")).Out);
-        Assert.StartsWith("Wrote 6 records", (await scene.DoAsync("topic copy orders payments --until @2")).Out, StringComparison.Ordinal);
-        Assert.StartsWith("Wrote 0 records", (await scene.DoAsync("topic copy orders payments --from end")).Out, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Wrote 6 records",
+            (await scene.DoAsync("topic copy orders payments --until @2")).Out,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "Wrote 0 records",
+            (await scene.DoAsync("topic copy orders payments --from end")).Out,
+            StringComparison.Ordinal
+        );
         await scene.DoAsync("txn abort payments --yes");
-        var whole = await scene.Shell.UntilAsync(scene.Own("topic copy orders payments"), static outcome => outcome.ExitCode != ExitCode.Conflict);
+        var whole = await scene.Shell.UntilAsync(scene.Own("topic copy orders payments"), static outcome =>
+            outcome.ExitCode != ExitCode.Conflict
+        );
         Assert.StartsWith("Wrote 7 records", whole.Expect(ExitCode.Success).Out, StringComparison.Ordinal);
     }
 
@@ -56,11 +83,20 @@ public class TransactionTests(LiveCluster live)
         var committed = await scene.DoAsync("consume orders --until end");
 
         Assert.Equal(6, committed.Lines.Length);
-        Assert.Contains(scene.Own("An open transaction blocks read_committed consumers of orders/0 at offset 2. See: raftlog txn list --topic orders"), committed.Error, StringComparison.Ordinal);
-        foreach (var words in new[] { "-p 1", "-n 1", "--isolation read-uncommitted" }) Assert.Empty((await scene.DoAsync($"consume orders --until end {words}")).Error);
+        Assert.Contains(
+            scene.Own(
+                "An open transaction blocks read_committed consumers of orders/0 at offset 2. See: raftlog txn list --topic orders"
+            ),
+            committed.Error,
+            StringComparison.Ordinal
+        );
+        foreach (var words in new[] { "-p 1", "-n 1", "--isolation read-uncommitted" })
+            Assert.Empty((await scene.DoAsync($"consume orders --until end {words}")).Error);
     }
 
-    /// <summary>To a user who may not see its id, a transaction looks as one does that its coordinator has lost.</summary>
+    /// <summary>
+    /// To a user who may not see its id, a transaction looks as one does that its coordinator has lost.
+    /// </summary>
     [Fact]
     public async Task One_that_no_coordinator_admits_to_hangs_only_after_a_silence()
     {
@@ -70,9 +106,16 @@ public class TransactionTests(LiveCluster live)
         await scene.DoAsync("acl add --user alice --operation read --topic orders");
         await scene.DoAsync("acl add --user alice --operation alter --cluster");
 
-        Assert.Contains(" Unknown ", (await alice.DoAsync(scene.Own("txn list --topic orders"))).Out, StringComparison.Ordinal);
+        Assert.Contains(
+            " Unknown ",
+            (await alice.DoAsync(scene.Own("txn list --topic orders"))).Out,
+            StringComparison.Ordinal
+        );
         Assert.Empty((await alice.DoAsync(scene.Own("txn abort --hanging-in orders --yes -o json"))).Items);
-        var aborted = await alice.UntilAsync(scene.Own("txn abort --hanging-in orders --silent-for 1ms --yes -o json"), static outcome => outcome.Items.Length > 0);
+        var aborted = await alice.UntilAsync(
+            scene.Own("txn abort --hanging-in orders --silent-for 1ms --yes -o json"),
+            static outcome => outcome.Items.Length > 0
+        );
 
         Assert.Equal("Hanging", Assert.Single(aborted.Expect(ExitCode.Success).Items).GetProperty("state").GetString());
         await NothingIsOpenAsync(scene);
@@ -90,8 +133,15 @@ public class TransactionTests(LiveCluster live)
         var rejection = await scene.RunAsync("txn abort --hanging-in orders --silent-for 1ms --yes");
 
         await own.Cluster[3].StartAgainAsync(Ct);
-        rejection.Fails(ExitCode.Conflict, "Nothing was aborted.", "A partition of __transaction_state has no leader", "raftlog cluster health");
-        await scene.Shell.UntilAsync(scene.Own("txn list --topic orders"), static outcome => outcome.Out.Contains(" Ongoing ", StringComparison.Ordinal));
+        rejection.Fails(
+            ExitCode.Conflict,
+            "Nothing was aborted.",
+            "A partition of __transaction_state has no leader",
+            "raftlog cluster health"
+        );
+        await scene.Shell.UntilAsync(scene.Own("txn list --topic orders"), static outcome =>
+            outcome.Out.Contains(" Ongoing ", StringComparison.Ordinal)
+        );
     }
 
     /// <summary>Leaves the partition that coordinates <c>payments</c> one replica.</summary>
@@ -99,11 +149,19 @@ public class TransactionTests(LiveCluster live)
     {
         var admin = scene.Live.Client.Admin;
         var partitions = (await admin.DescribeTopicAsync(TopicNames.TransactionState, Ct)).Partitions.Count;
-        var home = new TopicPartition(TopicNames.TransactionState, KeyPartitioner.PartitionOf(scene.Payments, partitions));
-        await admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [home] = [broker] }, Ct);
+        var home = new TopicPartition(
+            TopicNames.TransactionState,
+            KeyPartitioner.PartitionOf(scene.Payments, partitions)
+        );
+        await admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [home] = [broker] },
+            Ct
+        );
         await Waiting.UntilAsync(async () => (await admin.ListReassignmentsAsync(Ct)).Count == 0);
     }
 
     private static Task<Outcome> NothingIsOpenAsync(CliScenario scene) =>
-        scene.Shell.UntilAsync(scene.Own("txn list --topic orders -o json"), static outcome => outcome.Expect(ExitCode.Success).Items.Length == 0);
+        scene.Shell.UntilAsync(scene.Own("txn list --topic orders -o json"), static outcome =>
+            outcome.Expect(ExitCode.Success).Items.Length == 0
+        );
 }

@@ -18,7 +18,10 @@ public class ConsumeTests(LiveCluster live)
         Assert.Equal("", await OrdersAsync("--from end --until end"));
         Assert.Equal("15", await OrdersAsync("--grep k1|r.5 -n 2"));
 
-        async Task<string> OrdersAsync(string words) => string.Concat((await scene.DoAsync($"consume orders {words}")).Lines.Select(static line => line[^1]).Order());
+        async Task<string> OrdersAsync(string words) =>
+            string.Concat(
+                (await scene.DoAsync($"consume orders {words}")).Lines.Select(static line => line[^1]).Order()
+            );
     }
 
     [Theory]
@@ -30,7 +33,8 @@ public class ConsumeTests(LiveCluster live)
     [InlineData("-g a --until end", "cannot be combined with --group")]
     [InlineData("-g a --grep b", "would commit records that were not printed")]
     [InlineData("-g a --from @3", "raftlog group seek")]
-    public async Task Ambiguous_input_is_rejected(string words, string reason) => (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.UsageError, reason);
+    public async Task Ambiguous_input_is_rejected(string words, string reason) =>
+        (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.UsageError, reason);
 
     [Fact]
     public async Task It_follows_several_topics_and_its_json_is_whole_after_an_interrupt()
@@ -44,7 +48,10 @@ public class ConsumeTests(LiveCluster live)
         await consume.WaitForTextAsync("later");
 
         var outcome = (await consume.InterruptAsync()).Expect(ExitCode.Interrupted);
-        Assert.Equal(["order 0", "order 3", "later"], outcome.Items.Select(static record => record.GetProperty("value").GetString()));
+        Assert.Equal(
+            ["order 0", "order 3", "later"],
+            outcome.Items.Select(static record => record.GetProperty("value").GetString())
+        );
     }
 
     [Fact]
@@ -55,7 +62,11 @@ public class ConsumeTests(LiveCluster live)
         await scene.DoAsync("produce payments -f raw", "a\e]0;title\a\nb");
 
         Assert.Equal("a\e]0;title\a\nb\n", (await scene.DoAsync("consume payments -n 1")).Out);
-        Assert.EndsWith("\t" + @"a\x1B]0;title\x07\nb" + "\n", (await scene.DoAsync("consume payments -n 1 -o wide")).Out, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "\t" + @"a\x1B]0;title\x07\nb" + "\n",
+            (await scene.DoAsync("consume payments -n 1 -o wide")).Out,
+            StringComparison.Ordinal
+        );
         scene.Shell.IsTerminal = true;
         Assert.Equal(@"a\x1B]0;title\x07" + "\nb\n", (await scene.DoAsync("consume payments -n 1")).Out);
     }
@@ -75,7 +86,9 @@ public class ConsumeTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live);
 
-        var broken = await scene.Shell.Start(["consume", scene.Orders, "-g", scene.Billing], Stream.Null, new BrokenPipe()).Ended;
+        var broken = await scene
+            .Shell.Start(["consume", scene.Orders, "-g", scene.Billing], Stream.Null, new BrokenPipe())
+            .Ended;
         var preview = await scene.DoAsync("consume orders -g billing -n 3 --dry-run");
         var first = await scene.DoAsync("consume orders -g billing -n 1");
         var rest = await scene.DoAsync("consume orders -g billing -n 2");
@@ -83,6 +96,11 @@ public class ConsumeTests(LiveCluster live)
         Assert.Empty(broken.Expect(ExitCode.Success).Error);
         Assert.Equal(["order 3", "order 4", "order 5"], preview.Lines.Order());
         Assert.Equal(preview.Lines.Order(), first.Lines.Concat(rest.Lines).Order());
-        Assert.All((await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, TestContext.Current.CancellationToken)).Values, static offset => Assert.Equal(2, offset));
+        Assert.All(
+            (
+                await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, TestContext.Current.CancellationToken)
+            ).Values,
+            static offset => Assert.Equal(2, offset)
+        );
     }
 }

@@ -17,9 +17,14 @@ public class ProduceTests(LiveCluster live)
         var (encoding, longLine) = (Encoding.GetEncoding(name), new string('x', 200_000));
         byte[] bytes = [.. isMarked ? encoding.Preamble : [], .. encoding.GetBytes($"é\r\n\r\n{longLine}\n last ")];
 
-        var lines = await InputLines.ReadAsync(new MemoryStream(bytes), TestContext.Current.CancellationToken).ToListAsync(TestContext.Current.CancellationToken);
+        var lines = await InputLines
+            .ReadAsync(new MemoryStream(bytes), TestContext.Current.CancellationToken)
+            .ToListAsync(TestContext.Current.CancellationToken);
 
-        Assert.Equal([(1L, "é"), (3L, longLine), (4L, " last ")], lines.Select(static line => (line.Number, Encoding.UTF8.GetString(line.Line))));
+        Assert.Equal(
+            [(1L, "é"), (3L, longLine), (4L, " last ")],
+            lines.Select(static line => (line.Number, Encoding.UTF8.GetString(line.Line)))
+        );
     }
 
     [Fact]
@@ -31,8 +36,18 @@ public class ProduceTests(LiveCluster live)
 
         var written = await scene.DoAsync("produce payments --file in.txt -k a -H x=1 -H x=2=3 -z zstd -o wide");
 
-        Assert.Equal([$"Wrote 5,000 records to topic {scene.Payments}.", "PARTITION RECORDS FIRST-OFFSET LAST-OFFSET", "0 5000 0 4999"], written.Rows);
-        Assert.Equal(values.Select(static value => $"a x=1,x=2=3 {value}"), (await scene.DoAsync("""consume payments --until end -f "%k %h %v\n" """)).Lines);
+        Assert.Equal(
+            [
+                $"Wrote 5,000 records to topic {scene.Payments}.",
+                "PARTITION RECORDS FIRST-OFFSET LAST-OFFSET",
+                "0 5000 0 4999",
+            ],
+            written.Rows
+        );
+        Assert.Equal(
+            values.Select(static value => $"a x=1,x=2=3 {value}"),
+            (await scene.DoAsync("""consume payments --until end -f "%k %h %v\n" """)).Lines
+        );
     }
 
     [Fact]
@@ -42,15 +57,25 @@ public class ProduceTests(LiveCluster live)
         byte[] bytes = [0xFF, 0xFE, 0, (byte)'\r', (byte)'\n', 0x1B];
         (await scene.Shell.RunAsync(["produce", scene.Payments, "-f", "raw"], bytes)).Expect(ExitCode.Success);
         var time = $"{CliScenario.Dawn:yyyy-MM-dd}T01:00+01:00";
-        await scene.DoAsync("produce payments -f json", $$"""{"key": "", "value": {"a": [1.0]}, "timestamp": "{{time}}", "headers": [{"key": "h", "valueBase64": "/w=="}]}""");
+        await scene.DoAsync(
+            "produce payments -f json",
+            $$"""{"key": "", "value": {"a": [1.0]}, "timestamp": "{{time}}", "headers": [{"key": "h", "valueBase64": "/w=="}]}"""
+        );
         await scene.DoAsync("produce payments -f %k", "gone");
         await scene.CreateAsync(scene.Orders);
 
         var first = (await scene.DoAsync("consume payments --until end -o jsonl")).Out;
         await scene.DoAsync("produce orders -f json", first);
 
-        Assert.Equal(first.Replace(scene.Payments, scene.Orders, StringComparison.Ordinal), (await scene.DoAsync("consume orders --until end -o jsonl")).Out);
-        Assert.Contains($$"""{{DisplayFormat.Time(CliScenario.Dawn)}}","key":"","value":"{\"a\": [1.0]}","headers":[{"key":"h","valueBase64":"/w=="}]""", first, StringComparison.Ordinal);
+        Assert.Equal(
+            first.Replace(scene.Payments, scene.Orders, StringComparison.Ordinal),
+            (await scene.DoAsync("consume orders --until end -o jsonl")).Out
+        );
+        Assert.Contains(
+            $$"""{{DisplayFormat.Time(CliScenario.Dawn)}}","key":"","value":"{\"a\": [1.0]}","headers":[{"key":"h","valueBase64":"/w=="}]""",
+            first,
+            StringComparison.Ordinal
+        );
         Assert.Contains("""key":"gone","value":null""", first, StringComparison.Ordinal);
         Assert.Equal(bytes, (await scene.DoAsync("consume orders -n 1 -f %v")).Bytes);
     }
@@ -67,7 +92,10 @@ public class ProduceTests(LiveCluster live)
     [InlineData(@"%k\t%v\n", "no tab", @"is missing the '\t'")]
     [InlineData("%p,%v", "x,1", "The partition is not a number.")]
     public async Task A_line_that_is_no_record_is_named(string format, string line, string reason) =>
-        (await live.Administrator().RunAsync(["produce", "anywhere", "-f", format, "--dry-run"], Encoding.UTF8.GetBytes($"\n{line}"))).Fails(ExitCode.Failed, "Line 2 of the input", reason);
+        (
+            await live.Administrator()
+                .RunAsync(["produce", "anywhere", "-f", format, "--dry-run"], Encoding.UTF8.GetBytes($"\n{line}"))
+        ).Fails(ExitCode.Failed, "Line 2 of the input", reason);
 
     [Fact]
     public async Task Records_written_before_a_failure_are_reported()
@@ -75,8 +103,14 @@ public class ProduceTests(LiveCluster live)
         var scene = await EmptyAsync();
 
         await scene.DoAsync("produce payments --dry-run", "never");
-        var outcome = (await scene.RunAsync("produce payments -f %k:%v -o json", "a:1:2\n:3\nbad\nc:4")).Fails(ExitCode.Failed, "Line 3");
-        (await scene.RunAsync("produce payments -f raw", new string('x', 2 << 20))).Fails(ExitCode.Failed, "MESSAGE_TOO_LARGE");
+        var outcome = (await scene.RunAsync("produce payments -f %k:%v -o json", "a:1:2\n:3\nbad\nc:4")).Fails(
+            ExitCode.Failed,
+            "Line 3"
+        );
+        (await scene.RunAsync("produce payments -f raw", new string('x', 2 << 20))).Fails(
+            ExitCode.Failed,
+            "MESSAGE_TOO_LARGE"
+        );
         (await scene.RunAsync("produce payments -p 1", "x")).Fails(ExitCode.NotFound, "has no partition 1");
 
         Assert.Equal(2, outcome.Item.GetProperty("records").GetInt32());
@@ -88,12 +122,22 @@ public class ProduceTests(LiveCluster live)
     {
         var scene = new CliScenario(live);
         await scene.DoAsync("topic create payments -p 2 -c cleanup.policy=compact");
-        const string Sound = """{"key": "k", "value": 1, "partition": 0}""", Keyless = """{"value": 1, "partition": 1}""";
+        const string Sound = """{"key": "k", "value": 1, "partition": 0}""",
+            Keyless = """{"value": 1, "partition": 1}""";
 
-        var outcome = await scene.RunAsync("produce payments -f json -o json", string.Join('\n', Keyless, "no record", Sound));
+        var outcome = await scene.RunAsync(
+            "produce payments -f json -o json",
+            string.Join('\n', Keyless, "no record", Sound)
+        );
 
         outcome.Fails(ExitCode.Failed, "INVALID_RECORD", "Line 1 was not acknowledged.");
-        Assert.Equal((1, "1"), (outcome.Item.GetProperty("lastLine").GetInt32(), outcome.Item.GetProperty("unconfirmedLines")[0].GetString()));
+        Assert.Equal(
+            (1, "1"),
+            (
+                outcome.Item.GetProperty("lastLine").GetInt32(),
+                outcome.Item.GetProperty("unconfirmedLines")[0].GetString()
+            )
+        );
     }
 
     [Theory]
@@ -105,7 +149,8 @@ public class ProduceTests(LiveCluster live)
     {
         var ledger = new LineAckTracker();
 
-        foreach (var (index, response) in responses.Index().Where(static line => line.Item != ' ')) ledger.Record(index + 1, isAcknowledged: response == '+');
+        foreach (var (index, response) in responses.Index().Where(static line => line.Item != ' '))
+            ledger.Record(index + 1, isAcknowledged: response == '+');
 
         Assert.Equal(sentence, ledger.Summary);
     }
@@ -115,7 +160,10 @@ public class ProduceTests(LiveCluster live)
     {
         var scene = await EmptyAsync();
 
-        (await scene.RunAsync("produce payments -f %p:%v --dry-run", "0:a\n5:b")).Fails(ExitCode.NotFound, "has no partition 5");
+        (await scene.RunAsync("produce payments -f %p:%v --dry-run", "0:a\n5:b")).Fails(
+            ExitCode.NotFound,
+            "has no partition 5"
+        );
         await scene.DoAsync("produce orders -f %p:%v --dry-run", "0:a\n5:b");
     }
 

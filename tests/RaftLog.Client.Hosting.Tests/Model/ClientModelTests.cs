@@ -3,21 +3,27 @@ using System.Globalization;
 
 namespace RaftLog.Client.Hosting.Tests.Model;
 
-/// <summary>Drives the client with seeded operations and faults, and checks it against a model (docs/internals/testing/client.md).</summary>
+/// <summary>
+/// Drives the client with seeded operations and faults, and checks it against a model
+/// (docs/internals/testing/client.md).
+/// </summary>
 public sealed class ClientModelTests
 {
     /// <summary>Runs mostly wait, so several clusters work at once.</summary>
     private const int Clusters = 4;
     private const int SeedsPerCase = 100;
-    private const string Command = "dotnet test -c Release -p:Tier=all --project tests/RaftLog.Client.Hosting.Tests --filter-method '*_for_fresh_seeds'";
+    private const string Command =
+        "dotnet test -c Release -p:Tier=all --project tests/RaftLog.Client.Hosting.Tests --filter-method '*_for_fresh_seeds'";
 
     /// <summary>Together they find the client's bugs in the bug bank.</summary>
     private static readonly ulong[] FixedSeeds = [8040, 15467, 17106, 18302];
 
     /// <summary>The index of each case's first seed. A case ends soon enough for the hang detection of CI.</summary>
-    public static TheoryData<int> Cases => [.. Enumerable.Range(0, RandomRuns.Scale(1)).Where(static i => i % SeedsPerCase == 0)];
+    public static TheoryData<int> Cases =>
+        [.. Enumerable.Range(0, RandomRuns.Scale(1)).Where(static i => i % SeedsPerCase == 0)];
 
-    private static int Repeats => int.Parse(Environment.GetEnvironmentVariable("RAFTLOG_MODEL_REPEATS") ?? "1", CultureInfo.InvariantCulture);
+    private static int Repeats =>
+        int.Parse(Environment.GetEnvironmentVariable("RAFTLOG_MODEL_REPEATS") ?? "1", CultureInfo.InvariantCulture);
 
     [Fact]
     public Task The_client_matches_the_model_for_the_fixed_seeds() => RunAsync(FixedSeeds, clusters: 2);
@@ -25,10 +31,13 @@ public sealed class ClientModelTests
     [Theory]
     [MemberData(nameof(Cases))]
     [Slow(SlowBecause.Exhaustive)]
-    public Task The_client_matches_the_model_for_fresh_seeds(int first) => RunAsync(
-        Enumerable.Range(first, Math.Min(SeedsPerCase, RandomRuns.Scale(1) - first))
-            .SelectMany(static i => Enumerable.Repeat(RandomRuns.Seed + (ulong)i, Repeats)),
-        Clusters);
+    public Task The_client_matches_the_model_for_fresh_seeds(int first) =>
+        RunAsync(
+            Enumerable
+                .Range(first, Math.Min(SeedsPerCase, RandomRuns.Scale(1) - first))
+                .SelectMany(static i => Enumerable.Repeat(RandomRuns.Seed + (ulong)i, Repeats)),
+            Clusters
+        );
 
     [Fact]
     public void A_seed_always_gives_the_same_plan()
@@ -42,7 +51,11 @@ public sealed class ClientModelTests
     {
         var ct = TestContext.Current.CancellationToken;
         var queue = new ConcurrentQueue<ulong>(seeds);
-        var failures = await Task.WhenAll(Enumerable.Range(0, Math.Min(clusters, queue.Count)).Select(_ => Task.Run(() => FindFailureAsync(queue, ct), ct)));
+        var failures = await Task.WhenAll(
+            Enumerable
+                .Range(0, Math.Min(clusters, queue.Count))
+                .Select(_ => Task.Run(() => FindFailureAsync(queue, ct), ct))
+        );
 
         Assert.True(Array.TrueForAll(failures, static f => f is null), string.Join("\n\n", failures.OfType<string>()));
     }
@@ -55,19 +68,21 @@ public sealed class ClientModelTests
         {
             var plan = new Plan(seed);
             var history = await ModelRun.RunAsync(cluster, plan);
-            if (history.Violation is not null) return Describe(plan, history);
+            if (history.Violation is not null)
+                return Describe(plan, history);
         }
 
         return null;
     }
 
-    private static string Describe(Plan plan, History history) => $"""
-        Seed {plan.Seed} violates {history.Violation}
-        To repeat it: RAFTLOG_TEST_SEED={plan.Seed} RAFTLOG_MODEL_REPEATS=20 {Command}
-        {plan.Workload}
-        Operations:
-          {string.Join("\n  ", plan.Operations)}
-        Last events, by tick:
-        {string.Join('\n', history.Events)}
-        """;
+    private static string Describe(Plan plan, History history) =>
+        $"""
+            Seed {plan.Seed} violates {history.Violation}
+            To repeat it: RAFTLOG_TEST_SEED={plan.Seed} RAFTLOG_MODEL_REPEATS=20 {Command}
+            {plan.Workload}
+            Operations:
+              {string.Join("\n  ", plan.Operations)}
+            Last events, by tick:
+            {string.Join('\n', history.Events)}
+            """;
 }

@@ -20,25 +20,29 @@ internal sealed class History(VirtualClock clock)
 
     internal void Note(string source, string text)
     {
-        if (Violation is not null) return;
-        _events.Enqueue($"{clock.Ticks,5} {source}: {text}");
-        if (_events.Count > EventsMax) _events.TryDequeue(out _);
+        if (Violation is not null)
+            return;
+        _events.Enqueue($"{clock.Ticks, 5} {source}: {text}");
+        if (_events.Count > EventsMax)
+            _events.TryDequeue(out _);
     }
 
-    internal void Fail(Check check, string detail) => Interlocked.CompareExchange(ref _violation, $"{check}: {detail}", null);
+    internal void Fail(Check check, string detail) =>
+        Interlocked.CompareExchange(ref _violation, $"{check}: {detail}", null);
 
     /// <summary>Runs work on the thread pool, as a caller of its own. Any exception is a violation.</summary>
-    internal Task Start(string source, Func<Task> work) => Task.Run(async () =>
-    {
-        try
+    internal Task Start(string source, Func<Task> work) =>
+        Task.Run(async () =>
         {
-            await work();
-        }
-        catch (Exception e)
-        {
-            Fail(Check.OnlyDocumentedExceptions, $"{source}: {e}");
-        }
-    });
+            try
+            {
+                await work();
+            }
+            catch (Exception e)
+            {
+                Fail(Check.OnlyDocumentedExceptions, $"{source}: {e}");
+            }
+        });
 
     internal ILoggerFactory LoggerOf(string client) => new ClientLog(this, client);
 
@@ -53,14 +57,29 @@ internal sealed class History(VirtualClock clock)
 
         public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
-            if (IsEnabled(logLevel)) history.Note(client, $"{formatter(state, exception)} {exception?.Message}");
+            if (IsEnabled(logLevel))
+                history.Note(client, $"{formatter(state, exception)} {exception?.Message}");
 
             // A host retries after any exception, so its log is the only place where an undocumented one shows.
             // An injected INVALID_RECORD can hit a dead letter, which the host logs and retries.
-            var isRejectedDeadLetter = exception is InvalidOperationException { InnerException: RaftLogException { ErrorCode: ErrorCode.InvalidRecord } };
-            if (logLevel >= LogLevel.Warning && !isRejectedDeadLetter && exception is not (null or RaftLogException or PlannedException))
+            var isRejectedDeadLetter =
+                exception is InvalidOperationException
+                {
+                    InnerException: RaftLogException { ErrorCode: ErrorCode.InvalidRecord }
+                };
+            if (
+                logLevel >= LogLevel.Warning
+                && !isRejectedDeadLetter
+                && exception is not (null or RaftLogException or PlannedException)
+            )
                 history.Fail(Check.OnlyDocumentedExceptions, $"{client} logged {exception}");
         }
 

@@ -8,7 +8,8 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
 {
     internal override void PrepareCrash()
     {
-        foreach (var faults in Scene.Cluster.FaultsOf()) faults.DisconnectClient(Name);
+        foreach (var faults in Scene.Cluster.FaultsOf())
+            faults.DisconnectClient(Name);
     }
 
     internal override async Task RunAsync(CancellationToken stop)
@@ -22,15 +23,24 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
             Scene.Configure(options, Name);
             RefreshOften(options);
         });
-        raftLog.AddProducer<string, string>(o => o.DeliveryTimeout = TimeSpan.FromMilliseconds(Scene.Workload.DeliveryTimeoutMs));
-        if (Scene.Workload.Style == MemberStyle.Hosted) raftLog.AddHandler<Handler, string, Item>(Configure);
-        else raftLog.AddExactlyOnceHandler<Handler, string, Item>(Configure, new() { TransactionTimeout = ModelRunState.TransactionTimeout });
+        raftLog.AddProducer<string, string>(o =>
+            o.DeliveryTimeout = TimeSpan.FromMilliseconds(Scene.Workload.DeliveryTimeoutMs)
+        );
+        if (Scene.Workload.Style == MemberStyle.Hosted)
+            raftLog.AddHandler<Handler, string, Item>(Configure);
+        else
+            raftLog.AddExactlyOnceHandler<Handler, string, Item>(
+                Configure,
+                new() { TransactionTimeout = ModelRunState.TransactionTimeout }
+            );
 
         var host = builder.Build();
         await using ((IAsyncDisposable)host)
         {
             await host.StartAsync(CancellationToken.None);
-            await new TaskCompletionSource().Task.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            await new TaskCompletionSource()
+                .Task.WaitAsync(stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             await host.StopAsync(CancellationToken.None);
         }
     }
@@ -38,7 +48,11 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
     private void Configure(HandlerOptions<string, Item> options)
     {
         (options.GroupId, options.Topics, options.DeadLetterTopic) = (Scene.Group, [Scene.Input], Scene.DeadLetters);
-        (options.AttemptsMax, options.RetryBackoff, options.RetryBackoffMax) = (2, TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500));
+        (options.AttemptsMax, options.RetryBackoff, options.RetryBackoffMax) = (
+            2,
+            TimeSpan.FromMilliseconds(50),
+            TimeSpan.FromMilliseconds(500)
+        );
         (options.SessionTimeout, options.HandoverTimeMax) = (ModelCluster.SessionTimeout, TimeSpan.FromHours(1));
         options.Processing = new() { Ordering = Scene.Workload.Ordering, MaxConcurrency = 4 };
         options.ValueDeserializer = new ItemDeserializer(Scene.Ledger, static item =>
@@ -48,8 +62,13 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
         });
     }
 
-    /// <summary>A record that may become a dead letter counts as processed. The end of the run checks that it has an output or a dead letter.</summary>
-    private sealed class Handler(HostedMember member, Producer<string, string> producer) : IRecordHandler<string, Item>, IExactlyOnceHandler<string, Item>
+    /// <summary>
+    /// A record that may become a dead letter counts as processed. The end of the run checks that it has an output or a
+    /// dead letter.
+    /// </summary>
+    private sealed class Handler(HostedMember member, Producer<string, string> producer)
+        : IRecordHandler<string, Item>,
+            IExactlyOnceHandler<string, Item>
     {
         public async ValueTask HandleAsync(ConsumedRecord<string, Item> record, CancellationToken ct)
         {
@@ -61,7 +80,11 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
             await Sender.CheckFlushedAsync(member.Scene.History, member.Name, item, delivery);
         }
 
-        public async ValueTask HandleAsync(ConsumedRecord<string, Item> record, IRecordOutput output, CancellationToken ct)
+        public async ValueTask HandleAsync(
+            ConsumedRecord<string, Item> record,
+            IRecordOutput output,
+            CancellationToken ct
+        )
         {
             var item = Entry.Of(record).Item;
             await member.WorkAsync(record);

@@ -33,12 +33,15 @@ internal sealed class Item(int id, ItemKind kind, int epoch)
     /// <exception cref="PlannedException">This attempt is to fail.</exception>
     internal void Attempt()
     {
-        if (Interlocked.Increment(ref _attempts) == 1 && kind == ItemKind.FailsOnce) throw new PlannedException(this);
+        if (Interlocked.Increment(ref _attempts) == 1 && kind == ItemKind.FailsOnce)
+            throw new PlannedException(this);
     }
 
     /// <summary>An oversized value is random, so that compression does not make it fit.</summary>
     private string ValueOf(bool isOversized) =>
-        isOversized ? $"{id}:{new Random(id).GetHexString(3 * ModelCluster.BatchBytesMax)}" : $"{id}:".PadRight(ValueBytes, '.');
+        isOversized
+            ? $"{id}:{new Random(id).GetHexString(3 * ModelCluster.BatchBytesMax)}"
+            : $"{id}:".PadRight(ValueBytes, '.');
 }
 
 internal enum ItemKind

@@ -2,7 +2,10 @@ using System.Buffers.Text;
 
 namespace RaftLog.Client.Hosting.Tests.Model;
 
-/// <summary>The model of the input topic: which record is at which offset. The topic has no transactions, so its offsets have no gaps. Thread-safe.</summary>
+/// <summary>
+/// The model of the input topic: which record is at which offset. The topic has no transactions, so its offsets have no
+/// gaps. Thread-safe.
+/// </summary>
 internal sealed class Ledger(History history)
 {
     private readonly Lock _gate = new();
@@ -10,14 +13,18 @@ internal sealed class Ledger(History history)
     private readonly Dictionary<(int Partition, long Offset), Item> _log = [];
     private volatile int _epoch;
 
-    /// <summary>Rises before and after each recreation of the topic, so it is odd during one. An observation counts only within one even epoch.</summary>
+    /// <summary>
+    /// Rises before and after each recreation of the topic, so it is odd during one. An observation counts only within
+    /// one even epoch.
+    /// </summary>
     internal int Epoch => _epoch;
 
     internal int NextId
     {
         get
         {
-            lock (_gate) return _items.Count;
+            lock (_gate)
+                return _items.Count;
         }
     }
 
@@ -32,8 +39,10 @@ internal sealed class Ledger(History history)
 
     internal Item Find(ReadOnlySpan<byte> value)
     {
-        if (!Utf8Parser.TryParse(value, out int id, out _)) throw new FormatException("The value has no id.");
-        lock (_gate) return _items[id];
+        if (!Utf8Parser.TryParse(value, out int id, out _))
+            throw new FormatException("The value has no id.");
+        lock (_gate)
+            return _items[id];
     }
 
     /// <summary>True if the topic has not begun to be recreated since that epoch was read.</summary>
@@ -51,21 +60,26 @@ internal sealed class Ledger(History history)
         }
     }
 
-    /// <summary>Notes the position of a record, from an acknowledgement or a read that began in <paramref name="epoch"/>.</summary>
+    /// <summary>
+    /// Notes the position of a record, from an acknowledgement or a read that began in <paramref name="epoch"/>.
+    /// </summary>
     internal void Locate(Entry entry, int epoch)
     {
         lock (_gate)
         {
-            if (!IsStableSince(epoch) || _log.TryAdd((entry.Partition, entry.Offset), entry.Item)) return;
+            if (!IsStableSince(epoch) || _log.TryAdd((entry.Partition, entry.Offset), entry.Item))
+                return;
             var other = _log[(entry.Partition, entry.Offset)];
-            if (other != entry.Item) history.Fail(Check.WrittenOnceInOrder, $"{entry} has the offset of {other}");
+            if (other != entry.Item)
+                history.Fail(Check.WrittenOnceInOrder, $"{entry} has the offset of {other}");
         }
     }
 
     /// <summary>The records of the current topic whose positions are known.</summary>
     internal Entry[] Known()
     {
-        lock (_gate) return [.. _log.Select(static e => new Entry(e.Value, e.Key.Partition, e.Key.Offset))];
+        lock (_gate)
+            return [.. _log.Select(static e => new Entry(e.Value, e.Key.Partition, e.Key.Offset))];
     }
 
     /// <summary>Checks committed offsets whose lookup began in <paramref name="epoch"/>.</summary>
@@ -73,11 +87,15 @@ internal sealed class Ledger(History history)
     {
         lock (_gate)
         {
-            if (!IsStableSince(epoch)) return;
+            if (!IsStableSince(epoch))
+                return;
             foreach (var ((partition, offset), item) in _log)
             {
                 if (offset < committed.GetValueOrDefault(partition) && !item.IsProcessed)
-                    history.Fail(Check.NoCommitAhead, $"offset {committed[partition]} is committed past unprocessed {new Entry(item, partition, offset)}");
+                    history.Fail(
+                        Check.NoCommitAhead,
+                        $"offset {committed[partition]} is committed past unprocessed {new Entry(item, partition, offset)}"
+                    );
             }
         }
     }
@@ -85,7 +103,8 @@ internal sealed class Ledger(History history)
     /// <summary>Checks a whole log against the records that were known before it was read.</summary>
     internal void CheckLog(Entry[] known, List<Entry> log)
     {
-        foreach (var lost in known.Except(log)) history.Fail(Check.FailedSendReported, $"{lost} was acknowledged, but is not in the log");
+        foreach (var lost in known.Except(log))
+            history.Fail(Check.FailedSendReported, $"{lost} was acknowledged, but is not in the log");
         foreach (var copies in log.GroupBy(static e => e.Item).Where(static g => g.Count() > 1))
             history.Fail(Check.WrittenOnceInOrder, $"the log has {string.Join(" and ", copies)}");
     }
@@ -94,12 +113,16 @@ internal sealed class Ledger(History history)
 /// <summary>A record and its position.</summary>
 internal readonly record struct Entry(Item Item, int Partition, long Offset)
 {
-    internal static Entry Of(in ConsumedRecord<string, Item> record) => new(record.Value!, record.Partition, record.Offset); // there are no tombstones
+    // there are no tombstones
+    internal static Entry Of(in ConsumedRecord<string, Item> record) =>
+        new(record.Value!, record.Partition, record.Offset);
 
     public override string ToString() => $"{Item} at {Partition}/{Offset}";
 }
 
-/// <summary>Finds the <see cref="Item"/> of a value, and calls <paramref name="onPoison"/> for a poison record.</summary>
+/// <summary>
+/// Finds the <see cref="Item"/> of a value, and calls <paramref name="onPoison"/> for a poison record.
+/// </summary>
 internal sealed class ItemDeserializer(Ledger ledger, Action<Item> onPoison) : IDeserializer<Item>
 {
     internal static void Reject(Item item) => throw new PlannedException(item);
@@ -107,7 +130,8 @@ internal sealed class ItemDeserializer(Ledger ledger, Action<Item> onPoison) : I
     public Item Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
     {
         var item = ledger.Find(data);
-        if (item.Kind == ItemKind.Poison) onPoison(item);
+        if (item.Kind == ItemKind.Poison)
+            onPoison(item);
         return item;
     }
 }

@@ -16,7 +16,8 @@ internal abstract class Member(ModelRunState scene, string name)
     internal abstract void PrepareCrash();
 
     /// <summary>A classic leader sees added partitions only when it refreshes its metadata.</summary>
-    protected static void RefreshOften(RaftLogClientOptions options) => options.MetadataAgeMax = TimeSpan.FromSeconds(3);
+    protected static void RefreshOften(RaftLogClientOptions options) =>
+        options.MetadataAgeMax = TimeSpan.FromSeconds(3);
 
     /// <summary>The program's work on a record. The caller marks it as processed.</summary>
     /// <exception cref="PlannedException">The attempt fails.</exception>
@@ -28,7 +29,8 @@ internal abstract class Member(ModelRunState scene, string name)
         scene.Ownership.Claim(name, entry.Partition);
         try
         {
-            if (entry.Item.Kind == ItemKind.Slow) await scene.Clock.WaitAsync(SlowTicks);
+            if (entry.Item.Kind == ItemKind.Slow)
+                await scene.Clock.WaitAsync(SlowTicks);
             entry.Item.Attempt();
         }
         finally

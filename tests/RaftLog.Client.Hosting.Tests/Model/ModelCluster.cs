@@ -13,7 +13,9 @@ using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests.Model;
 
-/// <summary>A cluster that serves one run after the other. At most one broker is down at a time. One caller at a time.</summary>
+/// <summary>
+/// A cluster that serves one run after the other. At most one broker is down at a time. One caller at a time.
+/// </summary>
 internal sealed class ModelCluster : IAsyncDisposable
 {
     internal const int Brokers = 3;
@@ -34,14 +36,16 @@ internal sealed class ModelCluster : IAsyncDisposable
     private ModelCluster(TestCluster cluster)
     {
         _cluster = cluster;
-        Client = new RaftLogClient(new RaftLogClientOptions
-        {
-            BootstrapServers = cluster.BootstrapServers,
-            ClientId = "observer",
-            RequestTimeout = TimeSpan.FromSeconds(5),
-            RetryBackoff = TimeSpan.FromMilliseconds(5),
-            RetryBackoffMax = TimeSpan.FromMilliseconds(50),
-        });
+        Client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = cluster.BootstrapServers,
+                ClientId = "observer",
+                RequestTimeout = TimeSpan.FromSeconds(5),
+                RetryBackoff = TimeSpan.FromMilliseconds(5),
+                RetryBackoffMax = TimeSpan.FromMilliseconds(50),
+            }
+        );
     }
 
     /// <summary>The model's own client, on the real clock. It is never cut off.</summary>
@@ -81,73 +85,113 @@ internal sealed class ModelCluster : IAsyncDisposable
     internal int NextRunNumber() => ++_runs;
 
     /// <summary>The faults of one broker, or of all for 0.</summary>
-    internal IEnumerable<BrokerFaults> FaultsOf(int broker = 0) => broker == 0 ? _cluster.Brokers.Select(static b => b.Faults) : [_cluster[broker].Faults];
+    internal IEnumerable<BrokerFaults> FaultsOf(int broker = 0) =>
+        broker == 0 ? _cluster.Brokers.Select(static b => b.Faults) : [_cluster[broker].Faults];
 
     internal async Task TakeDownAsync(Operation.TakeDown down)
     {
         await BringBackAsync();
         _down = down;
-        if (down.Outage == Outage.Isolate) _cluster.Isolate(down.Broker);
-        else await (down.Outage == Outage.Crash ? _cluster[down.Broker].CrashAsync() : _cluster[down.Broker].StopAsync());
+        if (down.Outage == Outage.Isolate)
+            _cluster.Isolate(down.Broker);
+        else
+            await (
+                down.Outage == Outage.Crash ? _cluster[down.Broker].CrashAsync() : _cluster[down.Broker].StopAsync()
+            );
     }
 
     internal async Task BringBackAsync()
     {
-        if (_down is not { } down) return;
+        if (_down is not { } down)
+            return;
         _down = null;
-        if (down.Outage == Outage.Isolate) _cluster.Heal();
-        else await _cluster[down.Broker].StartAgainAsync();
+        if (down.Outage == Outage.Isolate)
+            _cluster.Heal();
+        else
+            await _cluster[down.Broker].StartAgainAsync();
     }
 
     internal async Task HealAsync()
     {
-        foreach (var faults in FaultsOf()) faults.Heal();
+        foreach (var faults in FaultsOf())
+            faults.Heal();
         await BringBackAsync();
     }
 
-    internal Task CreateTopicAsync(string topic, int partitions, short replicas = Brokers) => ChangeTopicAsync(
-        topic,
-        () => Client.Admin.CreateTopicAsync(new(topic) { Partitions = partitions, ReplicationFactor = replicas }, ifNotExists: true),
-        static t => t is not null);
+    internal Task CreateTopicAsync(string topic, int partitions, short replicas = Brokers) =>
+        ChangeTopicAsync(
+            topic,
+            () =>
+                Client.Admin.CreateTopicAsync(
+                    new(topic) { Partitions = partitions, ReplicationFactor = replicas },
+                    ifNotExists: true
+                ),
+            static t => t is not null
+        );
 
-    internal Task DeleteTopicAsync(string topic) => ChangeTopicAsync(topic, () => Client.Admin.DeleteTopicAsync(topic), static t => t is null);
+    internal Task DeleteTopicAsync(string topic) =>
+        ChangeTopicAsync(topic, () => Client.Admin.DeleteTopicAsync(topic), static t => t is null);
 
     internal Task GrowTopicAsync(string topic, int partitions) =>
-        ChangeTopicAsync(topic, () => Client.Admin.CreatePartitionsAsync(topic, partitions), t => t?.Partitions.Length == partitions);
+        ChangeTopicAsync(
+            topic,
+            () => Client.Admin.CreatePartitionsAsync(topic, partitions),
+            t => t?.Partitions.Length == partitions
+        );
 
     /// <summary>Makes the next replica the preferred leader. The controller then moves the leadership.</summary>
     internal Task MoveLeaderAsync(string topic, int partition, CancellationToken ct)
     {
         int[] replicas = [.. FindTopic(topic).Partitions[partition].Replicas.Select(static r => r.Value)];
         return Client.Admin.ReassignPartitionsAsync(
-            new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(topic, partition)] = [.. replicas[1..], replicas[0]] }, ct);
+            new Dictionary<TopicPartition, IReadOnlyList<int>>
+            {
+                [new(topic, partition)] = [.. replicas[1..], replicas[0]],
+            },
+            ct
+        );
     }
 
-    /// <summary>The partitions of the backlog topic by broker, without the broker that is down. The first call fills the topic.</summary>
+    /// <summary>
+    /// The partitions of the backlog topic by broker, without the broker that is down. The first call fills the topic.
+    /// </summary>
     internal async Task<ILookup<int, int>> FindBacklogAsync(CancellationToken ct)
     {
         await (_backlog ??= FillBacklogAsync(ct));
-        var partitions = FindTopic(BacklogTopic).Partitions.Where(p => p.PreferredLeader.Value != _down?.Broker).ToList();
-        foreach (var partition in partitions) await _cluster.LeaderOfAsync(BacklogTopic, partition.Index, ct);
+        var partitions = FindTopic(BacklogTopic)
+            .Partitions.Where(p => p.PreferredLeader.Value != _down?.Broker)
+            .ToList();
+        foreach (var partition in partitions)
+            await _cluster.LeaderOfAsync(BacklogTopic, partition.Index, ct);
         return partitions.ToLookup(static p => p.PreferredLeader.Value, static p => p.Index);
     }
 
-    /// <summary>Writes a record without the client, which cannot produce such timestamps. It is tried once, and may fail.</summary>
+    /// <summary>
+    /// Writes a record without the client, which cannot produce such timestamps. It is tried once, and may fail.
+    /// </summary>
     internal async Task WriteRawAsync(string topic, int partition, long timestamp, string value, CancellationToken ct)
     {
-        var batch = new RecordBatchBuilder().Append(timestamp, new NullableBytes("raw"u8), new NullableBytes(Encoding.UTF8.GetBytes(value))).ToArray();
+        var batch = new RecordBatchBuilder()
+            .Append(timestamp, new NullableBytes("raw"u8), new NullableBytes(Encoding.UTF8.GetBytes(value)))
+            .ToArray();
         var request = new ProduceRequest
         {
             Acks = -1,
             TimeoutMs = 200,
-            TopicData = [new() { Name = topic, PartitionData = [new() { Index = partition, Records = new WireRecords(batch) }] }],
+            TopicData =
+            [
+                new() { Name = topic, PartitionData = [new() { Index = partition, Records = new WireRecords(batch) }] },
+            ],
         };
         var frame = new ArrayBufferWriter<byte>();
         FrameEncoder.WriteRequest(frame, ApiKey.Produce, version: 9, correlationId: 1, "raw", request);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(IPEndPoint.Parse(_cluster[await _cluster.LeaderOfAsync(topic, partition, ct)].BootstrapServers), ct);
+            await socket.ConnectAsync(
+                IPEndPoint.Parse(_cluster[await _cluster.LeaderOfAsync(topic, partition, ct)].BootstrapServers),
+                ct
+            );
             await socket.SendAsync(frame.WrittenMemory, ct);
             _ = await socket.ReceiveAsync(new byte[256], ct);
         }
@@ -163,10 +207,15 @@ internal sealed class ModelCluster : IAsyncDisposable
         await _cluster.DisposeAsync();
     }
 
-    private TopicImage FindTopic(string topic) => TopicOnEachBroker(topic).OfType<TopicImage>().MaxBy(static t => t.Partitions.Length)!; // it was created
+    // it was created
+    private TopicImage FindTopic(string topic) =>
+        TopicOnEachBroker(topic).OfType<TopicImage>().MaxBy(static t => t.Partitions.Length)!;
 
     private IEnumerable<TopicImage?> TopicOnEachBroker(string topic) =>
-        _cluster.Brokers.Select(static b => b.Server).OfType<BrokerServer>().Select(s => s.Member.Metadata.Image.TopicsByName.GetValueOrDefault(topic));
+        _cluster
+            .Brokers.Select(static b => b.Server)
+            .OfType<BrokerServer>()
+            .Select(s => s.Member.Metadata.Image.TopicsByName.GetValueOrDefault(topic));
 
     /// <summary>Changes a topic, and waits until every broker knows.</summary>
     private async Task ChangeTopicAsync(string topic, Func<Task> change, Func<TopicImage?, bool> isChanged)
@@ -191,20 +240,24 @@ internal sealed class ModelCluster : IAsyncDisposable
     {
         await CreateTopicAsync(BacklogTopic, BacklogPartitions, replicas: 1);
         await using var producer = Client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero });
-        await Task.WhenAll(Enumerable.Range(0, BacklogPartitions).Select(async partition =>
-        {
-            for (var batches = 0; batches < BacklogBatches;)
-            {
-                try
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, BacklogPartitions)
+                .Select(async partition =>
                 {
-                    await producer.SendAsync(BacklogTopic, "key", "value", new() { Partition = partition }, ct);
-                    batches++;
-                }
-                catch (RaftLogException)
-                {
-                    // A request fault of the current run has struck.
-                }
-            }
-        }));
+                    for (var batches = 0; batches < BacklogBatches; )
+                    {
+                        try
+                        {
+                            await producer.SendAsync(BacklogTopic, "key", "value", new() { Partition = partition }, ct);
+                            batches++;
+                        }
+                        catch (RaftLogException)
+                        {
+                            // A request fault of the current run has struck.
+                        }
+                    }
+                })
+        );
     }
 }

@@ -12,7 +12,15 @@ internal sealed class ModelRun : IDisposable
     private const int ZombieTicks = 15;
 
     /// <summary>Without these a member can neither stay in its group nor start a partition.</summary>
-    private static readonly string[] CoordinatorApis = ["ConsumerGroupHeartbeat", "Heartbeat", "JoinGroup", "SyncGroup", "OffsetFetch", "OffsetCommit"];
+    private static readonly string[] CoordinatorApis =
+    [
+        "ConsumerGroupHeartbeat",
+        "Heartbeat",
+        "JoinGroup",
+        "SyncGroup",
+        "OffsetFetch",
+        "OffsetCommit",
+    ];
 
     private readonly Plan _plan;
     private readonly ModelRunState _scene;
@@ -41,7 +49,10 @@ internal sealed class ModelRun : IDisposable
 
     private History History => _scene.History;
 
-    private IEnumerable<string> OutputTopics => _plan.Workload.IsHosted ? [_scene.Output, _scene.DeadLetters] : _plan.Workload.HasOutput ? [_scene.Output] : [];
+    private IEnumerable<string> OutputTopics =>
+        _plan.Workload.IsHosted ? [_scene.Output, _scene.DeadLetters]
+        : _plan.Workload.HasOutput ? [_scene.Output]
+        : [];
 
     /// <summary>Runs a plan. After a violation the cluster is not fit for another run.</summary>
     internal static async Task<History> RunAsync(ModelCluster cluster, Plan plan)
@@ -60,8 +71,10 @@ internal sealed class ModelRun : IDisposable
 
     private async Task RunAsync()
     {
-        await Task.WhenAll(
-            [Cluster.CreateTopicAsync(_scene.Input, _scene.Partitions), .. OutputTopics.Select(t => Cluster.CreateTopicAsync(t, partitions: 1))]);
+        await Task.WhenAll([
+            Cluster.CreateTopicAsync(_scene.Input, _scene.Partitions),
+            .. OutputTopics.Select(t => Cluster.CreateTopicAsync(t, partitions: 1)),
+        ]);
         StartInBackground("observer", _observer.WatchCommitsAsync);
         foreach (var operation in _plan.Operations.TakeWhile(_ => History.Violation is null))
         {
@@ -69,7 +82,8 @@ internal sealed class ModelRun : IDisposable
             await ExecuteAsync(operation);
         }
 
-        if (History.Violation is null) await FinishAsync();
+        if (History.Violation is null)
+            await FinishAsync();
     }
 
     private Task ExecuteAsync(Operation operation)
@@ -77,19 +91,36 @@ internal sealed class ModelRun : IDisposable
         switch (operation)
         {
             case ReadBacklog read:
-                return _scene.AwaitAsync(History.Start("backlog", () => BacklogCheck.RunAsync(_scene, read.UsesReader, _stop.Token)), "reading the backlog");
+                return _scene.AwaitAsync(
+                    History.Start("backlog", () => BacklogCheck.RunAsync(_scene, read.UsesReader, _stop.Token)),
+                    "reading the backlog"
+                );
             case SendOddTimestamp send:
                 var value = _scene.Ledger.NewItem(ItemKind.Plain).Value;
-                var writing = History.Start(
-                    "raw", () => Cluster.WriteRawAsync(_scene.Input, send.Partition % _scene.Partitions, send.Timestamp, value, _stop.Token));
+                var writing = History.Start("raw", () =>
+                    Cluster.WriteRawAsync(
+                        _scene.Input,
+                        send.Partition % _scene.Partitions,
+                        send.Timestamp,
+                        value,
+                        _stop.Token
+                    )
+                );
                 return _scene.AwaitAsync(writing, "the raw write");
-            case ExpireMember expiry: return ExpireAsync(expiry);
-            case TakeDown down: return Cluster.TakeDownAsync(down);
-            case AddPartition: return AddPartitionAsync();
-            case RecreateTopic recreation: return RecreateAsync(recreation);
-            case Wait wait: return _scene.Clock.WaitAsync(wait.Ticks);
-            case Heal: return HealAsync();
-            case Converge: return ConvergeAsync();
+            case ExpireMember expiry:
+                return ExpireAsync(expiry);
+            case TakeDown down:
+                return Cluster.TakeDownAsync(down);
+            case AddPartition:
+                return AddPartitionAsync();
+            case RecreateTopic recreation:
+                return RecreateAsync(recreation);
+            case Wait wait:
+                return _scene.Clock.WaitAsync(wait.Ticks);
+            case Heal:
+                return HealAsync();
+            case Converge:
+                return ConvergeAsync();
             default:
                 Begin(operation);
                 return Task.CompletedTask;
@@ -115,16 +146,25 @@ internal sealed class ModelRun : IDisposable
                 StartInBackground(read.Reader, _readers[^1].RunAsync);
                 break;
             case MoveLeader move:
-                _pending.Add((History.Start("model", () => MoveLeaderAsync(move.Partition % _scene.Partitions)), move.ToString()));
+                _pending.Add(
+                    (History.Start("model", () => MoveLeaderAsync(move.Partition % _scene.Partitions)), move.ToString())
+                );
                 break;
             case CutOff cut:
-                CutOffClient(cut.Client, cut.Broker, cut.IsSilent, cut.Apis.Split(',', StringSplitOptions.RemoveEmptyEntries));
+                CutOffClient(
+                    cut.Client,
+                    cut.Broker,
+                    cut.IsSilent,
+                    cut.Apis.Split(',', StringSplitOptions.RemoveEmptyEntries)
+                );
                 break;
             case FailRequests fail:
-                foreach (var faults in Cluster.FaultsOf()) faults.FailNext(fail.Api, fail.Error, fail.Times);
+                foreach (var faults in Cluster.FaultsOf())
+                    faults.FailNext(fail.Api, fail.Error, fail.Times);
                 break;
             case LoseResponses lose:
-                foreach (var faults in Cluster.FaultsOf()) faults.LoseNextAnswer(lose.Api, lose.Times);
+                foreach (var faults in Cluster.FaultsOf())
+                    faults.LoseNextAnswer(lose.Api, lose.Times);
                 break;
             case ResetConnections reset:
                 Cluster.FaultsOf(reset.Broker).Single().CutConnections();
@@ -134,7 +174,8 @@ internal sealed class ModelRun : IDisposable
         }
     }
 
-    private void StartInBackground(string name, Func<CancellationToken, Task> work) => _background.Add(History.Start(name, () => work(_stop.Token)));
+    private void StartInBackground(string name, Func<CancellationToken, Task> work) =>
+        _background.Add(History.Start(name, () => work(_stop.Token)));
 
     private void AddMember(string name)
     {
@@ -147,7 +188,8 @@ internal sealed class ModelRun : IDisposable
     private void RemoveMember(Leave leave)
     {
         _members.Remove(leave.Member, out var member);
-        if (leave.Crashes) member.Member.PrepareCrash();
+        if (leave.Crashes)
+            member.Member.PrepareCrash();
         _pending.Add((Task.WhenAll(member.Stop.CancelAsync(), member.Running), leave.ToString()));
     }
 
@@ -155,8 +197,10 @@ internal sealed class ModelRun : IDisposable
     {
         foreach (var faults in Cluster.FaultsOf(broker))
         {
-            if (isSilent) faults.SilenceClient(client, apis);
-            else faults.DisconnectClient(client, apis);
+            if (isSilent)
+                faults.SilenceClient(client, apis);
+            else
+                faults.DisconnectClient(client, apis);
         }
     }
 
@@ -188,17 +232,23 @@ internal sealed class ModelRun : IDisposable
         await _scene.Clock.WaitAsync(ZombieTicks);
     }
 
-    private Task ExpireSessionsAsync() => _scene.Ownership.ExpelAsync(() => Cluster.Time.AdvanceAsync(ModelCluster.SessionTimeout + TimeSpan.FromSeconds(1)));
+    private Task ExpireSessionsAsync() =>
+        _scene.Ownership.ExpelAsync(() =>
+            Cluster.Time.AdvanceAsync(ModelCluster.SessionTimeout + TimeSpan.FromSeconds(1))
+        );
 
-    private Task FillAsync(Sender sender, int records) => _scene.AwaitAsync(sender.FillAsync(records, _stop.Token), "writing to every partition");
+    private Task FillAsync(Sender sender, int records) =>
+        _scene.AwaitAsync(sender.FillAsync(records, _stop.Token), "writing to every partition");
 
     private async Task RecreateAsync(RecreateTopic recreation)
     {
         await Cluster.BringBackAsync();
         var log = await CheckLogAsync();
-        foreach (var member in _members.Keys.Where(_ => recreation.Unnoticed)) CutOffClient(member, broker: 0, isSilent: false, ["Fetch", "Metadata"]);
+        foreach (var member in _members.Keys.Where(_ => recreation.Unnoticed))
+            CutOffClient(member, broker: 0, isSilent: false, ["Fetch", "Metadata"]);
 
-        // With KIP-848 a partition of the new topic may be assigned while another member has the old one with the same name.
+        // With KIP-848 a partition of the new topic may be assigned while another member has the old one with the same
+        // name.
         await _scene.Ownership.ExpelAsync(async () =>
         {
             _scene.Ledger.NextEpoch();
@@ -208,19 +258,29 @@ internal sealed class ModelRun : IDisposable
         });
 
         // Old offsets do the most harm when the new topic has them too.
-        await FillAsync(_senders[^1], records: (int)Math.Min(30, log.Select(static e => e.Offset).DefaultIfEmpty().Max() + 3));
-        if (recreation.Unnoticed) await HealAsync();
+        await FillAsync(
+            _senders[^1],
+            records: (int)Math.Min(30, log.Select(static e => e.Offset).DefaultIfEmpty().Max() + 3)
+        );
+        if (recreation.Unnoticed)
+            await HealAsync();
     }
 
-    /// <summary>Reads the input topic, compares it with the acknowledgements, and makes all its records known.</summary>
+    /// <summary>
+    /// Reads the input topic, compares it with the acknowledgements, and makes all its records known.
+    /// </summary>
     private async Task<List<Entry>> CheckLogAsync()
     {
         var known = _scene.Ledger.Known();
         List<Entry>? log = null;
-        await _scene.AwaitAsync(async () => (log = await _observer.TryReadAsync(_scene.Input, _stop.Token)) is null ? "the input cannot be read" : null);
-        if (log is null) return [];
+        await _scene.AwaitAsync(async () =>
+            (log = await _observer.TryReadAsync(_scene.Input, _stop.Token)) is null ? "the input cannot be read" : null
+        );
+        if (log is null)
+            return [];
         _scene.Ledger.CheckLog(known, log);
-        foreach (var entry in log) _scene.Ledger.Locate(entry, _scene.Ledger.Epoch);
+        foreach (var entry in log)
+            _scene.Ledger.Locate(entry, _scene.Ledger.Epoch);
         return log;
     }
 
@@ -236,15 +296,19 @@ internal sealed class ModelRun : IDisposable
         await AwaitGroupAsync(() =>
         {
             _pending.RemoveAll(static p => p.Task.IsCompleted);
-            if (_pending.Count > 0) return ValueTask.FromResult<string?>($"{_pending[0].Name} did not end");
+            if (_pending.Count > 0)
+                return ValueTask.FromResult<string?>($"{_pending[0].Name} did not end");
             var known = _scene.Ledger.Known();
-            return ValueTask.FromResult(_observer.FindUnfinished(known)
-                ?? _readers.Select(r => r.FindMissing(known)).FirstOrDefault(static m => m is not null));
+            return ValueTask.FromResult(
+                _observer.FindUnfinished(known)
+                    ?? _readers.Select(r => r.FindMissing(known)).FirstOrDefault(static m => m is not null)
+            );
         });
     }
 
     /// <summary>
-    /// Waits for the group. The brokers' clock is advanced only if they may be waiting for a timeout, because a rejoin would hide a stuck member.
+    /// Waits for the group. The brokers' clock is advanced only if they may be waiting for a timeout, because a rejoin
+    /// would hide a stuck member.
     /// </summary>
     private Task AwaitGroupAsync(Func<ValueTask<string?>> findMissing)
     {
@@ -252,7 +316,8 @@ internal sealed class ModelRun : IDisposable
         return _scene.AwaitAsync(async () =>
         {
             var missing = await findMissing();
-            if (missing is null || _scene.Clock.Ticks - since < stallTicks) return missing;
+            if (missing is null || _scene.Clock.Ticks - since < stallTicks)
+                return missing;
             if (_plan.Workload.HasTransactions || await _observer.MayAwaitTimeoutAsync(_members.Keys, _stop.Token))
             {
                 History.Note("model", $"expires all sessions, because {missing}");
@@ -268,21 +333,34 @@ internal sealed class ModelRun : IDisposable
     {
         History.Note("model", "final checks");
         await HealAsync();
-        await _scene.AwaitAsync(Task.WhenAll(_senders[..^1].Select(s => s.FillAsync(records: 1, _stop.Token))), "writing to every partition");
+        await _scene.AwaitAsync(
+            Task.WhenAll(_senders[..^1].Select(s => s.FillAsync(records: 1, _stop.Token))),
+            "writing to every partition"
+        );
         await ConvergeAsync();
-        await _scene.AwaitAsync(() => ValueTask.FromResult(_senders.Any(static s => s.HeldBytes > 0) ? "an idle producer still holds memory" : null));
+        await _scene.AwaitAsync(() =>
+            ValueTask.FromResult(
+                _senders.Any(static s => s.HeldBytes > 0) ? "an idle producer still holds memory" : null
+            )
+        );
         await CheckLogAsync();
         await ConvergeAsync();
-        if (_plan.Workload.HasOutput) await AwaitGroupAsync(async () => await _observer.FindMissingOutputAsync(_stop.Token));
+        if (_plan.Workload.HasOutput)
+            await AwaitGroupAsync(async () => await _observer.FindMissingOutputAsync(_stop.Token));
     }
 
     private async Task ShutDownAsync()
     {
         await HealAsync();
         await _stop.CancelAsync();
-        foreach (var member in _members.Keys.ToList()) RemoveMember(new Leave(member, Crashes: false));
+        foreach (var member in _members.Keys.ToList())
+            RemoveMember(new Leave(member, Crashes: false));
         var disposals = _senders.Select(s => History.Start("model", () => s.DisposeAsync().AsTask()));
-        await _scene.AwaitAsync(Task.WhenAll([.. _pending.Select(static p => p.Task), .. _background, .. disposals]), "disposing the clients");
-        if (History.Violation is null) await Task.WhenAll(OutputTopics.Append(_scene.Input).Select(Cluster.DeleteTopicAsync));
+        await _scene.AwaitAsync(
+            Task.WhenAll([.. _pending.Select(static p => p.Task), .. _background, .. disposals]),
+            "disposing the clients"
+        );
+        if (History.Violation is null)
+            await Task.WhenAll(OutputTopics.Append(_scene.Input).Select(Cluster.DeleteTopicAsync));
     }
 }

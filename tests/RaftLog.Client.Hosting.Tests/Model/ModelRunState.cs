@@ -3,7 +3,9 @@ namespace RaftLog.Client.Hosting.Tests.Model;
 /// <summary>The state that all actors of a run share.</summary>
 internal sealed class ModelRunState
 {
-    /// <summary>After this many ticks a wait slows the clock, in case the clients' timeouts are too short for the machine.</summary>
+    /// <summary>
+    /// After this many ticks a wait slows the clock, in case the clients' timeouts are too short for the machine.
+    /// </summary>
     private const int FastTicksMax = 500;
 
     /// <summary>At least 40 s of real time, and more on an overloaded machine.</summary>
@@ -58,7 +60,11 @@ internal sealed class ModelRunState
     {
         (options.BootstrapServers, options.ClientId) = (Cluster.BootstrapServers, clientId);
         (options.TimeProvider, options.LoggerFactory) = (Clock, History.LoggerOf(clientId));
-        (options.ConnectTimeout, options.RequestTimeout, options.CallTimeout) = (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
+        (options.ConnectTimeout, options.RequestTimeout, options.CallTimeout) = (
+            TimeSpan.FromSeconds(5),
+            TimeSpan.FromSeconds(5),
+            TimeSpan.FromSeconds(15)
+        );
         options.RetryBackoffMax = TimeSpan.FromMilliseconds(500);
     }
 
@@ -77,7 +83,8 @@ internal sealed class ModelRunState
         var start = Clock.Ticks;
         while (History.Violation is null && await findMissing() is { } missing)
         {
-            if (Clock.Ticks - start > WaitTicksMax) History.Fail(Check.Progress, missing);
+            if (Clock.Ticks - start > WaitTicksMax)
+                History.Fail(Check.Progress, missing);
             Clock.IsSlow = Clock.Ticks - start > FastTicksMax;
             await Clock.NextTick;
         }
@@ -86,9 +93,13 @@ internal sealed class ModelRunState
     }
 
     /// <summary>Polls the task, so that the caller never continues inside a timer callback of a client.</summary>
-    internal Task AwaitAsync(Task task, string what) => AwaitAsync(() => ValueTask.FromResult(task.IsCompleted ? null : $"{what} did not end"));
+    internal Task AwaitAsync(Task task, string what) =>
+        AwaitAsync(() => ValueTask.FromResult(task.IsCompleted ? null : $"{what} did not end"));
 
-    /// <summary>The poison record of an exception. Any other record that cannot be deserialized is a violation.</summary>
+    /// <summary>
+    /// The poison record of an exception. Any other record that cannot be deserialized is a violation.
+    /// </summary>
     internal static Item PoisonOf(RecordFormatException e) =>
-        (e.InnerException as PlannedException)?.Item ?? throw new InvalidOperationException("A valid record was not delivered.", e);
+        (e.InnerException as PlannedException)?.Item
+        ?? throw new InvalidOperationException("A valid record was not delivered.", e);
 }

@@ -1,6 +1,8 @@
 namespace RaftLog.Client.Hosting.Tests.Model;
 
-/// <summary>Looks at the cluster with a client that is never cut off: at committed offsets, the group, and whole topics.</summary>
+/// <summary>
+/// Looks at the cluster with a client that is never cut off: at committed offsets, the group, and whole topics.
+/// </summary>
 internal sealed class Observer(ModelRunState scene)
 {
     private const int PollTicks = 5;
@@ -17,11 +19,15 @@ internal sealed class Observer(ModelRunState scene)
             try
             {
                 var epoch = scene.Ledger.Epoch;
-                var offsets = (await Client.Admin.ListGroupOffsetsAsync(scene.Group, stop)).ToDictionary(static o => o.Key.Partition, static o => o.Value);
+                var offsets = (await Client.Admin.ListGroupOffsetsAsync(scene.Group, stop)).ToDictionary(
+                    static o => o.Key.Partition,
+                    static o => o.Value
+                );
                 scene.Ledger.CheckCommits(offsets, epoch);
                 _commits = new Commits(epoch, offsets);
             }
-            catch (Exception e) when (e is RaftLogException || (e is OperationCanceledException && stop.IsCancellationRequested))
+            catch (Exception e)
+                when (e is RaftLogException || (e is OperationCanceledException && stop.IsCancellationRequested))
             {
                 // The next poll may succeed.
             }
@@ -34,24 +40,34 @@ internal sealed class Observer(ModelRunState scene)
         var commits = _commits;
         foreach (var entry in known)
         {
-            if (!entry.Item.IsProcessed) return $"{entry} was not processed";
+            if (!entry.Item.IsProcessed)
+                return $"{entry} was not processed";
 
             // A transactional consumer commits a skipped record only with the next batch.
-            if (entry.Item.Kind == ItemKind.Poison && scene.Workload.AckMode == AckMode.Transactional) continue;
-            if (commits.Epoch != scene.Ledger.Epoch || commits.Offsets.GetValueOrDefault(entry.Partition) <= entry.Offset) return $"{entry} was not committed";
+            if (entry.Item.Kind == ItemKind.Poison && scene.Workload.AckMode == AckMode.Transactional)
+                continue;
+            if (
+                commits.Epoch != scene.Ledger.Epoch
+                || commits.Offsets.GetValueOrDefault(entry.Partition) <= entry.Offset
+            )
+                return $"{entry} was not committed";
         }
 
         return null;
     }
 
-    /// <summary>True if the group may be waiting for the session of a member that is gone, or of a classic join whose response was lost.</summary>
+    /// <summary>
+    /// True if the group may be waiting for the session of a member that is gone, or of a classic join whose response
+    /// was lost.
+    /// </summary>
     internal async Task<bool> MayAwaitTimeoutAsync(IEnumerable<string> members, CancellationToken ct)
     {
         try
         {
             var group = await Client.Admin.DescribeGroupAsync(scene.Group, ct);
             var unmatched = members.ToHashSet();
-            return group.State is "PreparingRebalance" or "CompletingRebalance" || group.Members.Any(m => !unmatched.Remove(m.ClientId));
+            return group.State is "PreparingRebalance" or "CompletingRebalance"
+                || group.Members.Any(m => !unmatched.Remove(m.ClientId));
         }
         catch (RaftLogException)
         {
@@ -63,11 +79,17 @@ internal sealed class Observer(ModelRunState scene)
     internal async Task<List<Entry>?> TryReadAsync(string topic, CancellationToken ct)
     {
         var options = new ReaderOptions<string, Item>
-        { ValueDeserializer = new ItemDeserializer(scene.Ledger, static _ => { }), FetchWaitMax = ModelRunState.FetchWait };
+        {
+            ValueDeserializer = new ItemDeserializer(scene.Ledger, static _ => { }),
+            FetchWaitMax = ModelRunState.FetchWait,
+        };
         await using var reader = Client.CreateReader(topic, options);
         try
         {
-            return await reader.ReadAsync(Position.Earliest, until: Position.End, ct).Select(static r => Entry.Of(r)).ToListAsync(ct);
+            return await reader
+                .ReadAsync(Position.Earliest, until: Position.End, ct)
+                .Select(static r => Entry.Of(r))
+                .ToListAsync(ct);
         }
         catch (RaftLogException)
         {
@@ -75,16 +97,23 @@ internal sealed class Observer(ModelRunState scene)
         }
     }
 
-    /// <summary>Describes an input record that has neither an output nor a dead letter yet; null if there is none.</summary>
+    /// <summary>
+    /// Describes an input record that has neither an output nor a dead letter yet; null if there is none.
+    /// </summary>
     internal async Task<string?> FindMissingOutputAsync(CancellationToken ct)
     {
         var output = await TryReadAsync(scene.Output, ct);
         var deadLetters = scene.Workload.IsHosted ? await TryReadAsync(scene.DeadLetters, ct) : [];
-        if (output is null || deadLetters is null) return "the output cannot be read";
+        if (output is null || deadLetters is null)
+            return "the output cannot be read";
         var results = output.Concat(deadLetters).ToLookup(static e => e.Item);
         foreach (var copies in results.Where(r => scene.Workload.HasTransactions && r.Count() > 1))
-            scene.History.Fail(Check.ExactlyOnceOutput, $"the output and the dead letters have {string.Join(" and ", copies)}");
-        return scene.Ledger.Known()
+            scene.History.Fail(
+                Check.ExactlyOnceOutput,
+                $"the output and the dead letters have {string.Join(" and ", copies)}"
+            );
+        return scene
+            .Ledger.Known()
             .Where(e => !results.Contains(e.Item) && (scene.Workload.IsHosted || e.Item.Kind != ItemKind.Poison))
             .Select(static e => $"{e} has neither an output nor a dead letter")
             .FirstOrDefault();

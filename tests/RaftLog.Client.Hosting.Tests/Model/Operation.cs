@@ -3,10 +3,14 @@ namespace RaftLog.Client.Hosting.Tests.Model;
 /// <summary>One step of a <see cref="Plan"/>. A partition number counts modulo the topic's current size.</summary>
 internal abstract record Operation
 {
-    /// <summary>Several callers send on one producer at once, in the background. <paramref name="Seed"/> chooses their records.</summary>
+    /// <summary>
+    /// Several callers send on one producer at once, in the background. <paramref name="Seed"/> chooses their records.
+    /// </summary>
     internal sealed record Send(int Producer, SendStyle Style, int Callers, int Records, int Seed) : Operation;
 
-    /// <summary>Another program writes a record with a timestamp that <see cref="DateTimeOffset"/> cannot hold.</summary>
+    /// <summary>
+    /// Another program writes a record with a timestamp that <see cref="DateTimeOffset"/> cannot hold.
+    /// </summary>
     internal sealed record SendOddTimestamp(int Partition, long Timestamp) : Operation;
 
     internal sealed record Join(string Member) : Operation;
@@ -38,7 +42,9 @@ internal abstract record Operation
 
     internal sealed record AddPartition : Operation;
 
-    /// <summary>Deletes, creates and refills the topic. With <paramref name="Unnoticed"/> the members cannot fetch meanwhile.</summary>
+    /// <summary>
+    /// Deletes, creates and refills the topic. With <paramref name="Unnoticed"/> the members cannot fetch meanwhile.
+    /// </summary>
     internal sealed record RecreateTopic(bool Unnoticed) : Operation;
 
     internal sealed record Wait(int Ticks) : Operation;

@@ -16,13 +16,15 @@ internal sealed class Sender : IAsyncDisposable
     {
         (_scene, _name) = (scene, name);
         _client = scene.NewClient(name, static o => o.MemoryBytesMax = MemoryBytes);
-        _producer = _client.CreateProducer<string, string>(new()
-        {
-            BatchBytes = BatchBytes,
-            Linger = TimeSpan.FromMilliseconds(scene.Workload.LingerMs),
-            DeliveryTimeout = TimeSpan.FromMilliseconds(scene.Workload.DeliveryTimeoutMs),
-            Compression = scene.Workload.Compression,
-        });
+        _producer = _client.CreateProducer<string, string>(
+            new()
+            {
+                BatchBytes = BatchBytes,
+                Linger = TimeSpan.FromMilliseconds(scene.Workload.LingerMs),
+                DeliveryTimeout = TimeSpan.FromMilliseconds(scene.Workload.DeliveryTimeoutMs),
+                Compression = scene.Workload.Compression,
+            }
+        );
     }
 
     internal long HeldBytes => _client.Memory.HeldBytes;
@@ -43,7 +45,11 @@ internal sealed class Sender : IAsyncDisposable
 
     /// <summary>Gets some plain records acknowledged in every partition, replacing those that fail.</summary>
     internal Task FillAsync(int records, CancellationToken ct) =>
-        Task.WhenAll(Enumerable.Range(0, _scene.Partitions).Select(p => _scene.History.Start(_name, () => FillPartitionAsync(p, records, ct))));
+        Task.WhenAll(
+            Enumerable
+                .Range(0, _scene.Partitions)
+                .Select(p => _scene.History.Start(_name, () => FillPartitionAsync(p, records, ct)))
+        );
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();
 
@@ -51,7 +57,12 @@ internal sealed class Sender : IAsyncDisposable
     {
         for (var left = records; left > 0 && !ct.IsCancellationRequested; await _scene.Clock.NextTick)
         {
-            Draft[] drafts = [.. Enumerable.Range(0, left).Select(_ => new Draft(_scene.Ledger.NewItem(ItemKind.Plain), "fill", partition))];
+            Draft[] drafts =
+            [
+                .. Enumerable
+                    .Range(0, left)
+                    .Select(_ => new Draft(_scene.Ledger.NewItem(ItemKind.Plain), "fill", partition)),
+            ];
             left -= await CallAsync(SendStyle.AwaitAll, drafts);
         }
     }
@@ -71,7 +82,10 @@ internal sealed class Sender : IAsyncDisposable
         return new Draft(_scene.Ledger.NewItem(kind), key, random.Next(3) == 0 ? null : partition);
     }
 
-    /// <summary>Sends as one caller, and returns the number of acknowledged records. An overtaken caller flushes after another caller has.</summary>
+    /// <summary>
+    /// Sends as one caller, and returns the number of acknowledged records. An overtaken caller flushes after another
+    /// caller has.
+    /// </summary>
     private async Task<int> CallAsync(SendStyle style, Draft[] drafts, bool isOvertaken = false)
     {
         var results = new List<Task<Entry?>>();
@@ -81,8 +95,11 @@ internal sealed class Sender : IAsyncDisposable
             var options = new RecordOptions { Partition = partition };
             if (style != SendStyle.EnqueueAndFlush)
             {
-                results.Add(ResultOfAsync(item, () => _producer.SendAsync(_scene.Input, key, item.Value, options).AsTask()));
-                if (style == SendStyle.AwaitEach) await results[^1];
+                results.Add(
+                    ResultOfAsync(item, () => _producer.SendAsync(_scene.Input, key, item.Value, options).AsTask())
+                );
+                if (style == SendStyle.AwaitEach)
+                    await results[^1];
                 continue;
             }
 
@@ -98,19 +115,25 @@ internal sealed class Sender : IAsyncDisposable
             }
         }
 
-        if (enqueued.Count > 0 && isOvertaken) await OvertakeAsync();
-        if (enqueued.Count > 0) await FlushAsync(enqueued);
+        if (enqueued.Count > 0 && isOvertaken)
+            await OvertakeAsync();
+        if (enqueued.Count > 0)
+            await FlushAsync(enqueued);
         results.AddRange(enqueued.Select(e => ResultOfAsync(e.Item, () => e.Delivery.AsTask())));
         Entry[] written = [.. (await Task.WhenAll(results)).OfType<Entry>()];
-        if (_scene.Ledger.IsStableSince(drafts[0].Item.Epoch)) CheckOrder(written);
+        if (_scene.Ledger.IsStableSince(drafts[0].Item.Epoch))
+            CheckOrder(written);
         return written.Length;
     }
 
-    /// <summary>Enqueues and flushes as an unrelated caller. The producer tells callers apart by their execution context.</summary>
+    /// <summary>
+    /// Enqueues and flushes as an unrelated caller. The producer tells callers apart by their execution context.
+    /// </summary>
     private Task OvertakeAsync()
     {
         Draft[] drafts = [new(_scene.Ledger.NewItem(ItemKind.Plain), "other", Partition: 0)];
-        using (ExecutionContext.SuppressFlow()) return _scene.History.Start(_name, () => CallAsync(SendStyle.EnqueueAndFlush, drafts));
+        using (ExecutionContext.SuppressFlow())
+            return _scene.History.Start(_name, () => CallAsync(SendStyle.EnqueueAndFlush, drafts));
     }
 
     private async Task FlushAsync(List<(Item Item, Delivery Delivery)> enqueued)
@@ -125,20 +148,25 @@ internal sealed class Sender : IAsyncDisposable
             return;
         }
 
-        foreach (var (item, delivery) in enqueued) await CheckFlushedAsync(_scene.History, _name, item, delivery);
+        foreach (var (item, delivery) in enqueued)
+            await CheckFlushedAsync(_scene.History, _name, item, delivery);
     }
 
     /// <summary>Checks a record whose caller's flush has succeeded.</summary>
     internal static async Task CheckFlushedAsync(History history, string caller, Item item, Delivery delivery)
     {
-        if (!delivery.IsCompleted) history.Fail(Check.FailedSendReported, $"a flush of {caller} ended before {item} had a result");
+        if (!delivery.IsCompleted)
+            history.Fail(Check.FailedSendReported, $"a flush of {caller} ended before {item} had a result");
         try
         {
             await delivery;
         }
         catch (RaftLogException e)
         {
-            history.Fail(Check.FailedSendReported, $"a flush of {caller} succeeded, but its {item} failed: {e.Message}");
+            history.Fail(
+                Check.FailedSendReported,
+                $"a flush of {caller} succeeded, but its {item} failed: {e.Message}"
+            );
         }
     }
 
@@ -148,13 +176,15 @@ internal sealed class Sender : IAsyncDisposable
         {
             var written = await send();
             var entry = new Entry(item, written.Partition, written.Offset);
-            if (item.Kind == ItemKind.Oversized) _scene.History.Fail(Check.FailedSendReported, $"{entry} was acknowledged");
+            if (item.Kind == ItemKind.Oversized)
+                _scene.History.Fail(Check.FailedSendReported, $"{entry} was acknowledged");
             _scene.Ledger.Locate(entry, item.Epoch);
             return entry;
         }
         catch (RaftLogException e)
         {
-            if (item.Kind != ItemKind.Oversized) _scene.History.Note(_name, $"{item}: {e.Message}");
+            if (item.Kind != ItemKind.Oversized)
+                _scene.History.Note(_name, $"{item}: {e.Message}");
             return null;
         }
     }
@@ -163,21 +193,35 @@ internal sealed class Sender : IAsyncDisposable
     {
         foreach (var partition in written.GroupBy(static e => e.Partition))
         {
-            foreach (var (first, second) in partition.Zip(partition.Skip(1)).Where(static pair => pair.First.Offset >= pair.Second.Offset))
+            foreach (
+                var (first, second) in partition
+                    .Zip(partition.Skip(1))
+                    .Where(static pair => pair.First.Offset >= pair.Second.Offset)
+            )
                 _scene.History.Fail(Check.WrittenOnceInOrder, $"a caller of {_name} sent {first} before {second}");
         }
     }
 
-    /// <summary>Also counts the admitted records without a result. Each partition frees a batch just before it reports the result.</summary>
+    /// <summary>
+    /// Also counts the admitted records without a result. Each partition frees a batch just before it reports the
+    /// result.
+    /// </summary>
     private void CheckMemory(Delivery delivery)
     {
-        if (HeldBytes is > MemoryBytes and var held) _scene.History.Fail(Check.MemoryBudget, $"{_name} holds {held} of {MemoryBytes} bytes");
+        if (HeldBytes is > MemoryBytes and var held)
+            _scene.History.Fail(Check.MemoryBudget, $"{_name} holds {held} of {MemoryBytes} bytes");
         lock (_admitted)
         {
             _admitted.Add(delivery);
             _admitted.RemoveAll(static d => d.IsCompleted);
-            if (_admitted.Count * Item.ValueBytes > MemoryBytes + ((_scene.Partitions + 1) * (BatchBytes + Item.ValueBytes)))
-                _scene.History.Fail(Check.MemoryBudget, $"{_name} has admitted {_admitted.Count} records of {Item.ValueBytes} bytes into {MemoryBytes} bytes");
+            if (
+                _admitted.Count * Item.ValueBytes
+                > MemoryBytes + ((_scene.Partitions + 1) * (BatchBytes + Item.ValueBytes))
+            )
+                _scene.History.Fail(
+                    Check.MemoryBudget,
+                    $"{_name} has admitted {_admitted.Count} records of {Item.ValueBytes} bytes into {MemoryBytes} bytes"
+                );
         }
     }
 

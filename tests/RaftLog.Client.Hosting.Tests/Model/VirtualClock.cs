@@ -1,8 +1,9 @@
 namespace RaftLog.Client.Hosting.Tests.Model;
 
 /// <summary>
-/// The clock of all clients of a run. It moves in ticks that run on the thread pool, and a missed tick is not made up for. So it is about twelve times as fast
-/// as real time on an idle machine, and slows down with the clients on an overloaded one. Thread-safe.
+/// The clock of all clients of a run. It moves in ticks that run on the thread pool, and a missed tick is not made up
+/// for. So it is about twelve times as fast as real time on an idle machine, and slows down with the clients on an
+/// overloaded one. Thread-safe.
 /// </summary>
 internal sealed class VirtualClock(DateTimeOffset start) : TimeProvider
 {
@@ -52,7 +53,8 @@ internal sealed class VirtualClock(DateTimeOffset start) : TimeProvider
 
     internal async Task WaitAsync(int ticks, CancellationToken ct = default)
     {
-        for (var end = Ticks + ticks; Ticks < end;) await NextTick.WaitAsync(ct);
+        for (var end = Ticks + ticks; Ticks < end; )
+            await NextTick.WaitAsync(ct);
     }
 
     /// <summary>Moves the clock. When it returns, the callback of every timer that became due has run.</summary>
@@ -65,10 +67,12 @@ internal sealed class VirtualClock(DateTimeOffset start) : TimeProvider
             {
                 Volatile.Write(ref _now, _now + by.Ticks);
                 due = [.. _armed.Where(t => t.DueAt <= _now).OrderBy(static t => t.DueAt)];
-                foreach (var timer in due) timer.Change(timer.Period > TimeSpan.Zero ? timer.Period : Timeout.InfiniteTimeSpan, timer.Period);
+                foreach (var timer in due)
+                    timer.Change(timer.Period > TimeSpan.Zero ? timer.Period : Timeout.InfiniteTimeSpan, timer.Period);
             }
 
-            foreach (var timer in due) timer.Fire();
+            foreach (var timer in due)
+                timer.Fire();
         }
     }
 
@@ -85,8 +89,10 @@ internal sealed class VirtualClock(DateTimeOffset start) : TimeProvider
             lock (clock._gate)
             {
                 (DueAt, Period) = (clock._now + dueTime.Ticks, period);
-                if (_isDisposed || dueTime == Timeout.InfiniteTimeSpan) clock._armed.Remove(this);
-                else clock._armed.Add(this);
+                if (_isDisposed || dueTime == Timeout.InfiniteTimeSpan)
+                    clock._armed.Remove(this);
+                else
+                    clock._armed.Add(this);
                 return !_isDisposed;
             }
         }
@@ -105,7 +111,8 @@ internal sealed class VirtualClock(DateTimeOffset start) : TimeProvider
 
         internal void Fire()
         {
-            if (!_isDisposed) callback();
+            if (!_isDisposed)
+                callback();
         }
     }
 }

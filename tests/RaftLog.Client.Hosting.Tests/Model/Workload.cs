@@ -13,7 +13,8 @@ internal sealed record Workload(
     int CommitIntervalMs,
     int LingerMs,
     int DeliveryTimeoutMs,
-    CompressionCodec Compression)
+    CompressionCodec Compression
+)
 {
     internal bool IsHosted => Style is MemberStyle.Hosted or MemberStyle.HostedExactlyOnce;
 

@@ -16,19 +16,26 @@ public class AccessAdminTests
     {
         await using var broker = await StartAsync();
         await using var admin = Connect(broker, "admin", "first-secret", mechanism);
-        var create = new AclRule("User:anna", AclOperation.Create, AclResource.Topic, "shop.") { Pattern = AclPattern.Prefixed };
+        var create = new AclRule("User:anna", AclOperation.Create, AclResource.Topic, "shop.")
+        {
+            Pattern = AclPattern.Prefixed,
+        };
         var describe = create with { Operation = AclOperation.Describe };
 
         await admin.Admin.SetUserPasswordAsync("anna", "größer", mechanism, ct: Ct);
         await admin.Admin.CreateAclsAsync([describe, create], Ct);
         await using var anna = Connect(broker, "anna", "größer", mechanism);
         await anna.Admin.CreateTopicAsync(new("shop.orders"), ct: Ct);
-        var applying = await admin.Admin.ListAclsAsync(new() { Name = "shop.orders", Pattern = AclPattern.Match }, Ct).ToListAsync(Ct);
+        var applying = await admin
+            .Admin.ListAclsAsync(new() { Name = "shop.orders", Pattern = AclPattern.Match }, Ct)
+            .ToListAsync(Ct);
         await admin.Admin.DeleteAclsAsync([AclFilter.Of(create)], Ct);
 
         Assert.Equal([create, describe], applying);
         Assert.Equal([describe], await admin.Admin.ListAclsAsync(ct: Ct).ToListAsync(Ct));
-        var rejection = await Assert.ThrowsAsync<RaftLogException>(() => anna.Admin.CreateTopicAsync(new("shop.returns"), ct: Ct));
+        var rejection = await Assert.ThrowsAsync<RaftLogException>(() =>
+            anna.Admin.CreateTopicAsync(new("shop.returns"), ct: Ct)
+        );
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, rejection.ErrorCode);
     }
 
@@ -38,7 +45,10 @@ public class AccessAdminTests
         await using var broker = await StartAsync();
         await using var admin = Connect(broker, "admin", "first-secret");
         await admin.Admin.SetUserPasswordAsync("anna", "secret", ct: Ct);
-        await admin.Admin.CreateAclsAsync([new AclRule("User:anna", AclOperation.Create, AclResource.Topic, "orders")], Ct);
+        await admin.Admin.CreateAclsAsync(
+            [new AclRule("User:anna", AclOperation.Create, AclResource.Topic, "orders")],
+            Ct
+        );
         await using var anna = Connect(broker, "anna", "secret");
         var topic = new NewTopic("orders") { Partitions = 2 };
 
@@ -46,20 +56,54 @@ public class AccessAdminTests
         await anna.Admin.CreateTopicAsync(topic, ifNotExists: true, Ct);
 
         Assert.Equal(2, (await admin.Admin.DescribeTopicAsync("orders", Ct)).Partitions.Count);
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, (await Assert.ThrowsAsync<RaftLogException>(() => anna.Admin.DescribeTopicAsync("orders", Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.TopicAuthorizationFailed,
+            (await Assert.ThrowsAsync<RaftLogException>(() => anna.Admin.DescribeTopicAsync("orders", Ct))).ErrorCode
+        );
     }
 
-    private static RaftLogClient Connect(BrokerServer broker, string user, string password, SaslMechanism mechanism = SaslMechanism.ScramSha512) =>
-        new(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, Sasl = new() { Mechanism = mechanism, Username = user, Password = password } });
+    private static RaftLogClient Connect(
+        BrokerServer broker,
+        string user,
+        string password,
+        SaslMechanism mechanism = SaslMechanism.ScramSha512
+    ) =>
+        new(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                Sasl = new()
+                {
+                    Mechanism = mechanism,
+                    Username = user,
+                    Password = password,
+                },
+            }
+        );
 
     private static Task<BrokerServer> StartAsync()
     {
-        var sasl = new ListenerSaslOptions { Mechanisms = [ListenerSaslMechanism.ScramSha256, ListenerSaslMechanism.ScramSha512] };
+        var sasl = new ListenerSaslOptions
+        {
+            Mechanisms = [ListenerSaslMechanism.ScramSha256, ListenerSaslMechanism.ScramSha512],
+        };
         var options = new BrokerOptions
         {
             Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.SaslPlaintext, Sasl = sasl }],
-            Security = { Administrator = { Name = "admin", Password = "first-secret" }, Authorizer = AuthorizerKind.Acl },
+            Listeners =
+            [
+                new ListenerOptions
+                {
+                    Port = 0,
+                    Security = ListenerSecurity.SaslPlaintext,
+                    Sasl = sasl,
+                },
+            ],
+            Security =
+            {
+                Administrator = { Name = "admin", Password = "first-secret" },
+                Authorizer = AuthorizerKind.Acl,
+            },
             Admin = { Port = 0 },
         };
         return BrokerServer.StartAsync(options, cancellationToken: Ct);

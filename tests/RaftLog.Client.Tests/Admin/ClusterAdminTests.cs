@@ -19,7 +19,10 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         var quorum = await client.Admin.DescribeQuorumAsync(Ct);
 
         var only = Assert.Single(cluster.Brokers);
-        Assert.Equal((client.ClusterId, broker.Proxy.Address, false), (cluster.ClusterId, $"{only.Host}:{only.Port}", only.IsFenced));
+        Assert.Equal(
+            (client.ClusterId, broker.Proxy.Address, false),
+            (cluster.ClusterId, $"{only.Host}:{only.Port}", only.IsFenced)
+        );
         Assert.Equal((only.Id, only.Id), (cluster.Controller, quorum.Leader));
         var voter = Assert.Single(quorum.Voters);
         Assert.InRange(quorum.HighWatermark, 1, voter.LogEndOffset);
@@ -36,7 +39,10 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         var config = await client.Admin.DescribeBrokerConfigAsync(id, Ct);
 
         Assert.Contains(apis, static api => api is { Key: 3, Name: "Metadata", VersionMin: 0, VersionMax: >= 12 });
-        Assert.Equal(("0", ConfigSource.BrokerFile), (config["group.initial.rebalance.delay.ms"].Value, config["group.initial.rebalance.delay.ms"].Source));
+        Assert.Equal(
+            ("0", ConfigSource.BrokerFile),
+            (config["group.initial.rebalance.delay.ms"].Value, config["group.initial.rebalance.delay.ms"].Source)
+        );
         Assert.True(config["node.id"].IsReadOnly);
     }
 
@@ -55,7 +61,9 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         async Task SetAsync(int? of, string? value, Func<string?, bool> shows)
         {
             await client.Admin.AlterBrokerConfigAsync(of, new Dictionary<string, string?> { [Rate] = value }, Ct);
-            await Waiting.UntilAsync(async () => shows((await client.Admin.DescribeBrokerConfigAsync(id, Ct)).GetValueOrDefault(Rate).Value));
+            await Waiting.UntilAsync(async () =>
+                shows((await client.Admin.DescribeBrokerConfigAsync(id, Ct)).GetValueOrDefault(Rate).Value)
+            );
         }
     }
 
@@ -67,7 +75,10 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeLogDirsAsync(77, Ct));
 
         Assert.Contains("The cluster has no running broker 77.", failure.Message, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.BrokerIdNotRegistered, (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.UnregisterBrokerAsync(77, Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.BrokerIdNotRegistered,
+            (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.UnregisterBrokerAsync(77, Ct))).ErrorCode
+        );
     }
 
     [Fact]
@@ -75,9 +86,18 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
-        await client.Admin.CreateTopicAsync(new(topic) { Partitions = 2, Config = { ["retention.bytes"] = "123456789" } }, ct: Ct);
+        await client.Admin.CreateTopicAsync(
+            new(topic) { Partitions = 2, Config = { ["retention.bytes"] = "123456789" } },
+            ct: Ct
+        );
         await using var producer = client.CreateProducer<string, string>();
-        await producer.SendAsync(topic, "k", Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(5000)), new() { Partition = 1 }, Ct);
+        await producer.SendAsync(
+            topic,
+            "k",
+            Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(5000)),
+            new() { Partition = 1 },
+            Ct
+        );
 
         var described = await client.Admin.DescribeTopicsAsync(Ct).SingleAsync(t => t.Name == topic, Ct);
         var directory = Assert.Single(await client.Admin.DescribeLogDirsAsync(described.Partitions[1].Leader, Ct));
@@ -85,7 +105,10 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
 
         Assert.Equal((2, false), (described.Partitions.Count, described.IsInternal));
         Assert.InRange(directory.Replicas[new(topic, 1)].Bytes - directory.Replicas[new(topic, 0)].Bytes, 4000, 20_000);
-        Assert.Equal((ConfigSource.Topic, ConfigSource.Default), (config["retention.bytes"].Source, config["cleanup.policy"].Source));
+        Assert.Equal(
+            (ConfigSource.Topic, ConfigSource.Default),
+            (config["retention.bytes"].Source, config["cleanup.policy"].Source)
+        );
     }
 
     [Fact]
@@ -96,12 +119,27 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         var feature = (await client.Admin.DescribeFeaturesAsync(Ct))["transaction.version"];
         await UpgradeAsync(feature.Level);
 
-        Assert.Equal(new FeatureDescription { Level = 2, LevelMin = 0, LevelMax = 2 }, feature);
+        Assert.Equal(
+            new FeatureDescription
+            {
+                Level = 2,
+                LevelMin = 0,
+                LevelMax = 2,
+            },
+            feature
+        );
         foreach (var level in (short[])[1, 99])
-            Assert.Equal(ErrorCode.InvalidUpdateVersion, (await Assert.ThrowsAsync<RaftLogException>(() => UpgradeAsync(level))).ErrorCode);
+            Assert.Equal(
+                ErrorCode.InvalidUpdateVersion,
+                (await Assert.ThrowsAsync<RaftLogException>(() => UpgradeAsync(level))).ErrorCode
+            );
 
         Task UpgradeAsync(short level) =>
-            client.Admin.UpgradeFeaturesAsync(new Dictionary<string, short> { ["transaction.version"] = level }, validateOnly: true, Ct);
+            client.Admin.UpgradeFeaturesAsync(
+                new Dictionary<string, short> { ["transaction.version"] = level },
+                validateOnly: true,
+                Ct
+            );
     }
 
     [Fact]
@@ -113,10 +151,15 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         var replicas = new Dictionary<TopicPartition, IReadOnlyList<int>> { [partition] = [77] };
 
         var move = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.ReassignPartitionsAsync(replicas, Ct));
-        var cancel = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.CancelReassignmentsAsync([partition], Ct));
+        var cancel = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.CancelReassignmentsAsync([partition], Ct)
+        );
         await client.Admin.ElectPreferredLeadersAsync([partition], Ct);
 
-        Assert.Equal((ErrorCode.InvalidReplicaAssignment, ErrorCode.NoReassignmentInProgress), (move.ErrorCode, cancel.ErrorCode));
+        Assert.Equal(
+            (ErrorCode.InvalidReplicaAssignment, ErrorCode.NoReassignmentInProgress),
+            (move.ErrorCode, cancel.ErrorCode)
+        );
         Assert.Contains($"Partition {partition}:", move.Message, StringComparison.Ordinal);
         Assert.Empty(await client.Admin.ListReassignmentsAsync(Ct));
     }
@@ -135,10 +178,13 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         await client.Admin.DeleteUserPasswordAsync(user, SaslMechanism.ScramSha256, Ct);
         await client.Admin.DeleteUserPasswordAsync(user, SaslMechanism.ScramSha512, Ct);
         await Waiting.UntilAsync(async () => await FindAsync() is null);
-        var again = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DeleteUserPasswordAsync(user, SaslMechanism.ScramSha512, Ct));
+        var again = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.DeleteUserPasswordAsync(user, SaslMechanism.ScramSha512, Ct)
+        );
         Assert.Equal(ErrorCode.ResourceNotFound, again.ErrorCode);
 
-        ValueTask<UserListing?> FindAsync() => client.Admin.ListUsersAsync(Ct).SingleOrDefaultAsync(u => u.Name == user, Ct);
+        ValueTask<UserListing?> FindAsync() =>
+            client.Admin.ListUsersAsync(Ct).SingleOrDefaultAsync(u => u.Name == user, Ct);
     }
 
     [Fact]
@@ -147,16 +193,27 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var entity = new QuotaEntity { User = new(BrokerUnderTest.NewTopic()), ClientId = QuotaName.Default };
 
-        await client.Admin.AlterQuotasAsync(entity, new Dictionary<string, double?> { ["producer_byte_rate"] = 1000, ["request_percentage"] = 12.5 }, Ct);
+        await client.Admin.AlterQuotasAsync(
+            entity,
+            new Dictionary<string, double?> { ["producer_byte_rate"] = 1000, ["request_percentage"] = 12.5 },
+            Ct
+        );
         await Waiting.UntilAsync(async () => await FindAsync() is { Quotas.Count: 2 });
-        await client.Admin.AlterQuotasAsync(entity, new Dictionary<string, double?> { ["producer_byte_rate"] = null }, Ct);
+        await client.Admin.AlterQuotasAsync(
+            entity,
+            new Dictionary<string, double?> { ["producer_byte_rate"] = null },
+            Ct
+        );
         await Waiting.UntilAsync(async () => await FindAsync() is { Quotas.Count: 1 });
 
         Assert.Equal(12.5, (await FindAsync())!.Quotas["request_percentage"]);
-        var wrong = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.AlterQuotasAsync(entity, new Dictionary<string, double?> { ["speed"] = 1 }, Ct));
+        var wrong = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.AlterQuotasAsync(entity, new Dictionary<string, double?> { ["speed"] = 1 }, Ct)
+        );
         Assert.Equal(ErrorCode.InvalidRequest, wrong.ErrorCode);
 
-        ValueTask<QuotaListing?> FindAsync() => client.Admin.ListQuotasAsync(Ct).SingleOrDefaultAsync(q => q.Entity == entity, Ct);
+        ValueTask<QuotaListing?> FindAsync() =>
+            client.Admin.ListQuotasAsync(Ct).SingleOrDefaultAsync(q => q.Entity == entity, Ct);
     }
 
     [Fact]
@@ -164,7 +221,9 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(async () => await client.Admin.ListAclsAsync(ct: Ct).ToListAsync(Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await client.Admin.ListAclsAsync(ct: Ct).ToListAsync(Ct)
+        );
 
         Assert.Equal(ErrorCode.SecurityDisabled, failure.ErrorCode);
     }

@@ -18,7 +18,11 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         var (topic, group) = (await CreateTopicAsync(client), BrokerUnderTest.NewTopic());
         var (first, second) = (new TopicPartition(topic, 0), new TopicPartition(topic, 1));
 
-        await client.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, long> { [first] = 7, [second] = 9 }, Ct);
+        await client.Admin.AlterGroupOffsetsAsync(
+            group,
+            new Dictionary<TopicPartition, long> { [first] = 7, [second] = 9 },
+            Ct
+        );
         var both = await client.Admin.ListGroupOffsetsAsync(group, Ct);
         await client.Admin.DeleteGroupOffsetsAsync(group, [first], Ct);
         var one = await client.Admin.ListGroupOffsetsAsync(group, Ct);
@@ -31,8 +35,14 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         Assert.Equal("Empty", listed.State);
         Assert.Equal("Empty", description.State);
         Assert.Empty(description.Members);
-        Assert.Equal(ErrorCode.GroupIdNotFound, (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DeleteGroupAsync(group, Ct))).ErrorCode);
-        Assert.Equal(ErrorCode.GroupIdNotFound, (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeGroupAsync(group, Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.GroupIdNotFound,
+            (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DeleteGroupAsync(group, Ct))).ErrorCode
+        );
+        Assert.Equal(
+            ErrorCode.GroupIdNotFound,
+            (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeGroupAsync(group, Ct))).ErrorCode
+        );
     }
 
     [Fact]
@@ -49,8 +59,18 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         var member = Assert.Single(description.Members);
         Assert.Equal((memberId, "raftlog"), (member.MemberId, member.ClientId));
         Assert.Equal([new TopicPartition(topic, 1)], member.Partitions);
-        foreach (var change in (Func<Task>[])[() => client.Admin.DeleteGroupAsync(group, Ct), () => client.Admin.AlterGroupOffsetsAsync(group, offsets, Ct)])
-            Assert.Contains("Stop the group's consumers first.", (await Assert.ThrowsAsync<RaftLogException>(change)).Message, StringComparison.Ordinal);
+        foreach (
+            var change in (Func<Task>[])
+                [
+                    () => client.Admin.DeleteGroupAsync(group, Ct),
+                    () => client.Admin.AlterGroupOffsetsAsync(group, offsets, Ct),
+                ]
+        )
+            Assert.Contains(
+                "Stop the group's consumers first.",
+                (await Assert.ThrowsAsync<RaftLogException>(change)).Message,
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]
@@ -61,7 +81,9 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         await JoinAsync(client, group, topic);
         var members = (await client.Admin.DescribeGroupAsync(group, Ct)).Members;
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.RemoveGroupMembersAsync(group, [new() { MemberId = "nobody" }], Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.RemoveGroupMembersAsync(group, [new() { MemberId = "nobody" }], Ct)
+        );
         await client.Admin.RemoveGroupMembersAsync(group, members, Ct);
 
         Assert.Equal(ErrorCode.UnknownMemberId, failure.ErrorCode);
@@ -80,10 +102,16 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         broker.Proxy.Plan(ApiKey.ConsumerGroupDescribe, Fault.HoldAnswer);
 
         var describing = client.Admin.DescribeGroupAsync(group, Ct);
-        while (broker.Proxy.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe) == before) await Task.Yield();
+        while (broker.Proxy.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe) == before)
+            await Task.Yield();
         await using var member = others.CreateConsumer<string, string>(new() { GroupId = group, Topics = [topic] });
-        await using var reading = new Background(async ct => await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await member.ReadAsync(ct).FirstAsync(ct)));
-        while (member.Partitions.Count == 0) await Task.Yield();
+        await using var reading = new Background(async ct =>
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+                await member.ReadAsync(ct).FirstAsync(ct)
+            )
+        );
+        while (member.Partitions.Count == 0)
+            await Task.Yield();
         broker.Proxy.ReleaseHeldResponses();
 
         Assert.Single((await describing).Members);
@@ -108,18 +136,32 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
             SessionTimeoutMs = 30_000,
             RebalanceTimeoutMs = 30_000,
             ProtocolType = "consumer",
-            Protocols = [new JoinGroupRequest.Protocol { Name = "range", Metadata = WireFormat.EncodePrefixed(0, subscription, 0) }],
+            Protocols =
+            [
+                new JoinGroupRequest.Protocol
+                {
+                    Name = "range",
+                    Metadata = WireFormat.EncodePrefixed(0, subscription, 0),
+                },
+            ],
         };
         JoinGroupResponse joined;
         do
         {
-            using var response = await coordinator.RequestAsync<JoinGroupRequest, JoinGroupResponse>(client.Calls, join, TimeSpan.FromMinutes(1), Ct);
+            using var response = await coordinator.RequestAsync<JoinGroupRequest, JoinGroupResponse>(
+                client.Calls,
+                join,
+                TimeSpan.FromMinutes(1),
+                Ct
+            );
             joined = response.Body;
             join.MemberId = joined.MemberId;
-        }
-        while (joined.ErrorCode != ErrorCode.None);
+        } while (joined.ErrorCode != ErrorCode.None);
 
-        var assignment = new ConsumerProtocolAssignment { AssignedPartitions = [new ConsumerProtocolAssignment.TopicPartition { Topic = topic, Partitions = [1] }] };
+        var assignment = new ConsumerProtocolAssignment
+        {
+            AssignedPartitions = [new ConsumerProtocolAssignment.TopicPartition { Topic = topic, Partitions = [1] }],
+        };
         var sync = new SyncGroupRequest
         {
             GroupId = group,
@@ -127,9 +169,21 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
             MemberId = joined.MemberId,
             ProtocolType = "consumer",
             ProtocolName = "range",
-            Assignments = [new SyncGroupRequest.AssignmentRow { MemberId = joined.MemberId, Assignment = WireFormat.EncodePrefixed(0, assignment, 0) }],
+            Assignments =
+            [
+                new SyncGroupRequest.AssignmentRow
+                {
+                    MemberId = joined.MemberId,
+                    Assignment = WireFormat.EncodePrefixed(0, assignment, 0),
+                },
+            ],
         };
-        using var synced = await coordinator.RequestAsync<SyncGroupRequest, SyncGroupResponse>(client.Calls, sync, TimeSpan.FromMinutes(1), Ct);
+        using var synced = await coordinator.RequestAsync<SyncGroupRequest, SyncGroupResponse>(
+            client.Calls,
+            sync,
+            TimeSpan.FromMinutes(1),
+            Ct
+        );
         Assert.Equal(ErrorCode.None, synced.Body.ErrorCode);
         return joined.MemberId;
     }

@@ -25,7 +25,10 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         Assert.Equal(3, description.Partitions.Count);
         Assert.All(description.Partitions, static p => Assert.Equal([p.Leader], p.InSyncReplicas));
         Assert.Equal([0L, 0L, 0L], ends.Values);
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DeleteTopicAsync(topic.Name, Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnknownTopicOrPartition,
+            (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DeleteTopicAsync(topic.Name, Ct))).ErrorCode
+        );
     }
 
     [Fact]
@@ -51,7 +54,9 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         broker.Proxy.Plan(ApiKey.CreateTopics, Fault.CutBeforeRequest);
         broker.Proxy.Plan(ApiKey.CreatePartitions, Fault.CutBeforeRequest);
 
-        var create = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct));
+        var create = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct)
+        );
         var grow = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.CreatePartitionsAsync(topic, 2, Ct));
 
         Assert.Equal((ErrorCode.TopicAlreadyExists, ErrorCode.InvalidPartitions), (create.ErrorCode, grow.ErrorCode));
@@ -64,9 +69,13 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         var (clock, topic) = (new FakeTimeProvider(), BrokerUnderTest.NewTopic());
         await using var other = broker.Connect();
         await other.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
-        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromSeconds(10)));
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromSeconds(10))
+        );
 
-        var offsets = await FailureOfAsync(ApiKey.ListOffsets, () => client.Admin.ListOffsetsAsync(topic, Position.End, Ct));
+        var offsets = await FailureOfAsync(ApiKey.ListOffsets, () =>
+            client.Admin.ListOffsetsAsync(topic, Position.End, Ct)
+        );
         var deletion = await FailureOfAsync(ApiKey.DeleteTopics, () => client.Admin.DeleteTopicAsync(topic, Ct));
         broker.Proxy.ReleaseHeldResponses();
 
@@ -77,7 +86,9 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
             var before = broker.Proxy.Requests.GetValueOrDefault(unanswered);
             broker.Proxy.Plan(unanswered, Fault.HoldAnswer);
             var call = begin();
-            await clock.AdvanceUntilAsync(ClockSteps.Small, () => broker.Proxy.Requests.GetValueOrDefault(unanswered) > before);
+            await clock.AdvanceUntilAsync(ClockSteps.Small, () =>
+                broker.Proxy.Requests.GetValueOrDefault(unanswered) > before
+            );
             await clock.AdvanceUntilAsync(client.Options.CallTimeout, () => call.IsCompleted);
             return await Assert.ThrowsAsync<RaftLogException>(() => call);
         }
@@ -121,7 +132,12 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         var sent = await producer.SendAsync(topic, "k", "v", new() { Partition = 2 }, Ct);
 
         Assert.Equal(2, sent.Partition);
-        Assert.Equal(ErrorCode.InvalidPartitions, (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.CreatePartitionsAsync(topic, 2, Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.InvalidPartitions,
+            (
+                await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.CreatePartitionsAsync(topic, 2, Ct))
+            ).ErrorCode
+        );
     }
 
     [Fact]
@@ -129,13 +145,21 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
-        await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1, Config = { ["max.message.bytes"] = "5000" } }, ct: Ct);
+        await client.Admin.CreateTopicAsync(
+            new NewTopic(topic) { Partitions = 1, Config = { ["max.message.bytes"] = "5000" } },
+            ct: Ct
+        );
         var before = await client.Admin.DescribeTopicConfigAsync(topic, Ct);
 
-        await client.Admin.AlterTopicConfigAsync(topic, new Dictionary<string, string?> { ["retention.ms"] = "7000", ["max.message.bytes"] = null }, Ct);
+        await client.Admin.AlterTopicConfigAsync(
+            topic,
+            new Dictionary<string, string?> { ["retention.ms"] = "7000", ["max.message.bytes"] = null },
+            Ct
+        );
         var after = await client.Admin.DescribeTopicConfigAsync(topic, Ct);
-        var failure = await Assert.ThrowsAsync<RaftLogException>(
-            () => client.Admin.AlterTopicConfigAsync(topic, new Dictionary<string, string?> { ["retention.ms"] = "soon" }, Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.AlterTopicConfigAsync(topic, new Dictionary<string, string?> { ["retention.ms"] = "soon" }, Ct)
+        );
 
         Assert.Equal(new ConfigValue { Value = "5000", IsOverridden = true }, before["max.message.bytes"]);
         Assert.False(before["retention.ms"].IsOverridden);
@@ -151,10 +175,15 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>();
-        for (var i = 0; i < 10; i++) await producer.EnqueueAsync(topic, "k", i, new() { Partition = i % 2 }, Ct);
+        for (var i = 0; i < 10; i++)
+            await producer.EnqueueAsync(topic, "k", i, new() { Partition = i % 2 }, Ct);
         await producer.FlushAsync(Ct);
 
-        var some = await client.Admin.DeleteRecordsAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [1] = 3 }), Ct);
+        var some = await client.Admin.DeleteRecordsAsync(
+            topic,
+            Position.AtOffsets(new Dictionary<int, long> { [1] = 3 }),
+            Ct
+        );
         var starts = await client.Admin.ListOffsetsAsync(topic, Position.Earliest, Ct);
         var all = await client.Admin.DeleteRecordsAsync(topic, Position.End, Ct);
 
@@ -162,12 +191,17 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         Assert.Equal(new Dictionary<int, long> { [0] = 0, [1] = 3 }, starts);
         Assert.Equal(new Dictionary<int, long> { [0] = 5, [1] = 5 }, all);
         var tooFar = Position.AtOffsets(new Dictionary<int, long> { [0] = 50, [1] = 5 });
-        var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DeleteRecordsAsync(topic, tooFar, Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.DeleteRecordsAsync(topic, tooFar, Ct)
+        );
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
         Assert.Contains($"Partition {topic}-0: ", failure.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Timers run, but no time passes between two looks at it: however slow the machine is, a call has time for another attempt.</summary>
+    /// <summary>
+    /// Timers run, but no time passes between two looks at it: however slow the machine is, a call has time for another
+    /// attempt.
+    /// </summary>
     private sealed class StoppedClock : TimeProvider
     {
         public override long GetTimestamp() => 0;

@@ -35,14 +35,20 @@ public abstract class TransactionAdminTests(BrokerUnderTest broker) : Transactio
 
         await Client.Admin.AbortTransactionAsync(new(Name, 0), open, Ct);
 
-        await Waiting.UntilAsync(async () => (await Client.Admin.DescribeProducersAsync(Name, Ct))[0][0].TransactionStartOffset is null);
+        await Waiting.UntilAsync(async () =>
+            (await Client.Admin.DescribeProducersAsync(Name, Ct))[0][0].TransactionStartOffset is null
+        );
         Assert.NotNull((await Client.Admin.DescribeProducersAsync(Name, Ct))[1][0].TransactionStartOffset);
-        var beyond = await Assert.ThrowsAsync<RaftLogException>(() => Client.Admin.AbortTransactionAsync(new(Name, 2), open, Ct));
+        var beyond = await Assert.ThrowsAsync<RaftLogException>(() =>
+            Client.Admin.AbortTransactionAsync(new(Name, 2), open, Ct)
+        );
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, beyond.ErrorCode);
     }
 }
 
-public class TransactionAdminTestsOnRaftLog(RaftLogBroker broker) : TransactionAdminTests(broker), IClassFixture<RaftLogBroker>;
+public class TransactionAdminTestsOnRaftLog(RaftLogBroker broker)
+    : TransactionAdminTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Tests.Brokers;
 
 /// <summary>
-/// A broker that a collection of tests shares, behind a <see cref="FaultProxy"/>. The same tests run against RaftLog's and against Apache Kafka. Those of one
-/// broker take turns: a fault that one plans would hit another's requests.
+/// A broker that a collection of tests shares, behind a <see cref="FaultProxy"/>. The same tests run against RaftLog's
+/// and against Apache Kafka. Those of one broker take turns: a fault that one plans would hit another's requests.
 /// </summary>
 public abstract class BrokerUnderTest : IAsyncLifetime
 {
@@ -26,7 +26,11 @@ public abstract class BrokerUnderTest : IAsyncLifetime
     internal RaftLogClient Connect(Action<RaftLogClientOptions>? alter = null)
     {
         Assert.SkipWhen(SkipReason is not null, SkipReason ?? "");
-        var options = new RaftLogClientOptions { BootstrapServers = Proxy.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) };
+        var options = new RaftLogClientOptions
+        {
+            BootstrapServers = Proxy.Address,
+            RetryBackoff = TimeSpan.FromMilliseconds(10),
+        };
         alter?.Invoke(options);
         return new RaftLogClient(options);
     }

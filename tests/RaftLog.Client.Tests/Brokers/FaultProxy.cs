@@ -10,8 +10,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Client.Tests.Brokers;
 
 /// <summary>
-/// A proxy in front of a broker, which advertises the proxy's address. Forwards requests and responses, and injects the faults
-/// that a test has planned for the next requests of an API.
+/// A proxy in front of a broker, which advertises the proxy's address. Forwards requests and responses, and injects the
+/// faults that a test has planned for the next requests of an API.
 /// </summary>
 internal sealed class FaultProxy : IAsyncDisposable
 {
@@ -33,7 +33,9 @@ internal sealed class FaultProxy : IAsyncDisposable
     /// <summary>The broker behind it.</summary>
     internal IPEndPoint? Broker { get; set; }
 
-    /// <summary>True while the broker is as if frozen: it takes connections and requests, and no answer comes.</summary>
+    /// <summary>
+    /// True while the broker is as if frozen: it takes connections and requests, and no answer comes.
+    /// </summary>
     internal bool IsFrozen { get; set; }
 
     /// <summary>How many requests of an API have come.</summary>
@@ -46,16 +48,25 @@ internal sealed class FaultProxy : IAsyncDisposable
     internal void Plan(ApiKey api, params Fault[] faults)
     {
         var planned = _faults.GetOrAdd(api, static _ => new ConcurrentQueue<(Fault Fault, Task Release)>());
-        foreach (var fault in faults) planned.Enqueue((fault, _heldResponseGate.Task));
+        foreach (var fault in faults)
+            planned.Enqueue((fault, _heldResponseGate.Task));
     }
 
     /// <summary>Drops what is planned and has not happened.</summary>
     internal void ClearFaults(ApiKey api) => _faults.TryRemove(api, out _);
 
     /// <summary>Releases held responses, including those that have not arrived yet.</summary>
-    internal void ReleaseHeldResponses() => Interlocked.Exchange(ref _heldResponseGate, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    internal void ReleaseHeldResponses() =>
+        Interlocked
+            .Exchange(
+                ref _heldResponseGate,
+                new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+            )
+            .SetResult();
 
-    /// <summary>Drops all planned faults, and the connections on which a finished test's requests could still arrive.</summary>
+    /// <summary>
+    /// Drops all planned faults, and the connections on which a finished test's requests could still arrive.
+    /// </summary>
     internal void Reset()
     {
         DisconnectAll();
@@ -67,7 +78,8 @@ internal sealed class FaultProxy : IAsyncDisposable
     /// <summary>Cuts all connections.</summary>
     internal void DisconnectAll()
     {
-        foreach (var connection in _open.Keys) connection.Dispose();
+        foreach (var connection in _open.Keys)
+            connection.Dispose();
     }
 
     public async ValueTask DisposeAsync()
@@ -93,7 +105,8 @@ internal sealed class FaultProxy : IAsyncDisposable
     {
         try
         {
-            while (true) _ = ServeAsync(await _listener.AcceptTcpClientAsync());
+            while (true)
+                _ = ServeAsync(await _listener.AcceptTcpClientAsync());
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
         {
@@ -110,10 +123,15 @@ internal sealed class FaultProxy : IAsyncDisposable
         {
             await broker.ConnectAsync(Broker!); // set before any client knows the address
             var responses = Channel.CreateUnbounded<Planned>();
-            var ends = new[] { ForwardRequestsAsync(client, broker, responses.Writer), ForwardAnswersAsync(broker, client, responses.Reader) };
+            var ends = new[]
+            {
+                ForwardRequestsAsync(client, broker, responses.Writer),
+                ForwardAnswersAsync(broker, client, responses.Reader),
+            };
             await await Task.WhenAny(ends);
         }
-        catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException or InvalidOperationException)
+        catch (Exception e)
+            when (e is IOException or SocketException or ObjectDisposedException or InvalidOperationException)
         {
             // Cut, by a fault or by one of the ends.
         }
@@ -132,11 +150,24 @@ internal sealed class FaultProxy : IAsyncDisposable
             var api = (ApiKey)BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(int)));
             Requests.AddOrUpdate(api, 1, static (_, count) => count + 1);
             OnRequest?.Invoke(api, frame);
-            var (fault, release) = _faults.TryGetValue(api, out var planned) && planned.TryDequeue(out var next) ? next : (Fault.None, Task.CompletedTask);
-            if (fault == Fault.CutBeforeRequest) throw new IOException("Cut, as planned.");
+            var (fault, release) =
+                _faults.TryGetValue(api, out var planned) && planned.TryDequeue(out var next)
+                    ? next
+                    : (Fault.None, Task.CompletedTask);
+            if (fault == Fault.CutBeforeRequest)
+                throw new IOException("Cut, as planned.");
             var own = fault is Fault.AnswerNotLeader or Fault.AnswerUnknownTopic ? Refusal(frame) : null;
-            if (own is null) await broker.GetStream().WriteAsync(frame);
-            await responses.WriteAsync(new Planned(fault, release, own, api, BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(int) + sizeof(short)))));
+            if (own is null)
+                await broker.GetStream().WriteAsync(frame);
+            await responses.WriteAsync(
+                new Planned(
+                    fault,
+                    release,
+                    own,
+                    api,
+                    BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(int) + sizeof(short)))
+                )
+            );
         }
     }
 
@@ -145,43 +176,78 @@ internal sealed class FaultProxy : IAsyncDisposable
         await foreach (var (fault, release, own, api, version) in responses.ReadAllAsync())
         {
             var frame = own ?? await ReadAsync(broker.GetStream());
-            if (fault == Fault.HideLastLeader) frame = WithoutLastLeader(frame, api, version);
-            if (fault == Fault.AnswerTimedOut) frame = WithTimeOver(frame, api, version);
-            if (fault == Fault.CutBeforeAnswer) throw new IOException("Cut, as planned.");
-            if (fault == Fault.HoldAnswer) await release;
-            if (IsFrozen) await _thaw.Task;
+            if (fault == Fault.HideLastLeader)
+                frame = WithoutLastLeader(frame, api, version);
+            if (fault == Fault.AnswerTimedOut)
+                frame = WithTimeOver(frame, api, version);
+            if (fault == Fault.CutBeforeAnswer)
+                throw new IOException("Cut, as planned.");
+            if (fault == Fault.HoldAnswer)
+                await release;
+            if (IsFrozen)
+                await _thaw.Task;
             await client.GetStream().WriteAsync(frame);
         }
     }
 
     private static byte[] Refusal(byte[] frame)
     {
-        Assert.Equal(DecodeStatus.Done, RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out var header, out var body));
+        Assert.Equal(
+            DecodeStatus.Done,
+            RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out var header, out var body)
+        );
         IWireMessage response = body switch
         {
             ProduceRequest produce => new ProduceResponse
             {
-                Responses = [.. produce.TopicData.Select(static t => new ProduceResponse.TopicProduceResponse
-                {
-                    Name = t.Name,
-                    TopicId = t.TopicId,
-                    PartitionResponses = [.. t.PartitionData.Select(static p => new ProduceResponse.PartitionProduceResponse
-                        { Index = p.Index, ErrorCode = ErrorCode.NotLeaderOrFollower, BaseOffset = -1 })],
-                })],
+                Responses =
+                [
+                    .. produce.TopicData.Select(static t => new ProduceResponse.TopicProduceResponse
+                    {
+                        Name = t.Name,
+                        TopicId = t.TopicId,
+                        PartitionResponses =
+                        [
+                            .. t.PartitionData.Select(static p => new ProduceResponse.PartitionProduceResponse
+                            {
+                                Index = p.Index,
+                                ErrorCode = ErrorCode.NotLeaderOrFollower,
+                                BaseOffset = -1,
+                            }),
+                        ],
+                    }),
+                ],
             },
             FetchRequest fetch => new FetchResponse
             {
-                Responses = [.. fetch.Topics.Select(static t => new FetchResponse.FetchableTopicResponse
-                {
-                    Topic = t.Topic,
-                    TopicId = t.TopicId,
-                    Partitions = [.. t.Partitions.Select(static p => new FetchResponse.PartitionData
-                        { PartitionIndex = p.Partition, ErrorCode = ErrorCode.NotLeaderOrFollower, HighWatermark = -1 })],
-                })],
+                Responses =
+                [
+                    .. fetch.Topics.Select(static t => new FetchResponse.FetchableTopicResponse
+                    {
+                        Topic = t.Topic,
+                        TopicId = t.TopicId,
+                        Partitions =
+                        [
+                            .. t.Partitions.Select(static p => new FetchResponse.PartitionData
+                            {
+                                PartitionIndex = p.Partition,
+                                ErrorCode = ErrorCode.NotLeaderOrFollower,
+                                HighWatermark = -1,
+                            }),
+                        ],
+                    }),
+                ],
             },
             MetadataRequest metadata => new MetadataResponse
             {
-                Topics = [.. metadata.Topics!.Select(static t => new MetadataResponse.Topic { Name = t.Name, ErrorCode = ErrorCode.UnknownTopicOrPartition })],
+                Topics =
+                [
+                    .. metadata.Topics!.Select(static t => new MetadataResponse.Topic
+                    {
+                        Name = t.Name,
+                        ErrorCode = ErrorCode.UnknownTopicOrPartition,
+                    }),
+                ],
             },
             _ => throw new InvalidOperationException($"No such answer to {header.RequestApiKey}."),
         };
@@ -190,15 +256,24 @@ internal sealed class FaultProxy : IAsyncDisposable
 
     private static byte[] WithoutLastLeader(byte[] frame, ApiKey api, short version)
     {
-        Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body));
-        foreach (var topic in ((MetadataResponse)body!).Topics) topic.Partitions.MaxBy(static p => p.PartitionIndex)!.LeaderId = -1; // decoded; none is empty
+        Assert.Equal(
+            DecodeStatus.Done,
+            ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body)
+        );
+        // decoded; none is empty
+        foreach (var topic in ((MetadataResponse)body!).Topics)
+            topic.Partitions.MaxBy(static p => p.PartitionIndex)!.LeaderId = -1;
         return Encode(api, version, header.CorrelationId, body);
     }
 
     private static byte[] WithTimeOver(byte[] frame, ApiKey api, short version)
     {
-        Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body));
-        foreach (var partition in ((ProduceResponse)body!).Responses.SelectMany(static t => t.PartitionResponses)) // decoded
+        Assert.Equal(
+            DecodeStatus.Done,
+            ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body)
+        );
+        // decoded
+        foreach (var partition in ((ProduceResponse)body!).Responses.SelectMany(static t => t.PartitionResponses))
             (partition.ErrorCode, partition.BaseOffset) = (ErrorCode.RequestTimedOut, -1);
         return Encode(api, version, header.CorrelationId, body);
     }

@@ -3,30 +3,46 @@ using RaftLog.Client.Tests.Security;
 
 namespace RaftLog.Client.Tests.Brokers;
 
-/// <summary>An Apache Kafka broker that is its own controller, from the folder that <c>RAFTLOG_KAFKA</c> names.</summary>
+/// <summary>
+/// An Apache Kafka broker that is its own controller, from the folder that <c>RAFTLOG_KAFKA</c> names.
+/// </summary>
 public sealed class KafkaBroker : BrokerUnderTest
 {
     internal const string Collection = "Kafka";
 
     private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(3);
 
-    private readonly KafkaProcess? _kafka = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") is { Length: > 0 } folder ? new(folder) : null;
+    private readonly KafkaProcess? _kafka = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA")
+        is { Length: > 0 } folder
+        ? new(folder)
+        : null;
 
     /// <summary>Its ports with TLS and logins.</summary>
-    internal KafkaSecurity Security { get; } = new() { TlsPort = KafkaProcess.FreePort(), MutualPort = KafkaProcess.FreePort(), SaslPort = KafkaProcess.FreePort() };
+    internal KafkaSecurity Security { get; } =
+        new()
+        {
+            TlsPort = KafkaProcess.FreePort(),
+            MutualPort = KafkaProcess.FreePort(),
+            SaslPort = KafkaProcess.FreePort(),
+        };
 
-    internal override string? SkipReason => _kafka is null ? "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA" : null;
+    internal override string? SkipReason =>
+        _kafka is null ? "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA" : null;
 
     /// <summary>Starts it, and waits until it answers.</summary>
     public override async ValueTask InitializeAsync()
     {
-        if (_kafka is null) return;
+        if (_kafka is null)
+            return;
         Proxy.Broker = new IPEndPoint(IPAddress.Loopback, KafkaProcess.FreePort());
         string[] properties =
         [
-            $"advertised.listeners=PLAINTEXT://{Proxy.Address}{Security.Listeners}", "inter.broker.listener.name=PLAINTEXT",
-            $"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT{KafkaSecurity.Protocols}", .. Security.Lines,
-            "transaction.abort.timed.out.transaction.cleanup.interval.ms=200", .. GroupConfigs.Select(static c => $"{c.Key}={c.Value}"),
+            $"advertised.listeners=PLAINTEXT://{Proxy.Address}{Security.Listeners}",
+            "inter.broker.listener.name=PLAINTEXT",
+            $"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT{KafkaSecurity.Protocols}",
+            .. Security.Lines,
+            "transaction.abort.timed.out.transaction.cleanup.interval.ms=200",
+            .. GroupConfigs.Select(static c => $"{c.Key}={c.Value}"),
         ];
         await _kafka.StartAsync($"PLAINTEXT://{Proxy.Broker}{Security.Listeners}", properties, KafkaSecurity.Users);
 
@@ -38,7 +54,8 @@ public sealed class KafkaBroker : BrokerUnderTest
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        if (_kafka is not null) await _kafka.DisposeAsync();
+        if (_kafka is not null)
+            await _kafka.DisposeAsync();
         Security.Dispose();
     }
 }

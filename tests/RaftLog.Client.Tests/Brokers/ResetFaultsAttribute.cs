@@ -7,8 +7,8 @@ using Xunit.v3;
 namespace RaftLog.Client.Tests.Brokers;
 
 /// <summary>
-/// Resets a shared broker's proxy after each test. A planned fault stays unused if its request times out before it is sent, and would
-/// otherwise hit the next test.
+/// Resets a shared broker's proxy after each test. A planned fault stays unused if its request times out before it is
+/// sent, and would otherwise hit the next test.
 /// </summary>
 [AttributeUsage(AttributeTargets.Assembly)]
 internal sealed class ResetFaultsAttribute : BeforeAfterTestAttribute

@@ -11,7 +11,9 @@ public class ResetFaultsTests(RaftLogBroker broker) : IClassFixture<RaftLogBroke
     {
         var ct = TestContext.Current.CancellationToken;
         await using var client = broker.Connect();
-        await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeSpan.FromMinutes(1) });
+        await using var producer = client.CreateProducer<string, string>(
+            new() { DeliveryTimeout = TimeSpan.FromMinutes(1) }
+        );
 
         var sent = await producer.SendAsync(topic, "k", "v", ct: ct);
         broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);

@@ -5,7 +5,10 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Clusters;
 
-/// <summary>A group of two on three real brokers in this process, each of which dies in turn: leaders of partitions, and the group's coordinator.</summary>
+/// <summary>
+/// A group of two on three real brokers in this process, each of which dies in turn: leaders of partitions, and the
+/// group's coordinator.
+/// </summary>
 [Slow(SlowBecause.RealTime)]
 public class ConsumerFailoverTests
 {
@@ -19,8 +22,13 @@ public class ConsumerFailoverTests
     {
         await using var cluster = new TestCluster(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(id => cluster.StartAsync(id, Hurry)));
-        await using var client = new RaftLogClient(string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers)));
-        await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = Partitions, ReplicationFactor = 3 }, ct: Ct);
+        await using var client = new RaftLogClient(
+            string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers))
+        );
+        await client.Admin.CreateTopicAsync(
+            new NewTopic("t") { Partitions = Partitions, ReplicationFactor = 3 },
+            ct: Ct
+        );
         await using var producer = client.CreateProducer<string, int>();
         var group = new GroupHistory();
         await using var first = client.CreateConsumer(group.Follow(new() { GroupId = "g", Topics = ["t"] }));
@@ -33,7 +41,8 @@ public class ConsumerFailoverTests
             var kill = Task.CompletedTask;
             for (var i = 0; i < RecordsPerRound; i++)
             {
-                if (i == RecordsPerRound / 2) kill = cluster.KillAsync(broker);
+                if (i == RecordsPerRound / 2)
+                    kill = cluster.KillAsync(broker);
                 await producer.EnqueueAsync("t", "k", sent++, new() { Partition = i % Partitions }, Ct);
             }
 
@@ -46,12 +55,14 @@ public class ConsumerFailoverTests
         await first.DisposeAsync();
         await second.DisposeAsync();
         await using var next = client.CreateConsumer<string, int>(new() { GroupId = "g", Topics = ["t"] });
-        for (var i = 0; i < Partitions; i++) await producer.SendAsync("t", "k", -1, new() { Partition = i }, Ct);
+        for (var i = 0; i < Partitions; i++)
+            await producer.SendAsync("t", "k", -1, new() { Partition = i }, Ct);
         Assert.All(await next.ReadAsync(Ct).Take(Partitions).ToListAsync(Ct), static r => Assert.Equal(-1, r.Value));
     }
 
     private static void Hurry(BrokerOptions options)
     {
-        foreach (var (name, value) in BrokerUnderTest.GroupConfigs) options.Groups[name] = value;
+        foreach (var (name, value) in BrokerUnderTest.GroupConfigs)
+            options.Groups[name] = value;
     }
 }

@@ -16,8 +16,13 @@ public class LeaderChangeTests
     public async Task Records_are_written_once_and_in_order_while_leaders_die()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        await using var client = new RaftLogClient(string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers)));
-        await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = Partitions, ReplicationFactor = 3 }, ct: Ct);
+        await using var client = new RaftLogClient(
+            string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers))
+        );
+        await client.Admin.CreateTopicAsync(
+            new NewTopic("t") { Partitions = Partitions, ReplicationFactor = 3 },
+            ct: Ct
+        );
         await using var producer = client.CreateProducer<string, int>(new() { BatchBytes = 1000 });
         var deliveries = new List<Delivery>();
 
@@ -27,8 +32,11 @@ public class LeaderChangeTests
             var kill = Task.CompletedTask;
             for (var i = 0; i < RecordsPerRound; i++)
             {
-                if (i == RecordsPerRound / 2) kill = cluster.KillAsync(leader);
-                deliveries.Add(await producer.EnqueueAsync("t", "k", deliveries.Count, new() { Partition = i % Partitions }, Ct));
+                if (i == RecordsPerRound / 2)
+                    kill = cluster.KillAsync(leader);
+                deliveries.Add(
+                    await producer.EnqueueAsync("t", "k", deliveries.Count, new() { Partition = i % Partitions }, Ct)
+                );
             }
 
             await kill;
@@ -41,7 +49,8 @@ public class LeaderChangeTests
         Assert.Equal(Enumerable.Range(0, deliveries.Count), records.Select(static r => r.Value).Order());
         foreach (var partition in records.GroupBy(static r => r.Partition))
             Assert.Equal(partition.Select(static r => r.Value).Order(), partition.Select(static r => r.Value));
-        foreach (var record in records) Assert.Equal(record.Offset, (await deliveries[record.Value]).Offset);
+        foreach (var record in records)
+            Assert.Equal(record.Offset, (await deliveries[record.Value]).Offset);
     }
 
     [Fact]
@@ -49,17 +58,30 @@ public class LeaderChangeTests
     {
         await using var cluster = new TestCluster(3);
         var proxies = Enumerable.Range(0, 3).Select(static _ => new FaultProxy()).ToList();
-        await Task.WhenAll(proxies.Select(async (proxy, i) =>
-            proxy.Broker = (await cluster.StartAsync(i + 1, o => o.Listeners[0].Advertised = proxy.Address)).KafkaEndpoints[0]));
-        await using var client = new RaftLogClient(new RaftLogClientOptions
-        {
-            BootstrapServers = string.Join(',', proxies.Select(static d => d.Address)),
-            RequestTimeout = TimeSpan.FromHours(1),
-        });
+        await Task.WhenAll(
+            proxies.Select(
+                async (proxy, i) =>
+                    proxy.Broker = (
+                        await cluster.StartAsync(i + 1, o => o.Listeners[0].Advertised = proxy.Address)
+                    ).KafkaEndpoints[0]
+            )
+        );
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = string.Join(',', proxies.Select(static d => d.Address)),
+                RequestTimeout = TimeSpan.FromHours(1),
+            }
+        );
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1, ReplicationFactor = 3 }, ct: Ct);
-        await using var producer = client.CreateProducer<string, int>(new() { DeliveryTimeout = TimeSpan.FromHours(2) });
+        await using var producer = client.CreateProducer<string, int>(
+            new() { DeliveryTimeout = TimeSpan.FromHours(2) }
+        );
         await producer.SendAsync("t", "k", 0, ct: Ct);
-        await using var reader = client.CreateReader<string, int>("t", new() { FetchWaitMax = TimeSpan.FromMilliseconds(100) });
+        await using var reader = client.CreateReader<string, int>(
+            "t",
+            new() { FetchWaitMax = TimeSpan.FromMilliseconds(100) }
+        );
         await using var records = reader.ReadAsync(Position.Earliest, ct: Ct).GetAsyncEnumerator(Ct);
         Assert.True(await records.MoveNextAsync());
 
@@ -74,7 +96,8 @@ public class LeaderChangeTests
         Assert.True(await next.WaitAsync(TestCluster.WaitTimeout, Ct));
         Assert.Equal(1, records.Current.Value);
         Assert.InRange((await end.WaitAsync(TestCluster.WaitTimeout, Ct))[0], 1, 2);
-        foreach (var proxy in proxies) await proxy.DisposeAsync();
+        foreach (var proxy in proxies)
+            await proxy.DisposeAsync();
     }
 
     /// <summary>The first partition's leader, as soon as it has one.</summary>
@@ -83,7 +106,8 @@ public class LeaderChangeTests
         while (true)
         {
             var leader = (await client.Admin.DescribeTopicAsync("t", Ct)).Partitions[0].Leader;
-            if (leader >= 0) return leader;
+            if (leader >= 0)
+                return leader;
         }
     }
 }

@@ -19,7 +19,10 @@ public class ReplacementTests
         await admin.CreateTopicAsync(new("t") { Partitions = 1, ReplicationFactor = 3 }, ct: Ct);
         await cluster.StartAsync(4);
 
-        await admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [Partition] = [4, 1, 2] }, Ct);
+        await admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [Partition] = [4, 1, 2] },
+            Ct
+        );
         await Waiting.UntilAsync(async () => (await admin.ListReassignmentsAsync(Ct)).Count == 0);
         await Waiting.UntilAsync(async () =>
         {
@@ -31,30 +34,41 @@ public class ReplacementTests
         var quorum = await admin.DescribeQuorumAsync(Ct);
         await admin.AddVoterAsync(new NewVoter(4, quorum.Observers[0].DirectoryId), Ct);
         await admin.RemoveVoterAsync(3, quorum.Voters[2].DirectoryId, Ct);
-        await Waiting.UntilAsync(async () => (await admin.DescribeQuorumAsync(Ct)).Voters is [{ Id: 1 }, { Id: 2 }, { Id: 4 }]);
+        await Waiting.UntilAsync(async () =>
+            (await admin.DescribeQuorumAsync(Ct)).Voters is [{ Id: 1 }, { Id: 2 }, { Id: 4 }]
+        );
 
         await cluster.StopAsync(3);
         await Waiting.UntilAsync(async () => (await admin.DescribeClusterAsync(Ct)).Brokers[2].IsFenced);
         await admin.UnregisterBrokerAsync(3, Ct);
-        await Waiting.UntilAsync(async () => (await admin.DescribeClusterAsync(Ct)).Brokers is [{ Id: 1 }, { Id: 2 }, { Id: 4 }]);
+        await Waiting.UntilAsync(async () =>
+            (await admin.DescribeClusterAsync(Ct)).Brokers is [{ Id: 1 }, { Id: 2 }, { Id: 4 }]
+        );
     }
 
     [Fact]
     public async Task A_move_to_a_broker_that_is_away_is_listed_until_it_is_cancelled()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        await using var client = new RaftLogClient(string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers)));
+        await using var client = new RaftLogClient(
+            string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers))
+        );
         await client.Admin.CreateTopicAsync(new("t") { Partitions = 1, ReplicationFactor = 1 }, ct: Ct);
         var home = (await client.Admin.DescribeTopicAsync("t", Ct)).Partitions[0].Replicas[0];
         var away = (home % 3) + 1;
         await cluster.StopAsync(away);
 
-        await client.Admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [Partition] = [away] }, Ct);
+        await client.Admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [Partition] = [away] },
+            Ct
+        );
         var move = (await client.Admin.ListReassignmentsAsync(Ct))[Partition];
         await client.Admin.CancelReassignmentsAsync([Partition], Ct);
 
         Assert.Equal((away, home), (Assert.Single(move.Adding), Assert.Single(move.Removing)));
         await Waiting.UntilAsync(async () => (await client.Admin.ListReassignmentsAsync(Ct)).Count == 0);
-        await Waiting.UntilAsync(async () => (await client.Admin.DescribeTopicAsync("t", Ct)).Partitions[0].Replicas.SequenceEqual([home]));
+        await Waiting.UntilAsync(async () =>
+            (await client.Admin.DescribeTopicAsync("t", Ct)).Partitions[0].Replicas.SequenceEqual([home])
+        );
     }
 }

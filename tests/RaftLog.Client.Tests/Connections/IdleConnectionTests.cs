@@ -46,7 +46,9 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = Connect(Limit);
         var connection = await client.ProduceConnections.GetAsync(Address, Ct);
         broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
-        var call = connection.CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), TimeSpan.FromHours(1), Ct).AsTask();
+        var call = connection
+            .CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), TimeSpan.FromHours(1), Ct)
+            .AsTask();
 
         _clock.Advance((Limit * 10) + Second);
         broker.Proxy.ReleaseHeldResponses();
@@ -72,8 +74,20 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     [Fact]
     public async Task Keep_alive_is_set_on_the_socket_unless_it_is_disabled()
     {
-        await using var on = (SocketStream)await BrokerConnector.ConnectAsync(Address, new() { TcpKeepAlive = TimeSpan.FromSeconds(45) }, static () => { }, Ct);
-        await using var off = (SocketStream)await BrokerConnector.ConnectAsync(Address, new() { TcpKeepAlive = Timeout.InfiniteTimeSpan }, static () => { }, Ct);
+        await using var on = (SocketStream)
+            await BrokerConnector.ConnectAsync(
+                Address,
+                new() { TcpKeepAlive = TimeSpan.FromSeconds(45) },
+                static () => { },
+                Ct
+            );
+        await using var off = (SocketStream)
+            await BrokerConnector.ConnectAsync(
+                Address,
+                new() { TcpKeepAlive = Timeout.InfiniteTimeSpan },
+                static () => { },
+                Ct
+            );
 
         Assert.NotEqual(0, on.Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
         Assert.Equal(45, on.Socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
@@ -85,11 +99,22 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     public void Times_out_of_range_are_rejected()
     {
         var idle = Assert.Throws<ArgumentOutOfRangeException>(() => Connect(TimeSpan.Zero));
-        var keepAlive = Assert.Throws<ArgumentOutOfRangeException>(() => broker.Connect(static o => o.TcpKeepAlive = TimeSpan.FromDays(1)));
+        var keepAlive = Assert.Throws<ArgumentOutOfRangeException>(() =>
+            broker.Connect(static o => o.TcpKeepAlive = TimeSpan.FromDays(1))
+        );
 
-        Assert.StartsWith("ConnectionIdleMax must be between 1 second and 24 days", idle.Message, StringComparison.Ordinal);
-        Assert.StartsWith("TcpKeepAlive must be between 1 second and 9 hours", keepAlive.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "ConnectionIdleMax must be between 1 second and 24 days",
+            idle.Message,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "TcpKeepAlive must be between 1 second and 9 hours",
+            keepAlive.Message,
+            StringComparison.Ordinal
+        );
     }
 
-    private RaftLogClient Connect(TimeSpan limit) => broker.Connect(o => (o.TimeProvider, o.ConnectionIdleMax) = (_clock, limit));
+    private RaftLogClient Connect(TimeSpan limit) =>
+        broker.Connect(o => (o.TimeProvider, o.ConnectionIdleMax) = (_clock, limit));
 }

@@ -51,7 +51,8 @@ public class ReaderThreadHandoffTests
         var responses = 0;
         for (var missed = 0; missed < 20; missed++)
         {
-            while (!_handoff.TryBeginInline(1)) responses++;
+            while (!_handoff.TryBeginInline(1))
+                responses++;
             Assert.True(_handoff.Replace(2));
         }
 

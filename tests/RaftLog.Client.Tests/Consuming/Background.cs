@@ -3,10 +3,13 @@ namespace RaftLog.Client.Tests.Consuming;
 /// <summary>Work beside a test, which ends with it.</summary>
 internal sealed class Background : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+    private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(
+        TestContext.Current.CancellationToken
+    );
     private readonly Task _work;
 
-    internal Background(params Func<CancellationToken, Task>[] work) => _work = Task.WhenAll(work.Select(w => Task.Run(() => w(_end.Token))));
+    internal Background(params Func<CancellationToken, Task>[] work) =>
+        _work = Task.WhenAll(work.Select(w => Task.Run(() => w(_end.Token))));
 
     public async ValueTask DisposeAsync()
     {

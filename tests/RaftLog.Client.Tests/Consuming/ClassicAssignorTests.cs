@@ -11,7 +11,10 @@ public class ClassicAssignorTests
     [Fact]
     public void Range_gives_neighbours_and_the_same_numbers_of_each_topic()
     {
-        var assignment = RangeAssignor.Assign([Member("b", "t", "u"), Member("a", "t", "u"), Member("c", "t")], static t => t == "t" ? 7 : 2);
+        var assignment = RangeAssignor.Assign(
+            [Member("b", "t", "u"), Member("a", "t", "u"), Member("c", "t")],
+            static t => t == "t" ? 7 : 2
+        );
 
         Assert.Equal(Partitions("t", 0, 1, 2).Append(new("u", 0)), assignment["a"]);
         Assert.Equal(Partitions("t", 3, 4).Append(new("u", 1)), assignment["b"]);
@@ -21,11 +24,16 @@ public class ClassicAssignorTests
     [Fact]
     public void A_partition_is_kept_from_its_next_owner_until_the_last_one_has_given_it_up()
     {
-        var first = StickyAssignor.Assign([Member("a", "t") with { Owned = Partitions("t", 0, 1, 2, 3) }, Member("b", "t")], static _ => 4);
+        var first = StickyAssignor.Assign(
+            [Member("a", "t") with { Owned = Partitions("t", 0, 1, 2, 3) }, Member("b", "t")],
+            static _ => 4
+        );
         Assert.Equal(2, first["a"].Count);
         Assert.Empty(first["b"]);
 
-        var second = StickyAssignor.Assign([Member("a", "t") with { Owned = first["a"] }, Member("b", "t")], static _ => 4);
+        var second = StickyAssignor.Assign([Member("a", "t") with { Owned = first["a"] }, Member("b", "t")], static _ =>
+            4
+        );
         Assert.Equal(first["a"], second["a"]);
         Assert.Equal(Partitions("t", 0, 1, 2, 3).Except(first["a"]), second["b"]);
     }
@@ -35,10 +43,19 @@ public class ClassicAssignorTests
     {
         var assignment = StickyAssignor.Assign(
             [
-                Member("a", "t") with { Owned = Partitions("t", 0), Generation = 3 },
-                Member("b", "t") with { Owned = Partitions("t", 0, 1), Generation = 4 },
+                Member("a", "t") with
+                {
+                    Owned = Partitions("t", 0),
+                    Generation = 3,
+                },
+                Member("b", "t") with
+                {
+                    Owned = Partitions("t", 0, 1),
+                    Generation = 4,
+                },
             ],
-            static _ => 2);
+            static _ => 2
+        );
 
         // One of the two has to move; what the older one claims does not count.
         Assert.Empty(assignment["a"]);
@@ -53,15 +70,24 @@ public class ClassicAssignorTests
         {
             string[] topics = ["t", "u", "v"];
             var sizes = topics.ToDictionary(static t => t, _ => random.Next(12));
-            var members = Enumerable.Range(0, random.Next(1, 7))
-                .Select(i => Member($"m{i}", [.. topics.Where(_ => random.Next(3) > 0)])).ToList();
-            var wanted = members.SelectMany(static m => m.Topics).Distinct().SelectMany(t => Partitions(t, [.. Enumerable.Range(0, sizes[t])])).ToHashSet();
+            var members = Enumerable
+                .Range(0, random.Next(1, 7))
+                .Select(i => Member($"m{i}", [.. topics.Where(_ => random.Next(3) > 0)]))
+                .ToList();
+            var wanted = members
+                .SelectMany(static m => m.Topics)
+                .Distinct()
+                .SelectMany(t => Partitions(t, [.. Enumerable.Range(0, sizes[t])]))
+                .ToHashSet();
 
             // Twice: what moves is nobody's in between.
             for (var generation = 0; generation < 3; generation++)
             {
                 var assignment = StickyAssignor.Assign(members, t => sizes[t]);
-                Assert.Equal(assignment.Values.Sum(static p => p.Count), assignment.Values.SelectMany(static p => p).Distinct().Count());
+                Assert.Equal(
+                    assignment.Values.Sum(static p => p.Count),
+                    assignment.Values.SelectMany(static p => p).Distinct().Count()
+                );
                 members = [.. members.Select(m => m with { Owned = assignment[m.MemberId], Generation = generation })];
             }
 
@@ -69,11 +95,13 @@ public class ClassicAssignorTests
             Assert.All(members, static m => Assert.All(m.Owned, p => Assert.Contains(p.Topic, m.Topics)));
             var settled = StickyAssignor.Assign(members, t => sizes[t]);
             Assert.All(members, m => Assert.Equal(m.Owned.ToHashSet(), settled[m.MemberId].ToHashSet()));
-            if (members.TrueForAll(static m => m.Topics.Count == 3)) Assert.InRange(members.Max(static m => m.Owned.Count) - members.Min(static m => m.Owned.Count), 0, 1);
+            if (members.TrueForAll(static m => m.Topics.Count == 3))
+                Assert.InRange(members.Max(static m => m.Owned.Count) - members.Min(static m => m.Owned.Count), 0, 1);
         }
     }
 
     private static GroupSubscription Member(string id, params string[] topics) => new(id, null, topics, [], -1);
 
-    private static List<TopicPartition> Partitions(string topic, params int[] partitions) => [.. partitions.Select(p => new TopicPartition(topic, p))];
+    private static List<TopicPartition> Partitions(string topic, params int[] partitions) =>
+        [.. partitions.Select(p => new TopicPartition(topic, p))];
 }

@@ -36,14 +36,20 @@ public class ClassicProtocolMemberTests
         var member = NewMember(Settings);
         Say<JoinGroupRequest>(member);
         var subscription = GroupSubscription.Encode(["t"], [], -1);
-        member.Receive(new JoinGroupResponse
-        {
-            GenerationId = 1,
-            MemberId = "m",
-            Leader = "m",
-            ProtocolName = "range",
-            Members = [new() { MemberId = "m", Metadata = subscription }, new() { MemberId = "n", Metadata = subscription }],
-        });
+        member.Receive(
+            new JoinGroupResponse
+            {
+                GenerationId = 1,
+                MemberId = "m",
+                Leader = "m",
+                ProtocolName = "range",
+                Members =
+                [
+                    new() { MemberId = "m", Metadata = subscription },
+                    new() { MemberId = "n", Metadata = subscription },
+                ],
+            }
+        );
 
         var sync = Say<SyncGroupRequest>(member);
 
@@ -102,7 +108,10 @@ public class ClassicProtocolMemberTests
     [Theory]
     [InlineData(ErrorCode.UnknownMemberId, "")]
     [InlineData(ErrorCode.IllegalGeneration, "m")]
-    public void A_member_that_was_left_behind_joins_again_when_its_consumer_has_stopped(ErrorCode error, string memberId)
+    public void A_member_that_was_left_behind_joins_again_when_its_consumer_has_stopped(
+        ErrorCode error,
+        string memberId
+    )
     {
         var member = Stable(Settings, 0);
 
@@ -117,7 +126,10 @@ public class ClassicProtocolMemberTests
 
     private static ClassicProtocolMember NewMember(GroupSettings settings)
     {
-        var metadata = new MetadataResponse { Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0 }, new() { PartitionIndex = 1 }] }] };
+        var metadata = new MetadataResponse
+        {
+            Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0 }, new() { PartitionIndex = 1 }] }],
+        };
         var view = ClusterView.Empty.With(metadata, 0);
         return new ClassicProtocolMember(settings, () => view);
     }
@@ -134,10 +146,22 @@ public class ClassicProtocolMemberTests
     }
 
     private static void Joined(ClassicProtocolMember member, int generation) =>
-        Assert.Null(member.Receive(new JoinGroupResponse { GenerationId = generation, MemberId = "m", Leader = "n", ProtocolName = "range" }));
+        Assert.Null(
+            member.Receive(
+                new JoinGroupResponse
+                {
+                    GenerationId = generation,
+                    MemberId = "m",
+                    Leader = "n",
+                    ProtocolName = "range",
+                }
+            )
+        );
 
     private static void Synced(ClassicProtocolMember member, params int[] partitions) =>
-        Assert.Null(member.Receive(new SyncGroupResponse { Assignment = GroupAssignment.Encode(Partitions(partitions)) }));
+        Assert.Null(
+            member.Receive(new SyncGroupResponse { Assignment = GroupAssignment.Encode(Partitions(partitions)) })
+        );
 
     /// <summary>The consumer does what the newest target wants.</summary>
     private static void Reach(ClassicProtocolMember member)
@@ -146,10 +170,14 @@ public class ClassicProtocolMemberTests
         member.ReportOwned(target, [.. target.Partitions]);
     }
 
-    private static T Say<T>(ClassicProtocolMember member, bool isDue = false) => Assert.IsType<T>(member.NextRequest(isDue));
+    private static T Say<T>(ClassicProtocolMember member, bool isDue = false) =>
+        Assert.IsType<T>(member.NextRequest(isDue));
 
-    private static TopicPartition[] Partitions(params int[] partitions) => [.. partitions.Select(static p => new TopicPartition("t", p))];
+    private static TopicPartition[] Partitions(params int[] partitions) =>
+        [.. partitions.Select(static p => new TopicPartition("t", p))];
 
     private static IEnumerable<TopicPartition> Owned(JoinGroupRequest join) =>
-        GroupSubscription.Decode(new JoinGroupResponse.Member { MemberId = "m", Metadata = join.Protocols[0].Metadata }).Owned.OrderBy(static p => p.Partition);
+        GroupSubscription
+            .Decode(new JoinGroupResponse.Member { MemberId = "m", Metadata = join.Protocols[0].Metadata })
+            .Owned.OrderBy(static p => p.Partition);
 }

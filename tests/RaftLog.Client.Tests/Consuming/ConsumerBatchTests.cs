@@ -27,7 +27,9 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         await client.CreateProducer<string, int>().SendAsync(topic, "k", 3, new() { Partition = 1 }, Ct);
         await batches.MoveNextAsync();
         Assert.Equal(4, await CommitAsync(client, consumer, topic));
-        Assert.All(first.Concat(batches.Current).GroupBy(static r => r.Partition), static p => Assert.Equal([0, 1, 2, 3], p.Select(static r => r.Value)));
+        Assert.All(first.Concat(batches.Current).GroupBy(static r => r.Partition), static p =>
+            Assert.Equal([0, 1, 2, 3], p.Select(static r => r.Value))
+        );
     }
 
     [Fact]
@@ -36,11 +38,15 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(1, []);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.FromSeconds(10) });
-        for (var i = 0; i < 5; i++) await producer.EnqueueAsync(topic, "k", i, ct: Ct);
+        for (var i = 0; i < 5; i++)
+            await producer.EnqueueAsync(topic, "k", i, ct: Ct);
         await producer.FlushAsync(Ct);
         await using var consumer = client.CreateConsumer(Options(topic));
 
-        var batches = await consumer.CollectBatchesAsync(new() { MaxRecords = 2, MaxWait = TimeSpan.Zero }, Ct).Take(3).ToListAsync(Ct);
+        var batches = await consumer
+            .CollectBatchesAsync(new() { MaxRecords = 2, MaxWait = TimeSpan.Zero }, Ct)
+            .Take(3)
+            .ToListAsync(Ct);
 
         Assert.Equal(["0,1", "2,3", "4"], batches.Select(static b => string.Join(',', b.Select(static r => r.Value))));
     }
@@ -50,11 +56,18 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
     {
         await using var admin = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0, 1]);
-        await admin.Admin.AlterGroupOffsetsAsync(topic, new Dictionary<TopicPartition, long> { [new(topic, 0)] = 0 }, Ct);
+        await admin.Admin.AlterGroupOffsetsAsync(
+            topic,
+            new Dictionary<TopicPartition, long> { [new(topic, 0)] = 0 },
+            Ct
+        );
         var (clock, values) = (new FakeTimeProvider(), new CountingValues());
         await using var client = broker.Connect(o => o.TimeProvider = clock);
         await using var consumer = client.CreateConsumer(Options(topic) with { ValueDeserializer = values });
-        var reading = consumer.CollectBatchesAsync(new() { MaxWait = TimeSpan.FromSeconds(1) }, Ct).FirstAsync(Ct).AsTask();
+        var reading = consumer
+            .CollectBatchesAsync(new() { MaxWait = TimeSpan.FromSeconds(1) }, Ct)
+            .FirstAsync(Ct)
+            .AsTask();
         await Waiting.UntilAsync(() => values.Count == 2);
 
         clock.Advance(TimeSpan.FromMilliseconds(999));
@@ -72,7 +85,11 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         var (topic, values) = (await client.CreateFilledAsync(1, [0, 1]), new CountingValues());
         await using var consumer = client.CreateConsumer(Options(topic) with { ValueDeserializer = values });
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var running = consumer.RunBatchesAsync(static (_, _) => throw new InvalidOperationException(), Of(3), end.Token);
+        var running = consumer.RunBatchesAsync(
+            static (_, _) => throw new InvalidOperationException(),
+            Of(3),
+            end.Token
+        );
         await Waiting.UntilAsync(() => values.Count == 2);
 
         await end.CancelAsync();
@@ -92,10 +109,15 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
 
         await using var second = client.CreateConsumer(Member(topic));
         var moved = await second.ReadAsync(Ct).FirstAsync(Ct);
-        await client.CreateProducer<string, int>().SendAsync(topic, "k", 1, new() { Partition = 1 - moved.Partition }, Ct);
+        await client
+            .CreateProducer<string, int>()
+            .SendAsync(topic, "k", 1, new() { Partition = 1 - moved.Partition }, Ct);
 
         Assert.Equal(0, moved.Offset);
-        Assert.Equal([(1 - moved.Partition, 0), (1 - moved.Partition, 1)], (await reading).Select(static r => (r.Partition, r.Value)));
+        Assert.Equal(
+            [(1 - moved.Partition, 0), (1 - moved.Partition, 1)],
+            (await reading).Select(static r => (r.Partition, r.Value))
+        );
     }
 
     [Fact]
@@ -103,7 +125,12 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var (topic, values) = (await client.CreateFilledAsync(2, [0]), new CountingValues());
-        await using var consumer = client.CreateConsumer(Options(topic, partitions: 2) with { ValueDeserializer = values });
+        await using var consumer = client.CreateConsumer(
+            Options(topic, partitions: 2) with
+            {
+                ValueDeserializer = values,
+            }
+        );
         await using var batches = consumer.CollectBatchesAsync(Of(3), Ct).GetAsyncEnumerator(Ct);
         var next = batches.MoveNextAsync();
         await Waiting.UntilAsync(() => values.Count == 2);
@@ -115,7 +142,8 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         Assert.All(batches.Current, static r => Assert.Equal(1, r.Partition));
 
         consumer.Resume([new(topic, 0)]);
-        for (var i = 1; i <= 2; i++) await producer.SendAsync(topic, "k", i, new() { Partition = 0 }, Ct);
+        for (var i = 1; i <= 2; i++)
+            await producer.SendAsync(topic, "k", i, new() { Partition = 0 }, Ct);
         await batches.MoveNextAsync();
         Assert.Equal([0, 1, 2], batches.Current.Select(static r => r.Value));
     }
@@ -128,7 +156,12 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         await using var consumer = client.CreateConsumer(Options(topic));
 
         await Assert.ThrowsAsync<TimeoutException>(() =>
-            consumer.RunBatchesAsync(static (batch, _) => batch[0].Value == 2 ? throw new TimeoutException() : ValueTask.CompletedTask, Of(2), Ct));
+            consumer.RunBatchesAsync(
+                static (batch, _) => batch[0].Value == 2 ? throw new TimeoutException() : ValueTask.CompletedTask,
+                Of(2),
+                Ct
+            )
+        );
 
         Assert.Equal(2, await CommitAsync(client, consumer, topic));
         Assert.Equal(2, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Offset);
@@ -144,23 +177,33 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         await using var first = client.CreateConsumer(Member(topic));
         await using var second = client.CreateConsumer(Member(topic));
         var batches = new ConcurrentQueue<IReadOnlyList<ConsumedRecord<string, int>>>();
-        await using var running = new Background(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.RunBatchesAsync(HandleAsync, Of(2), ct)));
+        await using var running = new Background(ct =>
+            Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.RunBatchesAsync(HandleAsync, Of(2), ct))
+        );
         await Waiting.UntilAsync(() => !batches.IsEmpty);
         for (var partition = 0; partition < 2; partition++)
             await client.CreateProducer<string, int>().SendAsync(topic, "k", 1, new() { Partition = partition }, Ct);
 
         Assert.Equal(givesUp ? 0 : 1, (await second.ReadAsync(Ct).FirstAsync(Ct)).Offset);
-        if (!givesUp) return;
+        if (!givesUp)
+            return;
         await Waiting.UntilAsync(() => batches.Count == 2);
         Assert.Equal([0, 1], batches.Last().Select(static r => r.Value));
 
         async ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, int>> batch, CancellationToken ct)
         {
-            using var revoked = CancellationTokenSource.CreateLinkedTokenSource([ct, .. batch.Select(r => first.EndTokenOf(r))]);
+            using var revoked = CancellationTokenSource.CreateLinkedTokenSource([
+                ct,
+                .. batch.Select(r => first.EndTokenOf(r)),
+            ]);
             batches.Enqueue(batch);
-            await new TaskCompletionSource().Task.WaitAsync(revoked.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-            if (givesUp) revoked.Token.ThrowIfCancellationRequested();
+            await new TaskCompletionSource()
+                .Task.WaitAsync(revoked.Token)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing
+                );
+            if (givesUp)
+                revoked.Token.ThrowIfCancellationRequested();
         }
     }
 
@@ -185,7 +228,9 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         await client.CreateProducer<string, string>().SendAsync(topic, "k", "no int", ct: Ct);
         await using var consumer = client.CreateConsumer(Options(topic));
 
-        var failure = await Assert.ThrowsAsync<RecordFormatException>(async () => await consumer.CollectBatchesAsync(Of(5), Ct).ToListAsync(Ct));
+        var failure = await Assert.ThrowsAsync<RecordFormatException>(async () =>
+            await consumer.CollectBatchesAsync(Of(5), Ct).ToListAsync(Ct)
+        );
 
         Assert.Equal((2, 2), (failure.Offset, await CommitAsync(client, consumer, topic)));
     }
@@ -199,19 +244,27 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         await using var consumer = client.CreateConsumer(Options("unused"));
         var options = new BatchOptions { MaxRecords = records, MaxWait = TimeSpan.FromSeconds(seconds) };
 
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(option, () => consumer.RunBatchesAsync(static (_, _) => ValueTask.CompletedTask, options, Ct));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(option, () =>
+            consumer.RunBatchesAsync(static (_, _) => ValueTask.CompletedTask, options, Ct)
+        );
     }
 
     private static BatchOptions Of(int records) => new() { MaxRecords = records, MaxWait = TimeSpan.FromHours(1) };
 
-    private static ConsumerOptions<string, int> Member(string topic) => Options(topic) with { Partitions = null, Topics = [topic] };
+    private static ConsumerOptions<string, int> Member(string topic) =>
+        Options(topic) with
+        {
+            Partitions = null,
+            Topics = [topic],
+        };
 
-    private static ConsumerOptions<string, int> Options(string topic, int partitions = 1) => new()
-    {
-        GroupId = topic,
-        Partitions = [.. Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p))],
-        FetchWaitMax = TimeSpan.FromMilliseconds(20),
-    };
+    private static ConsumerOptions<string, int> Options(string topic, int partitions = 1) =>
+        new()
+        {
+            GroupId = topic,
+            Partitions = [.. Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p))],
+            FetchWaitMax = TimeSpan.FromMilliseconds(20),
+        };
 
     /// <summary>Commits, and returns the sum of the group's offsets.</summary>
     private static async Task<long> CommitAsync(RaftLogClient client, Consumer<string, int> consumer, string group)
@@ -234,7 +287,9 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
     }
 }
 
-public class ConsumerBatchTestsOnRaftLog(RaftLogBroker broker) : ConsumerBatchTests(broker), IClassFixture<RaftLogBroker>;
+public class ConsumerBatchTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerBatchTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

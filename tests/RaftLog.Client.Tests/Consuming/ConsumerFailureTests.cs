@@ -25,7 +25,8 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
 
         var failure = await Assert.ThrowsAsync<RecordFormatException>(async () =>
         {
-            await foreach (var batch in consumer.ReadBatchesAsync(Ct)) lengths.AddRange(batch.Select(static r => r.Value));
+            await foreach (var batch in consumer.ReadBatchesAsync(Ct))
+                lengths.AddRange(batch.Select(static r => r.Value));
         });
 
         Assert.Equal(2, failure.Offset);
@@ -41,17 +42,21 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await using var consumer = client.CreateConsumer(Options(topic) with { ValueDeserializer = words });
         var lengths = new ConcurrentQueue<int>();
 
-        await Assert.ThrowsAsync<RecordFormatException>(() => consumer.RunAsync(
-            async (record, ct) =>
-            {
-                await words.Refused.Task;
-                lengths.Enqueue(record.Value);
+        await Assert.ThrowsAsync<RecordFormatException>(() =>
+            consumer.RunAsync(
+                async (record, ct) =>
+                {
+                    await words.Refused.Task;
+                    lengths.Enqueue(record.Value);
 
-                // A seek drops the queued records as a revocation does.
-                if (lengths.Count == 1) await consumer.SeekAsync(topic, Position.Earliest, ct);
-            },
-            new() { MaxConcurrency = 1 },
-            Ct));
+                    // A seek drops the queued records as a revocation does.
+                    if (lengths.Count == 1)
+                        await consumer.SeekAsync(topic, Position.Earliest, ct);
+                },
+                new() { MaxConcurrency = 1 },
+                Ct
+            )
+        );
 
         Assert.Equal([3, 3, 5], lengths);
     }
@@ -65,14 +70,17 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await using var consumer = client.CreateConsumer(Options(topic) with { ValueDeserializer = words });
         var lengths = new ConcurrentQueue<int>();
 
-        var failure = await Assert.ThrowsAsync<RecordFormatException>(() => consumer.RunAsync(
-            async (record, _) =>
-            {
-                await words.Refused.Task;
-                lengths.Enqueue(record.Value);
-            },
-            new() { MaxConcurrency = 1 },
-            Ct));
+        var failure = await Assert.ThrowsAsync<RecordFormatException>(() =>
+            consumer.RunAsync(
+                async (record, _) =>
+                {
+                    await words.Refused.Task;
+                    lengths.Enqueue(record.Value);
+                },
+                new() { MaxConcurrency = 1 },
+                Ct
+            )
+        );
 
         Assert.Equal(3, failure.Offset);
         Assert.Equal([3, 5, 6], lengths);
@@ -86,14 +94,18 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         var words = new WordLength();
         await using var consumer = client.CreateConsumer(Options(topic) with { ValueDeserializer = words });
 
-        await Assert.ThrowsAsync<TimeoutException>(() => consumer.RunAsync(
-            async (record, _) =>
-            {
-                await words.Refused.Task;
-                if (record.Value == 5) throw new TimeoutException();
-            },
-            new() { MaxConcurrency = 1 },
-            Ct));
+        await Assert.ThrowsAsync<TimeoutException>(() =>
+            consumer.RunAsync(
+                async (record, _) =>
+                {
+                    await words.Refused.Task;
+                    if (record.Value == 5)
+                        throw new TimeoutException();
+                },
+                new() { MaxConcurrency = 1 },
+                Ct
+            )
+        );
 
         var again = await consumer.ReadAsync(Ct).FirstAsync(Ct);
         Assert.Equal(5, again.Value);
@@ -102,10 +114,14 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     [Fact]
     public async Task A_topic_that_does_not_exist_is_reported_once_and_read_when_it_does()
     {
-        var (logs, told) = (new RecordingLogs(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var (logs, told) = (
+            new RecordingLogs(),
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+        );
         logs.Written = () =>
         {
-            if (logs.Of(LogLevel.Warning).Length > 0) told.TrySetResult();
+            if (logs.Of(LogLevel.Warning).Length > 0)
+                told.TrySetResult();
         };
         await using var client = broker.Connect(o => o.LoggerFactory = logs);
         var topic = BrokerUnderTest.NewTopic();
@@ -118,7 +134,10 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await producer.SendAsync(topic, "k", "word", ct: Ct);
 
         Assert.Equal(4, (await reading).Value);
-        Assert.Equal([$"Group {topic}: topic {topic} does not exist. It will be consumed once it is created"], logs.Of(LogLevel.Warning));
+        Assert.Equal(
+            [$"Group {topic}: topic {topic} does not exist. It will be consumed once it is created"],
+            logs.Of(LogLevel.Warning)
+        );
     }
 
     [Theory]
@@ -128,11 +147,15 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 1, "word");
-        await using var hasty = broker.Connect(static o => (o.RequestTimeout, o.CallTimeout) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(1)));
+        await using var hasty = broker.Connect(static o =>
+            (o.RequestTimeout, o.CallTimeout) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(1))
+        );
         await using var consumer = hasty.CreateConsumer(Options(topic));
         broker.Proxy.Plan(silent, Fault.HoldAnswer);
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await consumer.ReadAsync(Ct).FirstAsync(Ct)
+        );
         broker.Proxy.ReleaseHeldResponses();
 
         Assert.StartsWith($"Joining group {topic} failed", failure.Message, StringComparison.Ordinal);
@@ -145,13 +168,23 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         var topic = await FillAsync(client, 1, "one", "three");
         await using var member = client.CreateConsumer(Options(topic));
         await member.ReadAsync(Ct).FirstAsync(Ct);
-        await using var loner = client.CreateConsumer(Options(topic) with { Topics = [], Partitions = [new TopicPartition(topic, 0)] });
+        await using var loner = client.CreateConsumer(
+            Options(topic) with
+            {
+                Topics = [],
+                Partitions = [new TopicPartition(topic, 0)],
+            }
+        );
         await loner.ReadAsync(Ct).Take(2).ToListAsync(Ct);
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => loner.CommitAsync(Ct));
 
         Assert.Equal(ErrorCode.UnknownMemberId, failure.ErrorCode);
-        Assert.EndsWith("a separate GroupId for a consumer with manually assigned Partitions.", failure.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "a separate GroupId for a consumer with manually assigned Partitions.",
+            failure.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -161,21 +194,27 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         var words = Enumerable.Repeat("word", 30).ToArray();
         var topic = await FillAsync(client, 2, words);
         var (release, lost) = (new TaskCompletionSource(), new TaskCompletionSource());
-        await using var stuck = client.CreateConsumer(Options(topic) with
-        {
-            ProcessingTimeMax = TimeSpan.FromSeconds(1),
-            OnPartitionsLost = (_, _) =>
+        await using var stuck = client.CreateConsumer(
+            Options(topic) with
             {
-                lost.TrySetResult();
-                return ValueTask.CompletedTask;
-            },
-        });
+                ProcessingTimeMax = TimeSpan.FromSeconds(1),
+                OnPartitionsLost = (_, _) =>
+                {
+                    lost.TrySetResult();
+                    return ValueTask.CompletedTask;
+                },
+            }
+        );
         await using var running = new Background(async ct =>
         {
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stuck.RunAsync((_, _) => new ValueTask(release.Task), new() { MaxConcurrency = 1 }, ct));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                stuck.RunAsync((_, _) => new ValueTask(release.Task), new() { MaxConcurrency = 1 }, ct)
+            );
         });
-        while (stuck.Partitions.Count == 0) await Task.Yield();
-        while ((await client.Admin.DescribeGroupAsync(topic, Ct)).Members.Count > 0) await Task.Yield();
+        while (stuck.Partitions.Count == 0)
+            await Task.Yield();
+        while ((await client.Admin.DescribeGroupAsync(topic, Ct)).Members.Count > 0)
+            await Task.Yield();
 
         await using var other = client.CreateConsumer(Options(topic));
         var read = await other.ReadAsync(Ct).Take(words.Length).ToListAsync(Ct);
@@ -191,18 +230,27 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 2, "one", "three");
-        var first = client.CreateConsumer(Options(topic) with { OnPartitionsRevoked = static (_, _) => throw new TimeoutException() });
+        var first = client.CreateConsumer(
+            Options(topic) with
+            {
+                OnPartitionsRevoked = static (_, _) => throw new TimeoutException(),
+            }
+        );
         var reading = first.ReadAsync(Ct).Take(3).ToListAsync(Ct).AsTask();
-        while (first.Partitions.Count < 2) await Task.Yield();
+        while (first.Partitions.Count < 2)
+            await Task.Yield();
 
         await using var second = client.CreateConsumer(Options(topic));
         await using var others = new Background(async ct =>
         {
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await second.ReadAsync(ct).Take(3).ToListAsync(ct));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+                await second.ReadAsync(ct).Take(3).ToListAsync(ct)
+            );
         });
 
         await Assert.ThrowsAsync<TimeoutException>(() => reading);
-        while (second.Partitions.Count == 0) await Task.Yield();
+        while (second.Partitions.Count == 0)
+            await Task.Yield();
         await Assert.ThrowsAsync<TimeoutException>(() => first.DisposeAsync().AsTask());
     }
 
@@ -211,7 +259,12 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     {
         var client = broker.Connect();
         var topic = await FillAsync(client, 1, "one");
-        var consumer = client.CreateConsumer(Options(topic) with { OnPartitionsRevoked = static (_, _) => throw new TimeoutException() });
+        var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                OnPartitionsRevoked = static (_, _) => throw new TimeoutException(),
+            }
+        );
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
 
         await Assert.ThrowsAsync<TimeoutException>(() => client.DisposeAsync().AsTask());
@@ -226,14 +279,16 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 1, "one");
         var (revoking, release) = (new TaskCompletionSource(), new TaskCompletionSource());
-        var consumer = client.CreateConsumer(Options(topic) with
-        {
-            OnPartitionsRevoked = async (_, _) =>
+        var consumer = client.CreateConsumer(
+            Options(topic) with
             {
-                revoking.SetResult();
-                await release.Task;
-            },
-        });
+                OnPartitionsRevoked = async (_, _) =>
+                {
+                    revoking.SetResult();
+                    await release.Task;
+                },
+            }
+        );
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
         var first = consumer.DisposeAsync().AsTask();
         await revoking.Task.WaitAsync(Ct);
@@ -254,14 +309,18 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         var topic = await FillAsync(client, 1, "one");
         Consumer<string, int>? consumer = null;
         var calls = 0;
-        consumer = client.CreateConsumer(Options(topic) with
-        {
-            OnPartitionsAssigned = (_, _) => atOnce ? DisposeAsync() : ValueTask.CompletedTask,
-            OnPartitionsRevoked = (_, _) => DisposeAsync(),
-        });
+        consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                OnPartitionsAssigned = (_, _) => atOnce ? DisposeAsync() : ValueTask.CompletedTask,
+                OnPartitionsRevoked = (_, _) => DisposeAsync(),
+            }
+        );
 
-        if (atOnce) await Assert.ThrowsAsync<ObjectDisposedException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
-        else await consumer.ReadAsync(Ct).FirstAsync(Ct);
+        if (atOnce)
+            await Assert.ThrowsAsync<ObjectDisposedException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        else
+            await consumer.ReadAsync(Ct).FirstAsync(Ct);
         await consumer.DisposeAsync().AsTask().WaitAsync(Ct);
 
         Assert.Equal(atOnce ? 2 : 1, calls);
@@ -280,11 +339,13 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await using var other = broker.Connect();
         var topic = await FillAsync(other, 1, "one", "three");
         var client = broker.Connect();
-        var consumer = client.CreateConsumer(Options(topic) with
-        {
-            CommitInterval = TimeSpan.FromHours(1),
-            OnPartitionsRevoked = (_, _) => client.DisposeAsync(),
-        });
+        var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                CommitInterval = TimeSpan.FromHours(1),
+                OnPartitionsRevoked = (_, _) => client.DisposeAsync(),
+            }
+        );
         await consumer.ReadAsync(Ct).Take(2).ToListAsync(Ct);
 
         await consumer.DisposeAsync().AsTask().WaitAsync(Ct);
@@ -299,7 +360,9 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         var topic = await FillAsync(client, 1, "one");
         var consumer = client.CreateConsumer(Options(topic));
 
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => consumer.RunAsync((_, _) => consumer.DisposeAsync(), ct: Ct));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() =>
+            consumer.RunAsync((_, _) => consumer.DisposeAsync(), ct: Ct)
+        );
         await consumer.DisposeAsync().AsTask().WaitAsync(Ct);
 
         Assert.Equal(1, (await client.Admin.ListGroupOffsetsAsync(topic, Ct))[new TopicPartition(topic, 0)]);
@@ -311,22 +374,32 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 2, "one", "three", "eleven", "seven");
         var revoked = new TaskCompletionSource<PartitionsChange>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var first = client.CreateConsumer(Options(topic) with
-        {
-            AckMode = AckMode.Manual,
-            OnPartitionsRevoked = (change, _) =>
+        await using var first = client.CreateConsumer(
+            Options(topic) with
             {
-                revoked.TrySetResult(change);
-                return ValueTask.CompletedTask;
-            },
-        });
+                AckMode = AckMode.Manual,
+                OnPartitionsRevoked = (change, _) =>
+                {
+                    revoked.TrySetResult(change);
+                    return ValueTask.CompletedTask;
+                },
+            }
+        );
         await using var second = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await first.ReadAsync(Ct).Take(4).ToListAsync(Ct);
         await using var reading = new Background(
-            async ct => await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await first.ReadAsync(ct).Take(100).ToListAsync(ct)),
-            async ct => await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await second.ReadAsync(ct).Take(100).ToListAsync(ct)));
+            async ct =>
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+                    await first.ReadAsync(ct).Take(100).ToListAsync(ct)
+                ),
+            async ct =>
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+                    await second.ReadAsync(ct).Take(100).ToListAsync(ct)
+                )
+        );
         var change = await revoked.Task.WaitAsync(Ct);
-        while (second.Partitions.Count == 0) await Task.Yield();
+        while (second.Partitions.Count == 0)
+            await Task.Yield();
 
         await change.CommitAsync(Ct);
 
@@ -365,24 +438,33 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     /// <summary>Has a consumer begin behind the end, and holds what it asks then.</summary>
-    private ConsumerOptions<string, int> StartTooFar(string topic) => Options(topic) with
-    {
-        OnPartitionsAssigned = async (change, ct) =>
+    private ConsumerOptions<string, int> StartTooFar(string topic) =>
+        Options(topic) with
         {
-            await change.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 1000 }), ct);
-            var asked = broker.Proxy.Requests[ApiKey.ListOffsets];
-            broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
-            _ = Task.Run(
-                async () =>
-                {
-                    while (broker.Proxy.Requests[ApiKey.ListOffsets] == asked) await Task.Yield();
-                    _looking.SetResult();
-                },
-                Ct);
-        },
-    };
+            OnPartitionsAssigned = async (change, ct) =>
+            {
+                await change.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 1000 }), ct);
+                var asked = broker.Proxy.Requests[ApiKey.ListOffsets];
+                broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
+                _ = Task.Run(
+                    async () =>
+                    {
+                        while (broker.Proxy.Requests[ApiKey.ListOffsets] == asked)
+                            await Task.Yield();
+                        _looking.SetResult();
+                    },
+                    Ct
+                );
+            },
+        };
 
-    private static ConsumerOptions<string, int> Options(string topic) => new() { GroupId = topic, Topics = [topic], ValueDeserializer = new WordLength() };
+    private static ConsumerOptions<string, int> Options(string topic) =>
+        new()
+        {
+            GroupId = topic,
+            Topics = [topic],
+            ValueDeserializer = new WordLength(),
+        };
 
     /// <summary>A topic with some words, each in a batch of its own.</summary>
     private static async Task<string> FillAsync(RaftLogClient client, int partitions, params string[] words)
@@ -390,7 +472,8 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = partitions }, ct: Ct);
         await using var producer = client.CreateProducer<string, string>();
-        for (var i = 0; i < words.Length; i++) await producer.SendAsync(topic, "k", words[i], new() { Partition = i % partitions }, Ct);
+        for (var i = 0; i < words.Length; i++)
+            await producer.SendAsync(topic, "k", words[i], new() { Partition = i % partitions }, Ct);
         return topic;
     }
 
@@ -400,14 +483,17 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
 
         public int Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
         {
-            if (char.IsAsciiLetter((char)data[0])) return data.Length;
+            if (char.IsAsciiLetter((char)data[0]))
+                return data.Length;
             Refused.TrySetResult();
             throw new FormatException("That is no word.");
         }
     }
 }
 
-public class ConsumerFailureTestsOnRaftLog(RaftLogBroker broker) : ConsumerFailureTests(broker), IClassFixture<RaftLogBroker>;
+public class ConsumerFailureTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerFailureTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -16,11 +16,15 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
         await using var consumer = client.CreateConsumer(Options(topic));
         var (begun, never) = (0, new TaskCompletionSource());
 
-        await using var running = Run(consumer, new() { Ordering = Ordering.PerPartition, MaxConcurrency = 4 }, (_, ct) =>
-        {
-            Interlocked.Increment(ref begun);
-            return never.Task.WaitAsync(ct);
-        });
+        await using var running = Run(
+            consumer,
+            new() { Ordering = Ordering.PerPartition, MaxConcurrency = 4 },
+            (_, ct) =>
+            {
+                Interlocked.Increment(ref begun);
+                return never.Task.WaitAsync(ct);
+            }
+        );
 
         await Waiting.UntilAsync(() => Volatile.Read(ref begun) == 4);
     }
@@ -32,12 +36,14 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(2, []);
         await using var producer = client.CreateProducer<string, byte[]>();
-        for (var i = 0; i < Records; i++) await producer.SendAsync(topic, "k", new byte[600_000], new() { Partition = 0 }, Ct);
+        for (var i = 0; i < Records; i++)
+            await producer.SendAsync(topic, "k", new byte[600_000], new() { Partition = 0 }, Ct);
         await using var consumer = client.CreateConsumer<string, byte[]>(new() { GroupId = topic, Topics = [topic] });
         var (handled, release) = (new int[2], new TaskCompletionSource());
         await using var running = Run(consumer, new() { Ordering = Ordering.PerPartition }, async (record, ct) =>
         {
-            if (record.Partition == 0) await release.Task.WaitAsync(ct);
+            if (record.Partition == 0)
+                await release.Task.WaitAsync(ct);
             Interlocked.Increment(ref handled[record.Partition]);
         });
         await Waiting.UntilAsync(() => consumer.Flow.Owned.Values.Any(static p => p.FetchState.Queued.IsFull));
@@ -85,12 +91,18 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
         var topic = await client.CreateFilledAsync(2, Enumerable.Range(0, 5));
         await using var consumer = client.CreateConsumer(Options(topic));
         var (handled, release) = (new ConcurrentQueue<ConsumedRecord<string, int>>(), new TaskCompletionSource());
-        await using var running = Run(consumer, new() { Ordering = Ordering.PerPartition, MaxConcurrency = 1 }, (record, ct) =>
-        {
-            handled.Enqueue(record);
-            return release.Task.WaitAsync(ct);
-        });
-        await Waiting.UntilAsync(() => !handled.IsEmpty && consumer.Flow.Owned.Values.All(static p => p.FetchState.HasUnfinished));
+        await using var running = Run(
+            consumer,
+            new() { Ordering = Ordering.PerPartition, MaxConcurrency = 1 },
+            (record, ct) =>
+            {
+                handled.Enqueue(record);
+                return release.Task.WaitAsync(ct);
+            }
+        );
+        await Waiting.UntilAsync(() =>
+            !handled.IsEmpty && consumer.Flow.Owned.Values.All(static p => p.FetchState.HasUnfinished)
+        );
         var paused = handled.Single().Partition;
 
         consumer.Pause([new(topic, paused)]);
@@ -104,8 +116,15 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
     }
 
     private static Background Run<TValue>(
-        Consumer<string, TValue> consumer, ProcessingOptions options, Func<ConsumedRecord<string, TValue>, CancellationToken, Task> handler) =>
-        new(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync((record, token) => new ValueTask(handler(record, token)), options, ct)));
+        Consumer<string, TValue> consumer,
+        ProcessingOptions options,
+        Func<ConsumedRecord<string, TValue>, CancellationToken, Task> handler
+    ) =>
+        new(ct =>
+            Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                consumer.RunAsync((record, token) => new ValueTask(handler(record, token)), options, ct)
+            )
+        );
 
     private static ConsumerOptions<string, int> Options(string topic) => new() { GroupId = topic, Topics = [topic] };
 }

@@ -19,14 +19,19 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Explicit });
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync(
-            async (record, _) =>
-            {
-                if (record.Value != 2) consumer.Acknowledge(record);
-                if (record.Value == 3) await end.CancelAsync();
-            },
-            new() { MaxConcurrency = 1 },
-            end.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            consumer.RunAsync(
+                async (record, _) =>
+                {
+                    if (record.Value != 2)
+                        consumer.Acknowledge(record);
+                    if (record.Value == 3)
+                        await end.CancelAsync();
+                },
+                new() { MaxConcurrency = 1 },
+                end.Token
+            )
+        );
         await consumer.CommitAsync(Ct);
 
         Assert.Equal(2, await CommittedAsync(client, topic));
@@ -43,7 +48,8 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         var held = new List<ConsumedRecord<string, int>>();
         var failure = await Assert.ThrowsAsync<RecordFormatException>(async () =>
         {
-            await foreach (var record in consumer.ReadAsync(Ct)) held.Add(record);
+            await foreach (var record in consumer.ReadAsync(Ct))
+                held.Add(record);
         });
 
         await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = failure.Offset + 1 }), Ct);
@@ -80,7 +86,9 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         var clock = new FakeTimeProvider();
         await using var admin = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0]);
-        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1)));
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1))
+        );
         await using var consumer = client.CreateConsumer(Options(topic));
         var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => first.IsCompleted);
@@ -91,7 +99,9 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(0, await CommittedAsync(admin, topic));
 
         var commits = broker.Proxy.Requests[ApiKey.OffsetCommit];
-        await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(1), () => broker.Proxy.Requests[ApiKey.OffsetCommit] > commits);
+        await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(1), () =>
+            broker.Proxy.Requests[ApiKey.OffsetCommit] > commits
+        );
     }
 
     [Fact]
@@ -130,16 +140,22 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var admin = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0]);
         await using var producer = admin.CreateProducer<string, int>();
-        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1)));
-        await using var consumer = client.CreateConsumer(Options(topic) with
-        {
-            StartAt = Position.End,
-            OnPartitionsAssigned = async (_, ct) => await producer.SendAsync(topic, "k", 1, ct: ct),
-        });
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1))
+        );
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                StartAt = Position.End,
+                OnPartitionsAssigned = async (_, ct) => await producer.SendAsync(topic, "k", 1, ct: ct),
+            }
+        );
         broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
         var lookups = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets);
         var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
-        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets) > lookups);
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () =>
+            broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets) > lookups
+        );
 
         await clock.AdvanceUntilAsync(TimeSpan.FromSeconds(2), () => consumer.Flow.Owned.Count > 0);
         var visible = consumer.Partitions;
@@ -157,12 +173,22 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = broker.Connect(o => o.LoggerFactory = logs);
         var topic = await client.CreateFilledAsync(1, []);
         await using var producer = client.CreateProducer<string, int>();
-        for (var i = 0; i <= OffsetTracker.UnfinishedMax; i++) await producer.EnqueueAsync(topic, "k", i, ct: Ct);
+        for (var i = 0; i <= OffsetTracker.UnfinishedMax; i++)
+            await producer.EnqueueAsync(topic, "k", i, ct: Ct);
         await producer.FlushAsync(Ct);
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Explicit });
 
-        await using (new Background(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => consumer.RunAsync(static (_, _) => ValueTask.CompletedTask, new() { Ordering = Ordering.PerPartition }, ct))))
+        await using (
+            new Background(ct =>
+                Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                    consumer.RunAsync(
+                        static (_, _) => ValueTask.CompletedTask,
+                        new() { Ordering = Ordering.PerPartition },
+                        ct
+                    )
+                )
+            )
+        )
         {
             await Waiting.UntilAsync(() => Count("is stalled, because offset 0 is not acknowledged") > 0);
         }
@@ -179,7 +205,11 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         var topic = await client.CreateFilledAsync(1, [0, 1]);
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await consumer.CommitThroughAsync(await consumer.ReadAsync(Ct).FirstAsync(Ct), Ct);
-        await client.Admin.AlterGroupOffsetsAsync(topic, new Dictionary<TopicPartition, long> { [new(topic, 0)] = 2 }, Ct);
+        await client.Admin.AlterGroupOffsetsAsync(
+            topic,
+            new Dictionary<TopicPartition, long> { [new(topic, 0)] = 2 },
+            Ct
+        );
 
         await consumer.CommitAsync(Ct);
 
@@ -194,11 +224,16 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(1, [0]);
         await client.CreateProducer<string, string>().SendAsync(topic, "k", "no int", ct: Ct);
-        if (!toEnd) await client.CreateProducer<string, int>().SendAsync(topic, "k", 2, ct: Ct);
+        if (!toEnd)
+            await client.CreateProducer<string, int>().SendAsync(topic, "k", 2, ct: Ct);
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Explicit });
         await Assert.ThrowsAsync<RecordFormatException>(async () => await consumer.ReadAsync(Ct).ToListAsync(Ct));
 
-        await consumer.SeekAsync(topic, toEnd ? Position.End : Position.AtOffsets(new Dictionary<int, long> { [0] = 3 }), Ct);
+        await consumer.SeekAsync(
+            topic,
+            toEnd ? Position.End : Position.AtOffsets(new Dictionary<int, long> { [0] = 3 }),
+            Ct
+        );
         await consumer.CommitAsync(Ct);
 
         Assert.Equal(toEnd ? 2 : 3, await CommittedAsync(client, topic));
@@ -207,7 +242,8 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
-    private static ConsumerOptions<string, int> Options(string topic) => new() { GroupId = topic, Partitions = [new(topic, 0)] };
+    private static ConsumerOptions<string, int> Options(string topic) =>
+        new() { GroupId = topic, Partitions = [new(topic, 0)] };
 
     private sealed class CountingContext : SynchronizationContext
     {

@@ -63,12 +63,16 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(1, []);
         await using var producer = client.CreateProducer<string, int>(new() { TransactionalId = topic });
-        await using (var aborted = await producer.BeginTransactionAsync(Ct)) await aborted.SendAsync(topic, "k", 0, ct: Ct);
+        await using (var aborted = await producer.BeginTransactionAsync(Ct))
+            await aborted.SendAsync(topic, "k", 0, ct: Ct);
         await using var open = await producer.BeginTransactionAsync(Ct);
         await open.SendAsync(topic, "k", 1, ct: Ct);
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = mode, Isolation = isolation });
-        await using var reading = new Background(
-            ct => Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await consumer.ReadBatchesAsync(ct).CountAsync(ct)));
+        await using var reading = new Background(ct =>
+            Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+                await consumer.ReadBatchesAsync(ct).CountAsync(ct)
+            )
+        );
 
         await Waiting.UntilAsync(() => consumer.GetPosition(new(topic, 0)) == end);
 
@@ -103,12 +107,24 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         var topic = await client.CreateFilledAsync(1, [0, 1, 2]);
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
 
-        await using var running = new Background(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync(
-            async (record, token) => await (isThrough ? consumer.CommitThroughAsync(record, token) : consumer.CommitRecordsAsync([record], token)),
-            new() { Ordering = Ordering.None },
-            ct)));
+        await using var running = new Background(ct =>
+            Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                consumer.RunAsync(
+                    async (record, token) =>
+                        await (
+                            isThrough
+                                ? consumer.CommitThroughAsync(record, token)
+                                : consumer.CommitRecordsAsync([record], token)
+                        ),
+                    new() { Ordering = Ordering.None },
+                    ct
+                )
+            )
+        );
 
-        await Waiting.UntilAsync(async () => (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new(topic, 0)) == 3);
+        await Waiting.UntilAsync(async () =>
+            (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new(topic, 0)) == 3
+        );
     }
 
     [Theory]
@@ -127,8 +143,10 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         await records.MoveNextAsync();
         Assert.Equal(10, records.Current.Value);
 
-        if (mode == AckMode.Explicit) consumer.Acknowledge(old);
-        else Assert.Single(await consumer.CommitRecordsAsync([old], Ct));
+        if (mode == AckMode.Explicit)
+            consumer.Acknowledge(old);
+        else
+            Assert.Single(await consumer.CommitRecordsAsync([old], Ct));
         await consumer.CommitAsync(Ct);
 
         Assert.Equal(0, (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new(topic, 0)));
@@ -163,7 +181,10 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
 
-        var skipped = await consumer.CommitOffsetsAsync(new Dictionary<TopicPartition, long> { [new(topic, 0)] = 2, [new(topic, 1)] = 1 }, Ct);
+        var skipped = await consumer.CommitOffsetsAsync(
+            new Dictionary<TopicPartition, long> { [new(topic, 0)] = 2, [new(topic, 1)] = 1 },
+            Ct
+        );
 
         Assert.Equal([0, 1], skipped.Select(static p => p.Partition));
         Assert.Empty(await client.Admin.ListGroupOffsetsAsync(topic, Ct));
@@ -177,15 +198,23 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         await using var manual = client.CreateConsumer(Options("unused") with { AckMode = AckMode.Manual });
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => automatic.CommitRecordsAsync([], Ct));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
-            () => manual.CommitOffsetsAsync(new Dictionary<TopicPartition, long> { [new("unused", 0)] = -1 }, Ct));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            manual.CommitOffsetsAsync(new Dictionary<TopicPartition, long> { [new("unused", 0)] = -1 }, Ct)
+        );
     }
 
     private static ConsumerOptions<string, int> Options(string topic) =>
-        new() { GroupId = topic, Partitions = [new(topic, 0)], FetchWaitMax = TimeSpan.FromMilliseconds(20) };
+        new()
+        {
+            GroupId = topic,
+            Partitions = [new(topic, 0)],
+            FetchWaitMax = TimeSpan.FromMilliseconds(20),
+        };
 }
 
-public class ConsumerPositionTestsOnRaftLog(RaftLogBroker broker) : ConsumerPositionTests(broker), IClassFixture<RaftLogBroker>;
+public class ConsumerPositionTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerPositionTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

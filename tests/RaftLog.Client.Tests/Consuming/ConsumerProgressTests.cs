@@ -14,7 +14,13 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
     {
         await using var client = broker.Connect();
         string[] topics = [await client.CreateFilledAsync(2, [0, 1, 2]), await client.CreateFilledAsync(2, [0, 1, 2])];
-        await using var consumer = client.CreateConsumer(Options(topics[0]) with { Topics = topics, FetchBytesMax = 1 });
+        await using var consumer = client.CreateConsumer(
+            Options(topics[0]) with
+            {
+                Topics = topics,
+                FetchBytesMax = 1,
+            }
+        );
 
         var records = await consumer.ReadAsync(Ct).Take(8).ToListAsync(Ct);
 
@@ -29,10 +35,17 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         await using var admin = broker.Connect();
         await using var client = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0, 1]);
-        var options = choosesPartitions ? Options(topic) with { Topics = [], Partitions = [new(topic, 0)] } : Options(topic);
+        var options = choosesPartitions
+            ? Options(topic) with
+            {
+                Topics = [],
+                Partitions = [new(topic, 0)],
+            }
+            : Options(topic);
         await using var consumer = client.CreateConsumer(options);
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
-        for (var i = 0; i < 2; i++) Assert.True(await records.MoveNextAsync());
+        for (var i = 0; i < 2; i++)
+            Assert.True(await records.MoveNextAsync());
 
         await admin.Admin.DeleteTopicAsync(topic, Ct);
         await admin.CreateFilledAsync(1, [10, 11, 12], topic);
@@ -50,26 +63,32 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         await using var admin = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0]);
         await using var client = broker.Connect(o => (o.TimeProvider, o.LoggerFactory) = (clock, logs));
-        await using var consumer = client.CreateConsumer(Options(topic) with
-        {
-            AckMode = AckMode.Manual,
-            OnPartitionsLost = (_, _) =>
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with
             {
-                lost.TrySetResult();
-                return ValueTask.CompletedTask;
-            },
-        });
+                AckMode = AckMode.Manual,
+                OnPartitionsLost = (_, _) =>
+                {
+                    lost.TrySetResult();
+                    return ValueTask.CompletedTask;
+                },
+            }
+        );
         await using var ending = clock.AdvanceWhileDisposing(consumer);
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
         var reading = records.MoveNextAsync().AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small * 10, () => reading.IsCompleted);
         reading = records.MoveNextAsync().AsTask();
 
-        foreach (var api in failing) broker.Proxy.Plan(api, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        foreach (var api in failing)
+            broker.Proxy.Plan(api, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(250), () => lost.Task.IsCompleted);
-        await clock.AdvanceUntilAsync(
-            TimeSpan.FromSeconds(10), () => reading.IsCompleted || logs.Lines.Any(static line => line.Text.Contains("keeps retrying", StringComparison.Ordinal)));
-        foreach (var api in failing) broker.Proxy.ClearFaults(api);
+        await clock.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () =>
+            reading.IsCompleted
+            || logs.Lines.Any(static line => line.Text.Contains("keeps retrying", StringComparison.Ordinal))
+        );
+        foreach (var api in failing)
+            broker.Proxy.ClearFaults(api);
 
         // Nothing was committed, so the record comes again with the new assignment.
         await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => reading.IsCompleted);
@@ -85,7 +104,13 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         var topic = await admin.CreateFilledAsync(2, [0]);
         await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout) = (clock, TimeSpan.FromDays(1)));
         await using var consumer = client.CreateConsumer(
-            Options(topic) with { AckMode = AckMode.Manual, SessionTimeout = TimeSpan.FromMinutes(10), AlterGroup = g => g with { IsClassic = isClassic } });
+            Options(topic) with
+            {
+                AckMode = AckMode.Manual,
+                SessionTimeout = TimeSpan.FromMinutes(10),
+                AlterGroup = g => g with { IsClassic = isClassic },
+            }
+        );
         await using var ending = clock.AdvanceWhileDisposing(consumer);
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
         broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.HideLastLeader, 10_000)]);
@@ -104,17 +129,22 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         }
     }
 
-    private ConsumerOptions<string, int> Options(string topic) => new()
-    {
-        GroupId = topic,
-        Topics = [topic],
-        AlterGroup = g => g with { IsClassic = isClassic, SessionTimeout = TimeSpan.FromSeconds(5) },
-    };
+    private ConsumerOptions<string, int> Options(string topic) =>
+        new()
+        {
+            GroupId = topic,
+            Topics = [topic],
+            AlterGroup = g => g with { IsClassic = isClassic, SessionTimeout = TimeSpan.FromSeconds(5) },
+        };
 }
 
-public class ConsumerProgressTestsOnRaftLog(RaftLogBroker broker) : ConsumerProgressTests(broker, isClassic: false), IClassFixture<RaftLogBroker>;
+public class ConsumerProgressTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerProgressTests(broker, isClassic: false),
+        IClassFixture<RaftLogBroker>;
 
-public class ClassicConsumerProgressTestsOnRaftLog(RaftLogBroker broker) : ConsumerProgressTests(broker, isClassic: true), IClassFixture<RaftLogBroker>;
+public class ClassicConsumerProgressTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerProgressTests(broker, isClassic: true),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -35,7 +35,10 @@ public class ConsumerProtocolMemberTests
 
         Assert.Null(_member.NextRequest(isDue: false));
         var beat = Say(isDue: true);
-        Assert.Equal((1, null, null, -1), (beat.MemberEpoch, beat.TopicPartitions, beat.SubscribedTopicNames, beat.RebalanceTimeoutMs));
+        Assert.Equal(
+            (1, null, null, -1),
+            (beat.MemberEpoch, beat.TopicPartitions, beat.SubscribedTopicNames, beat.RebalanceTimeoutMs)
+        );
     }
 
     [Fact]
@@ -131,7 +134,9 @@ public class ConsumerProtocolMemberTests
     {
         Say();
 
-        var problem = _member.Receive(new ConsumerGroupHeartbeatResponse { ErrorCode = ErrorCode.GroupMaxSizeReached, ErrorMessage = "full" });
+        var problem = _member.Receive(
+            new ConsumerGroupHeartbeatResponse { ErrorCode = ErrorCode.GroupMaxSizeReached, ErrorMessage = "full" }
+        );
 
         Assert.Equal((ErrorCode.GroupMaxSizeReached, "full"), (problem!.Code, problem.Detail));
     }
@@ -143,7 +148,10 @@ public class ConsumerProtocolMemberTests
         Reach();
         Say();
 
-        Assert.Equal(ErrorCode.FencedInstanceId, _member.Receive(new ConsumerGroupHeartbeatResponse { ErrorCode = ErrorCode.FencedInstanceId })!.Code);
+        Assert.Equal(
+            ErrorCode.FencedInstanceId,
+            _member.Receive(new ConsumerGroupHeartbeatResponse { ErrorCode = ErrorCode.FencedInstanceId })!.Code
+        );
 
         Assert.True(_member.Target.IsLost);
     }
@@ -214,10 +222,20 @@ public class ConsumerProtocolMemberTests
     {
         var metadata = new MetadataResponse
         {
-            Topics = [new() { Name = "t", TopicId = TopicId, Partitions = [new() { PartitionIndex = 0 }, new() { PartitionIndex = 1 }] }],
+            Topics =
+            [
+                new()
+                {
+                    Name = "t",
+                    TopicId = TopicId,
+                    Partitions = [new() { PartitionIndex = 0 }, new() { PartitionIndex = 1 }],
+                },
+            ],
         };
         var view = ClusterView.Empty.With(metadata, 0);
-        return new ConsumerProtocolMember(new GroupSettings("g", ["t"], instanceId, TimeSpan.FromMinutes(1)), "m", () => view);
+        return new ConsumerProtocolMember(new GroupSettings("g", ["t"], instanceId, TimeSpan.FromMinutes(1)), "m", () =>
+            view
+        );
     }
 
     private void Join(params int[] partitions)
@@ -233,17 +251,26 @@ public class ConsumerProtocolMemberTests
         _member.ReportOwned(target, [.. target.Partitions]);
     }
 
-    private ConsumerGroupHeartbeatRequest Say(bool isDue = false) => Assert.IsType<ConsumerGroupHeartbeatRequest>(_member.NextRequest(isDue));
+    private ConsumerGroupHeartbeatRequest Say(bool isDue = false) =>
+        Assert.IsType<ConsumerGroupHeartbeatRequest>(_member.NextRequest(isDue));
 
     private void Answer(int epoch, params int[] partitions) =>
-        Assert.Null(_member.Receive(partitions.Length == 0 ? new ConsumerGroupHeartbeatResponse { MemberEpoch = epoch } : Assignment(epoch, TopicId, partitions)));
+        Assert.Null(
+            _member.Receive(
+                partitions.Length == 0
+                    ? new ConsumerGroupHeartbeatResponse { MemberEpoch = epoch }
+                    : Assignment(epoch, TopicId, partitions)
+            )
+        );
 
-    private static ConsumerGroupHeartbeatResponse Assignment(int epoch, Guid topic, params int[] partitions) => new()
-    {
-        MemberEpoch = epoch,
-        HeartbeatIntervalMs = 5000,
-        Assignment = new() { TopicPartitions = [new() { TopicId = topic, Partitions = [.. partitions] }] },
-    };
+    private static ConsumerGroupHeartbeatResponse Assignment(int epoch, Guid topic, params int[] partitions) =>
+        new()
+        {
+            MemberEpoch = epoch,
+            HeartbeatIntervalMs = 5000,
+            Assignment = new() { TopicPartitions = [new() { TopicId = topic, Partitions = [.. partitions] }] },
+        };
 
-    private static IEnumerable<int> Partitions(ConsumerGroupHeartbeatRequest request) => request.TopicPartitions!.SelectMany(static t => t.Partitions).Order();
+    private static IEnumerable<int> Partitions(ConsumerGroupHeartbeatRequest request) =>
+        request.TopicPartitions!.SelectMany(static t => t.Partitions).Order();
 }

@@ -24,21 +24,31 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await FillAsync(client, "bad", "good", "worse", "worst", "fine", "end");
         var (skipped, read) = (new List<ConsumedRecord<byte[], byte[]>>(), new List<long>());
-        await using var consumer = client.CreateConsumer(Options(topic) with
-        {
-            OnDeserializationError = (failure, _) =>
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with
             {
-                skipped.Add(failure.Record);
-                return ValueTask.CompletedTask;
-            },
-        });
+                OnDeserializationError = (failure, _) =>
+                {
+                    skipped.Add(failure.Record);
+                    return ValueTask.CompletedTask;
+                },
+            }
+        );
 
-        await using (new Background(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => ConsumeAsync(consumer, call, r => read.Add(r.Offset), ct))))
+        await using (
+            new Background(ct =>
+                Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                    ConsumeAsync(consumer, call, r => read.Add(r.Offset), ct)
+                )
+            )
+        )
             await Waiting.UntilAsync(() => consumer.GetPosition(new(topic, 0)) == 6);
 
         Assert.Equal([1, 4], read);
         Assert.Equal(["bad", "worse", "worst", "end"], skipped.Select(static r => Encoding.UTF8.GetString(r.Value!)));
-        Assert.All(skipped, static r => Assert.Equal(("k", "origin"), (Encoding.UTF8.GetString(r.Key!), r.Headers.Single().Key)));
+        Assert.All(skipped, static r =>
+            Assert.Equal(("k", "origin"), (Encoding.UTF8.GetString(r.Key!), r.Headers.Single().Key))
+        );
         await consumer.CommitAsync(Ct);
         Assert.Equal(6, (await client.Admin.ListGroupOffsetsAsync(topic, Ct))[new(topic, 0)]);
     }
@@ -51,9 +61,16 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, "good", "bad", "fine");
-        await using var consumer = client.CreateConsumer(Options(topic) with { OnDeserializationError = static (_, _) => throw new TimeoutException() });
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                OnDeserializationError = static (_, _) => throw new TimeoutException(),
+            }
+        );
 
-        await Assert.ThrowsAsync<TimeoutException>(() => ConsumeAsync(consumer, call, static r => Assert.Equal(0, r.Offset), Ct));
+        await Assert.ThrowsAsync<TimeoutException>(() =>
+            ConsumeAsync(consumer, call, static r => Assert.Equal(0, r.Offset), Ct)
+        );
 
         await consumer.CommitAsync(Ct);
         Assert.Equal(1, (await client.Admin.ListGroupOffsetsAsync(topic, Ct))[new(topic, 0)]);
@@ -65,9 +82,16 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await FillAsync(client, "good");
         await using var consumer = client.CreateConsumer(
-            Options(topic) with { ValueDeserializer = new Unreachable(), OnDeserializationError = static (_, _) => ValueTask.CompletedTask });
+            Options(topic) with
+            {
+                ValueDeserializer = new Unreachable(),
+                OnDeserializationError = static (_, _) => ValueTask.CompletedTask,
+            }
+        );
 
-        var failure = await Assert.ThrowsAsync<RecordFormatException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        var failure = await Assert.ThrowsAsync<RecordFormatException>(async () =>
+            await consumer.ReadAsync(Ct).FirstAsync(Ct)
+        );
 
         Assert.True(failure.IsRetriable);
     }
@@ -77,16 +101,25 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(3, [0, 1]);
-        await client.Admin.AlterGroupOffsetsAsync(topic, new Dictionary<TopicPartition, long> { [new(topic, 0)] = 1 }, Ct);
-        await using var consumer = client.CreateConsumer(Options(topic) with
-        {
-            Partitions = null,
-            Topics = [topic],
-            FailOnMissingOffset = true,
-            OnPartitionsAssigned = (change, ct) => new(change.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [1] = 1 }), ct)),
-        });
+        await client.Admin.AlterGroupOffsetsAsync(
+            topic,
+            new Dictionary<TopicPartition, long> { [new(topic, 0)] = 1 },
+            Ct
+        );
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                Partitions = null,
+                Topics = [topic],
+                FailOnMissingOffset = true,
+                OnPartitionsAssigned = (change, ct) =>
+                    new(change.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [1] = 1 }), ct)),
+            }
+        );
 
-        var failure = await Assert.ThrowsAsync<InvalidOffsetException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        var failure = await Assert.ThrowsAsync<InvalidOffsetException>(async () =>
+            await consumer.ReadAsync(Ct).FirstAsync(Ct)
+        );
         Assert.Equal((new TopicPartition(topic, 2), null), (failure.Partition, failure.Offset));
         await Assert.ThrowsAsync<InvalidOffsetException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
         await consumer.SeekPartitionAsync(failure.Partition, Position.Earliest, Ct);
@@ -102,11 +135,17 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(1, [0, 1, 2]);
-        await client.Admin.AlterGroupOffsetsAsync(topic, new Dictionary<TopicPartition, long> { [new(topic, 0)] = committed }, Ct);
+        await client.Admin.AlterGroupOffsetsAsync(
+            topic,
+            new Dictionary<TopicPartition, long> { [new(topic, 0)] = committed },
+            Ct
+        );
         await client.Admin.DeleteRecordsAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 2 }), Ct);
         await using var consumer = client.CreateConsumer(Options(topic) with { FailOnOffsetOutOfRange = true });
 
-        var failure = await Assert.ThrowsAsync<InvalidOffsetException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        var failure = await Assert.ThrowsAsync<InvalidOffsetException>(async () =>
+            await consumer.ReadAsync(Ct).FirstAsync(Ct)
+        );
         Assert.Equal(committed, failure.Offset);
         await consumer.SeekPartitionAsync(failure.Partition, Position.Earliest, Ct);
 
@@ -121,13 +160,16 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         await using var admin = broker.Connect();
         var (topic, logs) = (await admin.CreateFilledAsync(1, [7]), new RecordingLogs());
         var clock = new FakeTimeProvider();
-        await using var client = broker.Connect(o => (o.TimeProvider, o.LoggerFactory, o.CallTimeout) = (clock, logs, TimeSpan.FromMilliseconds(200)));
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.LoggerFactory, o.CallTimeout) = (clock, logs, TimeSpan.FromMilliseconds(200))
+        );
         await using var consumer = client.CreateConsumer(Options(topic) with { RetryIndefinitely = true });
         broker.Proxy.Plan(cut, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
         var reading = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
 
-        await clock.AdvanceUntilAsync(
-            TimeSpan.FromMilliseconds(50), () => reading.IsCompleted || logs.Lines.Count(static l => l.Event == ReadFailedEvent) >= 2);
+        await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(50), () =>
+            reading.IsCompleted || logs.Lines.Count(static l => l.Event == ReadFailedEvent) >= 2
+        );
         broker.Proxy.ClearFaults(cut);
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(10), () => reading.IsCompleted);
 
@@ -141,7 +183,9 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         await using var consumer = client.CreateConsumer(Options("no such name!") with { RetryIndefinitely = true });
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await consumer.ReadAsync(Ct).FirstAsync(Ct)
+        );
 
         Assert.False(failure.IsRetriable);
     }
@@ -150,9 +194,19 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
     public async Task The_error_after_an_outage_states_its_whole_duration()
     {
         await using var admin = broker.Connect();
-        var (topic, clock, limit) = (await admin.CreateFilledAsync(1, [7]), new FakeTimeProvider(), TimeSpan.FromSeconds(1));
-        await admin.Admin.AlterGroupOffsetsAsync(topic, new Dictionary<TopicPartition, long> { [new(topic, 0)] = 0 }, Ct);
-        await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout, o.RetryBackoffMax) = (clock, limit, TimeSpan.FromMilliseconds(10)));
+        var (topic, clock, limit) = (
+            await admin.CreateFilledAsync(1, [7]),
+            new FakeTimeProvider(),
+            TimeSpan.FromSeconds(1)
+        );
+        await admin.Admin.AlterGroupOffsetsAsync(
+            topic,
+            new Dictionary<TopicPartition, long> { [new(topic, 0)] = 0 },
+            Ct
+        );
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.CallTimeout, o.RetryBackoffMax) = (clock, limit, TimeSpan.FromMilliseconds(10))
+        );
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
         broker.Proxy.Plan(ApiKey.Fetch, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);
@@ -164,7 +218,12 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         Assert.True((await Assert.ThrowsAsync<RaftLogException>(() => reading)).Elapsed > limit * 1.9);
     }
 
-    private static Task ConsumeAsync(Consumer<string, int> consumer, string call, Action<ConsumedRecord<string, int>> take, CancellationToken ct)
+    private static Task ConsumeAsync(
+        Consumer<string, int> consumer,
+        string call,
+        Action<ConsumedRecord<string, int>> take,
+        CancellationToken ct
+    )
     {
         return call switch
         {
@@ -176,36 +235,47 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
 
         async Task TakeAllAsync(IAsyncEnumerable<ConsumedRecord<string, int>> records)
         {
-            await foreach (var record in records) take(record);
+            await foreach (var record in records)
+                take(record);
         }
 
         ValueTask TakeAsync(IReadOnlyList<ConsumedRecord<string, int>> records)
         {
-            foreach (var record in records) take(record);
+            foreach (var record in records)
+                take(record);
             return ValueTask.CompletedTask;
         }
     }
 
     private static ConsumerOptions<string, int> Options(string topic) =>
-        new() { GroupId = topic, Partitions = [new(topic, 0)], FetchWaitMax = TimeSpan.FromMilliseconds(20) };
+        new()
+        {
+            GroupId = topic,
+            Partitions = [new(topic, 0)],
+            FetchWaitMax = TimeSpan.FromMilliseconds(20),
+        };
 
     /// <summary>A topic with one batch of words. Only a word of four letters can be read as an int.</summary>
     private static async Task<string> FillAsync(RaftLogClient client, params string[] words)
     {
         var topic = await client.CreateFilledAsync(1, []);
         await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.FromSeconds(10) });
-        foreach (var word in words) await producer.EnqueueAsync(topic, "k", word, new() { Headers = [new RecordHeader("origin", [1])] }, Ct);
+        foreach (var word in words)
+            await producer.EnqueueAsync(topic, "k", word, new() { Headers = [new RecordHeader("origin", [1])] }, Ct);
         await producer.FlushAsync(Ct);
         return topic;
     }
 
     private sealed class Unreachable : IDeserializer<int>
     {
-        public int Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) => throw new IOException("The schema registry is down.");
+        public int Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+            throw new IOException("The schema registry is down.");
     }
 }
 
-public class ConsumerRecoveryTestsOnRaftLog(RaftLogBroker broker) : ConsumerRecoveryTests(broker), IClassFixture<RaftLogBroker>;
+public class ConsumerRecoveryTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerRecoveryTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

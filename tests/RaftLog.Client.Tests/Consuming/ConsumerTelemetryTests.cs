@@ -6,7 +6,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Client.Tests.Consuming;
 
-/// <summary>Runs alone: a listener makes all consumers of the process look up offsets, which would meet the faults that other tests plan.</summary>
+/// <summary>
+/// Runs alone: a listener makes all consumers of the process look up offsets, which would meet the faults that other
+/// tests plan.
+/// </summary>
 [CollectionDefinition(nameof(ConsumerTelemetryTests), DisableParallelization = true)]
 [Collection(nameof(ConsumerTelemetryTests))]
 public class ConsumerTelemetryTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
@@ -18,7 +21,11 @@ public class ConsumerTelemetryTests(RaftLogBroker broker) : IClassFixture<RaftLo
     {
         await using var admin = broker.Connect();
         var (topic, clock) = (await admin.CreateFilledAsync(1, [0, 1, 2]), new FakeTimeProvider());
-        await admin.Admin.AlterGroupOffsetsAsync(topic, new Dictionary<TopicPartition, long> { [new(topic, 0)] = 0 }, Ct);
+        await admin.Admin.AlterGroupOffsetsAsync(
+            topic,
+            new Dictionary<TopicPartition, long> { [new(topic, 0)] = 0 },
+            Ct
+        );
         await using var client = broker.Connect(o => o.TimeProvider = clock);
         var consumer = client.CreateConsumer<string, int>(new() { GroupId = topic, Partitions = [new(topic, 0)] });
         using var lag = new Gauge("raftlog.client.consumer.lag", topic);
@@ -55,7 +62,11 @@ public class ConsumerTelemetryTests(RaftLogBroker broker) : IClassFixture<RaftLo
         Assert.Null(first.GetPosition(second.Partitions.Single()));
 
         static Background Read(Consumer<string, int> consumer) =>
-            new(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await consumer.ReadAsync(ct).FirstAsync(ct)));
+            new(ct =>
+                Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+                    await consumer.ReadAsync(ct).FirstAsync(ct)
+                )
+            );
     }
 
     [Fact]
@@ -69,21 +80,30 @@ public class ConsumerTelemetryTests(RaftLogBroker broker) : IClassFixture<RaftLo
         ActivitySource.AddActivityListener(listener);
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(1, []);
-        for (var i = 0; i < 2; i++) await client.CreateProducer<string, int>().SendAsync(topic, "k", i, ct: Ct);
-        await using var consumer = client.CreateConsumer<string, int>(new() { GroupId = topic, Partitions = [new(topic, 0)] });
+        for (var i = 0; i < 2; i++)
+            await client.CreateProducer<string, int>().SendAsync(topic, "k", i, ct: Ct);
+        await using var consumer = client.CreateConsumer<string, int>(
+            new() { GroupId = topic, Partitions = [new(topic, 0)] }
+        );
         Activity? span = null;
 
-        await Assert.ThrowsAsync<TimeoutException>(() => consumer.RunBatchesAsync(
-            (_, _) =>
-            {
-                span = Activity.Current;
-                throw new TimeoutException();
-            },
-            new() { MaxRecords = 2, MaxWait = TimeSpan.FromHours(1) },
-            Ct));
+        await Assert.ThrowsAsync<TimeoutException>(() =>
+            consumer.RunBatchesAsync(
+                (_, _) =>
+                {
+                    span = Activity.Current;
+                    throw new TimeoutException();
+                },
+                new() { MaxRecords = 2, MaxWait = TimeSpan.FromHours(1) },
+                Ct
+            )
+        );
 
         Assert.NotNull(span);
-        Assert.Equal(($"process {topic}", 2, ActivityStatusCode.Error), (span.DisplayName, span.Links.Count(), span.Status));
+        Assert.Equal(
+            ($"process {topic}", 2, ActivityStatusCode.Error),
+            (span.DisplayName, span.Links.Count(), span.Status)
+        );
     }
 
     private sealed class Gauge : IDisposable
@@ -95,13 +115,17 @@ public class ConsumerTelemetryTests(RaftLogBroker broker) : IClassFixture<RaftLo
         {
             _listener.InstrumentPublished = (instrument, listener) =>
             {
-                if (instrument.Name == name) listener.EnableMeasurementEvents(instrument);
+                if (instrument.Name == name)
+                    listener.EnableMeasurementEvents(instrument);
             };
-            _listener.SetMeasurementEventCallback<long>((_, value, tags, _) =>
-            {
-                var all = new Dictionary<string, object?>(tags.ToArray());
-                if (Equals(all["messaging.consumer.group.name"], group)) _values.Add(($"{all["messaging.destination.partition.id"]}", value));
-            });
+            _listener.SetMeasurementEventCallback<long>(
+                (_, value, tags, _) =>
+                {
+                    var all = new Dictionary<string, object?>(tags.ToArray());
+                    if (Equals(all["messaging.consumer.group.name"], group))
+                        _values.Add(($"{all["messaging.destination.partition.id"]}", value));
+                }
+            );
             _listener.Start();
         }
 

@@ -42,7 +42,8 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
             await foreach (var record in consumer.ReadAsync(Ct))
             {
                 seen.Add(record.Value);
-                if (record.Value == 10) throw new FormatException();
+                if (record.Value == 10)
+                    throw new FormatException();
             }
         });
         seen.AddRange(await consumer.ReadAsync(Ct).Take(5).Select(static r => r.Value).ToListAsync(Ct));
@@ -62,7 +63,8 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
 
         await group.UntilAsync(() => first.Partitions.Count == 2 && second.Partitions.Count == 2, Ct);
         await using var producer = client.CreateProducer<string, int>();
-        for (var i = 0; i < Records; i++) await producer.EnqueueAsync(topic, "k", Records + i, new() { Partition = i % 4 }, Ct);
+        for (var i = 0; i < Records; i++)
+            await producer.EnqueueAsync(topic, "k", Records + i, new() { Partition = i % 4 }, Ct);
         await group.UntilAsync(() => group.Values.Count == 2 * Records, Ct);
 
         Assert.Empty(group.Overlaps);
@@ -78,12 +80,16 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         var group = new GroupHistory();
         await using var survivor = client.CreateConsumer(group.Follow(Options(topic)));
         var victim = client.CreateConsumer(group.Follow(Options(topic)));
-        await using var reading = new Background(ct => group.ReadAsync(survivor, ct), ct => group.ReadAsync(victim, ct));
+        await using var reading = new Background(
+            ct => group.ReadAsync(survivor, ct),
+            ct => group.ReadAsync(victim, ct)
+        );
         await group.UntilAsync(() => survivor.Partitions.Count == 2 && victim.Partitions.Count == 2, Ct);
 
         await victim.AbandonAsync();
         await using var producer = client.CreateProducer<string, int>();
-        for (var i = 0; i < Records; i++) await producer.EnqueueAsync(topic, "k", Records + i, new() { Partition = i % 4 }, Ct);
+        for (var i = 0; i < Records; i++)
+            await producer.EnqueueAsync(topic, "k", Records + i, new() { Partition = i % 4 }, Ct);
 
         await group.UntilAsync(() => group.Values.Count == 2 * Records, Ct);
         Assert.Equal(4, survivor.Partitions.Count);
@@ -103,13 +109,15 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         };
         await using var first = client.CreateConsumer(options);
         await using var records = first.ReadAsync(Ct).GetAsyncEnumerator(Ct);
-        for (var i = 0; i < Records; i++) Assert.True(await records.MoveNextAsync());
+        for (var i = 0; i < Records; i++)
+            Assert.True(await records.MoveNextAsync());
         var waiting = records.MoveNextAsync().AsTask();
 
         await using var second = client.CreateConsumer(Options(topic));
         await using var others = second.ReadAsync(Ct).GetAsyncEnumerator(Ct);
         var next = others.MoveNextAsync().AsTask();
-        while (second.Partitions.Count == 0) await Task.Yield();
+        while (second.Partitions.Count == 0)
+            await Task.Yield();
         await using var producer = client.CreateProducer<string, int>();
         await producer.SendAsync(topic, "k", 1000, new() { Partition = second.Partitions.Single().Partition }, Ct);
 
@@ -133,9 +141,13 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
             await foreach (var batch in consumer.ReadBatchesAsync(Ct))
             {
                 Assert.All(batch, r => Assert.Equal((batch.Topic, batch.Partition), (r.Topic, r.Partition)));
-                Assert.Equal(batch.Select(static r => r.Offset), Enumerable.Range((int)batch[0].Offset, batch.Count).Select(static o => (long)o));
+                Assert.Equal(
+                    batch.Select(static r => r.Offset),
+                    Enumerable.Range((int)batch[0].Offset, batch.Count).Select(static o => (long)o)
+                );
                 read += batch.Count;
-                if (read == Records) break;
+                if (read == Records)
+                    break;
             }
         }
 
@@ -154,7 +166,8 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await using (var consumer = client.CreateConsumer(options))
         {
             var records = await consumer.ReadAsync(Ct).Take(20).ToListAsync(Ct);
-            foreach (var record in records.Where(static r => r.Value != 7).Reverse()) consumer.Acknowledge(record);
+            foreach (var record in records.Where(static r => r.Value != 7).Reverse())
+                consumer.Acknowledge(record);
         }
 
         await using var next = client.CreateConsumer(Options(topic));
@@ -172,8 +185,10 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         {
             await foreach (var record in consumer.ReadAsync(Ct))
             {
-                if (record.Value == 5) await consumer.CommitAsync(Ct);
-                if (record.Value == 50) break;
+                if (record.Value == 5)
+                    await consumer.CommitAsync(Ct);
+                if (record.Value == 50)
+                    break;
             }
         }
 
@@ -192,9 +207,12 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await foreach (var record in consumer.ReadAsync(Ct))
         {
             seen.Add(record.Value);
-            if (seen.Count == 3) await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 63 }), Ct);
-            if (seen.Count == 5) await consumer.SeekAsync(topic, Position.Earliest, Ct);
-            if (seen.Count == 7) break;
+            if (seen.Count == 3)
+                await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 63 }), Ct);
+            if (seen.Count == 5)
+                await consumer.SeekAsync(topic, Position.Earliest, Ct);
+            if (seen.Count == 7)
+                break;
         }
 
         Assert.Equal([0, 1, 2, 63, 64, 0, 1], seen);
@@ -218,8 +236,10 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
                 consumer.Pause(paused);
             }
 
-            if (seen.Count == 5 + (Records / 2)) consumer.Resume(paused);
-            if (seen.Count == Records) break;
+            if (seen.Count == 5 + (Records / 2))
+                consumer.Resume(paused);
+            if (seen.Count == Records)
+                break;
         }
 
         Assert.Single(seen.Skip(5).Take(Records / 2).Select(static v => v % 2).Distinct());
@@ -253,7 +273,10 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await using var other = client.CreateConsumer(options with { InstanceId = "b" });
         var first = client.CreateConsumer(options);
         await using var reading = new Background(ct => group.ReadAsync(other, ct), ct => group.ReadAsync(first, ct));
-        await group.UntilAsync(() => other.Partitions.Count == 1 && first.Partitions.Count == 1 && group.Owned == 2, Ct);
+        await group.UntilAsync(
+            () => other.Partitions.Count == 1 && first.Partitions.Count == 1 && group.Owned == 2,
+            Ct
+        );
         var partitions = first.Partitions;
 
         await first.DisposeAsync();
@@ -288,14 +311,16 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, string>();
-        foreach (var value in new[] { "one", "two", "3", "four" }) await producer.EnqueueAsync(topic, "k", value, ct: Ct);
+        foreach (var value in new[] { "one", "two", "3", "four" })
+            await producer.EnqueueAsync(topic, "k", value, ct: Ct);
         await producer.FlushAsync(Ct);
         await using var consumer = client.CreateConsumer(Options(topic) with { ValueDeserializer = new WordLength() });
         var lengths = new List<int>();
 
         var failure = await Assert.ThrowsAsync<RecordFormatException>(async () =>
         {
-            await foreach (var record in consumer.ReadAsync(Ct)) lengths.Add(record.Value);
+            await foreach (var record in consumer.ReadAsync(Ct))
+                lengths.Add(record.Value);
         });
         await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = failure.Offset + 1 }), Ct);
         lengths.Add((await consumer.ReadAsync(Ct).FirstAsync(Ct)).Value);
@@ -313,7 +338,9 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
         Assert.True(await records.MoveNextAsync());
 
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+            await consumer.ReadAsync(Ct).FirstAsync(Ct)
+        );
 
         Assert.Contains("create another consumer", failure.Message, StringComparison.Ordinal);
     }
@@ -332,18 +359,22 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         {
             var newcomer = client.CreateConsumer(group.Follow(Options(topic)));
             members.Enqueue((newcomer, new Background(ct => group.ReadAsync(newcomer, ct))));
-            for (var i = 0; i < Records; i++) await producer.EnqueueAsync(topic, "k", sent++, new() { Partition = i % 6 }, Ct);
+            for (var i = 0; i < Records; i++)
+                await producer.EnqueueAsync(topic, "k", sent++, new() { Partition = i % 6 }, Ct);
             await group.UntilAsync(() => newcomer.Partitions.Count > 0, Ct);
-            if (members.Count < 3) continue;
+            if (members.Count < 3)
+                continue;
             var (oldest, reading) = members.Dequeue();
-            if (round % 2 == 0) await oldest.DisposeAsync();
+            if (round % 2 == 0)
+                await oldest.DisposeAsync();
             await reading.DisposeAsync();
             await oldest.DisposeAsync();
         }
 
         await group.UntilAsync(() => group.Values.Count == sent, Ct);
         Assert.Empty(group.Overlaps);
-        foreach (var (_, reading) in members) await reading.DisposeAsync();
+        foreach (var (_, reading) in members)
+            await reading.DisposeAsync();
     }
 
     [Fact]
@@ -353,7 +384,8 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 3 }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>();
-        for (var i = 0; i < 1000; i++) await producer.EnqueueAsync(topic, $"k{i % 20}", i, ct: Ct);
+        for (var i = 0; i < 1000; i++)
+            await producer.EnqueueAsync(topic, $"k{i % 20}", i, ct: Ct);
         await producer.FlushAsync(Ct);
         await using var consumer = client.CreateConsumer(Options(topic));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
@@ -361,19 +393,25 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         var (busy, busiest, done) = (0, 0, 0);
         var together = new TaskCompletionSource();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync(
-            async (record, _) =>
-            {
-                var now = Interlocked.Increment(ref busy);
-                if (now > 1) together.TrySetResult();
-                await together.Task;
-                lock (seen) busiest = Math.Max(busiest, now);
-                seen.GetOrAdd(record.Key!, static _ => new()).Enqueue(record.Value); // all have keys
-                Interlocked.Decrement(ref busy);
-                if (Interlocked.Increment(ref done) == 1000) await end.CancelAsync();
-            },
-            new() { MaxConcurrency = 8 },
-            end.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            consumer.RunAsync(
+                async (record, _) =>
+                {
+                    var now = Interlocked.Increment(ref busy);
+                    if (now > 1)
+                        together.TrySetResult();
+                    await together.Task;
+                    lock (seen)
+                        busiest = Math.Max(busiest, now);
+                    seen.GetOrAdd(record.Key!, static _ => new()).Enqueue(record.Value); // all have keys
+                    Interlocked.Decrement(ref busy);
+                    if (Interlocked.Increment(ref done) == 1000)
+                        await end.CancelAsync();
+                },
+                new() { MaxConcurrency = 8 },
+                end.Token
+            )
+        );
 
         Assert.InRange(busiest, 2, 8);
         Assert.Equal(20, seen.Count);
@@ -389,19 +427,23 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         {
             var done = 0;
             var others = new TaskCompletionSource();
-            await Assert.ThrowsAsync<FormatException>(() => consumer.RunAsync(
-                async (record, _) =>
-                {
-                    if (record.Value == 30)
+            await Assert.ThrowsAsync<FormatException>(() =>
+                consumer.RunAsync(
+                    async (record, _) =>
                     {
-                        await others.Task;
-                        throw new FormatException();
-                    }
+                        if (record.Value == 30)
+                        {
+                            await others.Task;
+                            throw new FormatException();
+                        }
 
-                    if (record.Value < 30 && Interlocked.Increment(ref done) == 30) others.SetResult();
-                },
-                new() { Ordering = Ordering.None },
-                Ct));
+                        if (record.Value < 30 && Interlocked.Increment(ref done) == 30)
+                            others.SetResult();
+                    },
+                    new() { Ordering = Ordering.None },
+                    Ct
+                )
+            );
         }
 
         await using var next = client.CreateConsumer(Options(topic));
@@ -412,34 +454,47 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     public async Task Reading_does_not_run_ahead_of_an_unfinished_record_without_limit()
     {
         const int Sent = OffsetTracker.UnfinishedMax + 5000;
-        const int Ahead = OffsetTracker.UnfinishedMax - 9; // without the one that is stuck, and eight that stand in its lane
+        // without the one that is stuck, and eight that stand in its lane
+        const int Ahead = OffsetTracker.UnfinishedMax - 9;
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>();
-        for (var i = 0; i < Sent; i++) await producer.EnqueueAsync(topic, "k", i, new() { Partition = 0 }, Ct);
+        for (var i = 0; i < Sent; i++)
+            await producer.EnqueueAsync(topic, "k", i, new() { Partition = 0 }, Ct);
         await producer.FlushAsync(Ct);
         await using var consumer = client.CreateConsumer(Options(topic));
-        var (done, ahead, others, all) = (0, new TaskCompletionSource(), new TaskCompletionSource(), new TaskCompletionSource());
+        var (done, ahead, others, all) = (
+            0,
+            new TaskCompletionSource(),
+            new TaskCompletionSource(),
+            new TaskCompletionSource()
+        );
         var stuck = new TaskCompletionSource();
         await using var running = new Background(async ct =>
         {
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync(
-                async (record, token) =>
-                {
-                    if (record.Partition == 1)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                consumer.RunAsync(
+                    async (record, token) =>
                     {
-                        others.SetResult();
-                        return;
-                    }
+                        if (record.Partition == 1)
+                        {
+                            others.SetResult();
+                            return;
+                        }
 
-                    if (record.Value == 0) await stuck.Task.WaitAsync(token);
-                    var now = Interlocked.Increment(ref done);
-                    if (now == Ahead) ahead.SetResult();
-                    if (now == Sent) all.SetResult();
-                },
-                new() { Ordering = Ordering.None },
-                ct));
+                        if (record.Value == 0)
+                            await stuck.Task.WaitAsync(token);
+                        var now = Interlocked.Increment(ref done);
+                        if (now == Ahead)
+                            ahead.SetResult();
+                        if (now == Sent)
+                            all.SetResult();
+                    },
+                    new() { Ordering = Ordering.None },
+                    ct
+                )
+            );
         });
 
         await ahead.Task.WaitAsync(Ct);
@@ -450,12 +505,13 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await all.Task.WaitAsync(Ct);
     }
 
-    private ConsumerOptions<string, int> Options(string topic) => new()
-    {
-        GroupId = topic,
-        Topics = [topic],
-        AlterGroup = g => g with { IsClassic = isClassic, SessionTimeout = TimeSpan.FromSeconds(5) },
-    };
+    private ConsumerOptions<string, int> Options(string topic) =>
+        new()
+        {
+            GroupId = topic,
+            Topics = [topic],
+            AlterGroup = g => g with { IsClassic = isClassic, SessionTimeout = TimeSpan.FromSeconds(5) },
+        };
 
     /// <summary>A topic with the numbers up to <see cref="Records"/>, in batches of about 25.</summary>
     private static async Task<string> FillAsync(RaftLogClient client, int partitions)
@@ -463,7 +519,8 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = partitions }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>(new() { BatchBytes = 400 });
-        for (var i = 0; i < Records; i++) await producer.EnqueueAsync(topic, "k", i, new() { Partition = i % partitions }, Ct);
+        for (var i = 0; i < Records; i++)
+            await producer.EnqueueAsync(topic, "k", i, new() { Partition = i % partitions }, Ct);
         await producer.FlushAsync(Ct);
         return topic;
     }
@@ -475,13 +532,17 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 }
 
-public class ConsumerTestsOnRaftLog(RaftLogBroker broker) : ConsumerTests(broker, isClassic: false), IClassFixture<RaftLogBroker>;
+public class ConsumerTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerTests(broker, isClassic: false),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]
 public class ConsumerTestsOnKafka(KafkaBroker broker) : ConsumerTests(broker, isClassic: false);
 
-public class ClassicConsumerTestsOnRaftLog(RaftLogBroker broker) : ConsumerTests(broker, isClassic: true), IClassFixture<RaftLogBroker>;
+public class ClassicConsumerTestsOnRaftLog(RaftLogBroker broker)
+    : ConsumerTests(broker, isClassic: true),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -24,7 +24,9 @@ internal sealed class GroupHistory
     /// <summary>How often partitions were given to members or taken from them.</summary>
     internal int Changes => _changes;
 
-    /// <summary>How many partitions members were told that they have. A consumer names a partition as its own before it tells.</summary>
+    /// <summary>
+    /// How many partitions members were told that they have. A consumer names a partition as its own before it tells.
+    /// </summary>
     internal int Owned => _owners.Count;
 
     /// <summary>Partitions that a member got while another one had them.</summary>
@@ -39,13 +41,15 @@ internal sealed class GroupHistory
             OnPartitionsAssigned = (change, _) =>
             {
                 Interlocked.Increment(ref _changes);
-                foreach (var partition in change.Partitions.Where(p => !_owners.TryAdd(p, member))) Overlaps.Enqueue(partition);
+                foreach (var partition in change.Partitions.Where(p => !_owners.TryAdd(p, member)))
+                    Overlaps.Enqueue(partition);
                 return Tell();
             },
             OnPartitionsRevoked = (change, _) =>
             {
                 Interlocked.Increment(ref _changes);
-                foreach (var partition in change.Partitions) _owners.TryRemove(partition, out int _);
+                foreach (var partition in change.Partitions)
+                    _owners.TryRemove(partition, out int _);
                 return Tell();
             },
         };
@@ -70,20 +74,25 @@ internal sealed class GroupHistory
         }
     }
 
-    /// <summary>Waits until something holds, and looks whenever something happens to a member that is followed.</summary>
+    /// <summary>
+    /// Waits until something holds, and looks whenever something happens to a member that is followed.
+    /// </summary>
     internal async Task UntilAsync(Func<bool> holds, CancellationToken ct)
     {
         while (true)
         {
             var news = _news.Task;
-            if (holds()) return;
+            if (holds())
+                return;
             await news.WaitAsync(SilenceMax, ct);
         }
     }
 
     private ValueTask Tell()
     {
-        Interlocked.Exchange(ref _news, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        Interlocked
+            .Exchange(ref _news, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
+            .SetResult();
         return ValueTask.CompletedTask;
     }
 }

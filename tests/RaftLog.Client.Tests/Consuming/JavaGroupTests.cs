@@ -19,23 +19,27 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 4 }, ct: Ct);
         await using var java = JavaConsumer.Start(broker.Proxy.Address, topic, topic, assignor);
         var isShared = new TaskCompletionSource();
-        await using var consumer = client.CreateConsumer<string, string>(new()
-        {
-            GroupId = topic,
-            Topics = [topic],
-            AlterGroup = static g => g with { IsClassic = true, SessionTimeout = TimeSpan.FromSeconds(5) },
-            OnPartitionsAssigned = (change, _) =>
+        await using var consumer = client.CreateConsumer<string, string>(
+            new()
             {
-                if (change.Partitions.Count == 2) isShared.TrySetResult();
-                return ValueTask.CompletedTask;
-            },
-        });
+                GroupId = topic,
+                Topics = [topic],
+                AlterGroup = static g => g with { IsClassic = true, SessionTimeout = TimeSpan.FromSeconds(5) },
+                OnPartitionsAssigned = (change, _) =>
+                {
+                    if (change.Partitions.Count == 2)
+                        isShared.TrySetResult();
+                    return ValueTask.CompletedTask;
+                },
+            }
+        );
         var own = new ConcurrentQueue<string>();
         await using var reading = new Background(async ct =>
         {
             try
             {
-                await foreach (var record in consumer.ReadAsync(ct)) own.Enqueue(record.Value!); // all have values
+                await foreach (var record in consumer.ReadAsync(ct))
+                    own.Enqueue(record.Value!); // all have values
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
@@ -45,12 +49,17 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
 
         await isShared.Task.WaitAsync(Ct);
         await using var producer = client.CreateProducer<string, string>();
-        for (var i = 0; i < Records; i++) await producer.EnqueueAsync(topic, "k", $"v{i}", new() { Partition = i % 4 }, Ct);
+        for (var i = 0; i < Records; i++)
+            await producer.EnqueueAsync(topic, "k", $"v{i}", new() { Partition = i % 4 }, Ct);
         var others = new List<string>();
-        while (others.Count < Records / 2) others.Add(await java.Values.ReadAsync(Ct));
+        while (others.Count < Records / 2)
+            others.Add(await java.Values.ReadAsync(Ct));
 
         await consumer.DisposeAsync();
-        Assert.Equal(Enumerable.Range(0, Records).Select(static i => $"v{i}").Order(), others.Concat(own).Distinct().Order());
+        Assert.Equal(
+            Enumerable.Range(0, Records).Select(static i => $"v{i}").Order(),
+            others.Concat(own).Distinct().Order()
+        );
         Assert.Equal(Records / 2, others.Distinct().Count());
     }
 }

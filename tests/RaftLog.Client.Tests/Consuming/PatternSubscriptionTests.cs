@@ -39,7 +39,9 @@ public abstract class PatternSubscriptionTests(BrokerUnderTest broker)
         var name = BrokerUnderTest.NewTopic();
         await using var consumer = client.CreateConsumer(Options(name, isClassic));
         var reading = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
-        await Waiting.UntilAsync(async () => reading.IsCompleted || await client.Admin.ListGroupsAsync(Ct).AnyAsync(g => g.GroupId == name, Ct));
+        await Waiting.UntilAsync(async () =>
+            reading.IsCompleted || await client.Admin.ListGroupsAsync(Ct).AnyAsync(g => g.GroupId == name, Ct)
+        );
 
         await client.CreateFilledAsync(1, [1], $"{name}-a");
 
@@ -54,17 +56,23 @@ public abstract class PatternSubscriptionTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var name = BrokerUnderTest.NewTopic();
-        var (kept, deleted) = (await client.CreateFilledAsync(1, [], $"{name}-a"), await client.CreateFilledAsync(1, [], $"{name}-b"));
+        var (kept, deleted) = (
+            await client.CreateFilledAsync(1, [], $"{name}-a"),
+            await client.CreateFilledAsync(1, [], $"{name}-b")
+        );
         var revoked = new ConcurrentQueue<string>();
-        await using var consumer = client.CreateConsumer(Options(name, isClassic) with
-        {
-            TopicPatternRefreshInterval = TimeSpan.FromHours(1),
-            OnPartitionsRevoked = (change, _) =>
+        await using var consumer = client.CreateConsumer(
+            Options(name, isClassic) with
             {
-                foreach (var partition in change.Partitions) revoked.Enqueue(partition.Topic);
-                return ValueTask.CompletedTask;
-            },
-        });
+                TopicPatternRefreshInterval = TimeSpan.FromHours(1),
+                OnPartitionsRevoked = (change, _) =>
+                {
+                    foreach (var partition in change.Partitions)
+                        revoked.Enqueue(partition.Topic);
+                    return ValueTask.CompletedTask;
+                },
+            }
+        );
         var reading = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
         await Waiting.UntilAsync(() => consumer.Partitions.Count == 2);
 
@@ -86,7 +94,8 @@ public abstract class PatternSubscriptionTests(BrokerUnderTest broker)
         var name = BrokerUnderTest.NewTopic();
         var options = Options(name, isClassic) with { InstanceId = "one" };
         await client.CreateFilledAsync(1, [1], $"{name}-a");
-        await using (var before = client.CreateConsumer(options)) await before.ReadAsync(Ct).FirstAsync(Ct);
+        await using (var before = client.CreateConsumer(options))
+            await before.ReadAsync(Ct).FirstAsync(Ct);
 
         await client.CreateFilledAsync(1, [2], $"{name}-b");
         await using var after = client.CreateConsumer(options);
@@ -94,18 +103,21 @@ public abstract class PatternSubscriptionTests(BrokerUnderTest broker)
         Assert.Equal($"{name}-b", (await after.ReadAsync(Ct).FirstAsync(static r => r.Value == 2, Ct)).Topic);
     }
 
-    private static ConsumerOptions<string, int> Options(string name, bool isClassic) => new()
-    {
-        GroupId = name,
-        TopicPattern = $"{name}-[a-z]",
-        TopicPatternRefreshInterval = TimeSpan.FromMilliseconds(50),
-        FetchWaitMax = TimeSpan.FromMilliseconds(20),
-        SessionTimeout = TimeSpan.FromSeconds(5),
-        AlterGroup = group => group with { IsClassic = isClassic },
-    };
+    private static ConsumerOptions<string, int> Options(string name, bool isClassic) =>
+        new()
+        {
+            GroupId = name,
+            TopicPattern = $"{name}-[a-z]",
+            TopicPatternRefreshInterval = TimeSpan.FromMilliseconds(50),
+            FetchWaitMax = TimeSpan.FromMilliseconds(20),
+            SessionTimeout = TimeSpan.FromSeconds(5),
+            AlterGroup = group => group with { IsClassic = isClassic },
+        };
 }
 
-public class PatternSubscriptionTestsOnRaftLog(RaftLogBroker broker) : PatternSubscriptionTests(broker), IClassFixture<RaftLogBroker>;
+public class PatternSubscriptionTestsOnRaftLog(RaftLogBroker broker)
+    : PatternSubscriptionTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

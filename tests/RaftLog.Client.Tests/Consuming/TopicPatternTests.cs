@@ -14,9 +14,18 @@ public class TopicPatternTests
     {
         string[] names = ["a", "ab", "b", $"{new string('a', 60)}-"];
         var all = new MetadataResponse
-        { Topics = [new() { Name = "__consumer_offsets", IsInternal = true }, .. names.Select(static n => new MetadataResponse.Topic { Name = n })] };
+        {
+            Topics =
+            [
+                new() { Name = "__consumer_offsets", IsInternal = true },
+                .. names.Select(static n => new MetadataResponse.Topic { Name = n }),
+            ],
+        };
 
-        Assert.Equal(expected.Split(',').Order(StringComparer.Ordinal), new TopicPattern(pattern, TimeSpan.Zero).Match(all));
+        Assert.Equal(
+            expected.Split(',').Order(StringComparer.Ordinal),
+            new TopicPattern(pattern, TimeSpan.Zero).Match(all)
+        );
     }
 
     [Theory]
@@ -34,5 +43,6 @@ public class TopicPatternTests
     public void A_pattern_excludes_fixed_partitions() =>
         Assert.Throws<ArgumentException>(() => (Options("t.*") with { Partitions = [new("t", 0)] }).Check());
 
-    private static ConsumerOptions<string, int> Options(string pattern) => new() { GroupId = "g", TopicPattern = pattern };
+    private static ConsumerOptions<string, int> Options(string pattern) =>
+        new() { GroupId = "g", TopicPattern = pattern };
 }

@@ -55,7 +55,12 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         await client.ConnectAsync(Ct);
         broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
         broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldAnswer, Fault.HoldAnswer);
-        var slow = client.Calls.RequestAnyAsync<ListGroupsRequest, ListGroupsResponse>(client.Metadata.View, new(), TimeSpan.FromSeconds(30), Ct);
+        var slow = client.Calls.RequestAnyAsync<ListGroupsRequest, ListGroupsResponse>(
+            client.Metadata.View,
+            new(),
+            TimeSpan.FromSeconds(30),
+            Ct
+        );
         await Waiting.UntilAsync(() => broker.Proxy.Requests.ContainsKey(ApiKey.ListGroups));
 
         var first = await AskForThreeSecondsAsync();

@@ -23,11 +23,17 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         if (wasCached)
         {
             await admin.CreateFilledAsync(1, [], topic);
-            await Waiting.UntilAsync(async () => (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is not null);
+            await Waiting.UntilAsync(async () =>
+                (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is not null
+            );
             await admin.Admin.DeleteTopicAsync(topic, Ct);
         }
 
-        var reading = client.CreateReader<string, int>(topic).ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct).AsTask();
+        var reading = client
+            .CreateReader<string, int>(topic)
+            .ReadAsync(Position.Earliest, ct: Ct)
+            .FirstAsync(Ct)
+            .AsTask();
         await clock.AdvanceUntilAsync(Step, () => reading.IsCompleted);
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => reading);
@@ -43,7 +49,10 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         var topic = await admin.CreateFilledAsync(1, [7]);
         broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic, Fault.AnswerUnknownTopic);
 
-        Assert.Equal(7, (await client.CreateReader<string, int>(topic).ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct)).Value);
+        Assert.Equal(
+            7,
+            (await client.CreateReader<string, int>(topic).ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct)).Value
+        );
     }
 
     [Fact]
@@ -52,17 +61,25 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         await using var admin = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [7]);
         var clock = new FakeTimeProvider();
-        await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout, o.RequestTimeout) = (clock, Step * 4, TimeSpan.FromDays(1)));
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.CallTimeout, o.RequestTimeout) = (clock, Step * 4, TimeSpan.FromDays(1))
+        );
         var reader = client.CreateReader<string, int>(topic, new() { FetchWaitMax = TimeSpan.FromMilliseconds(10) });
         await using var records = reader.ReadAsync(Position.Earliest, ct: Ct).GetAsyncEnumerator(Ct);
         Assert.True(await records.MoveNextAsync());
 
         await admin.Admin.DeleteTopicAsync(topic, Ct);
-        await Waiting.UntilAsync(async () => (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is null);
+        await Waiting.UntilAsync(async () =>
+            (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is null
+        );
         var next = records.MoveNextAsync().AsTask();
         await clock.AdvanceUntilAsync(Step, () => next.IsCompleted);
 
-        Assert.Contains($"Topic {topic} does not exist.", (await Assert.ThrowsAsync<RaftLogException>(() => next)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"Topic {topic} does not exist.",
+            (await Assert.ThrowsAsync<RaftLogException>(() => next)).Message,
+            StringComparison.Ordinal
+        );
     }
 }
 

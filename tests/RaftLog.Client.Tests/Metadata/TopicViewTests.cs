@@ -21,5 +21,6 @@ public class TopicViewTests
     public void A_leader_without_an_epoch_is_forgotten_when_there_is_none_any_more() =>
         Assert.Equal(-1, View(leader: -1, epoch: -1).NotOlderThan(View(leader: 2, epoch: -1)).Partitions[0].Leader);
 
-    private static TopicView View(int leader, int epoch) => new("t", Guid.Empty, [new PartitionView(leader, epoch, [], [])]);
+    private static TopicView View(int leader, int epoch) =>
+        new("t", Guid.Empty, [new PartitionView(leader, epoch, [], [])]);
 }

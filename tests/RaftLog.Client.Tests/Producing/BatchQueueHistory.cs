@@ -7,8 +7,8 @@ using RaftLog.Records;
 namespace RaftLog.Client.Tests.Producing;
 
 /// <summary>
-/// A line's life with a partition behind connections that break. What was sent over a broken one may still arrive, at any later time but in order. The sender
-/// hears answers in any order, since several threads bring them.
+/// A line's life with a partition behind connections that break. What was sent over a broken one may still arrive, at
+/// any later time but in order. The sender hears answers in any order, since several threads bring them.
 /// </summary>
 internal sealed class BatchQueueHistory
 {
@@ -16,7 +16,13 @@ internal sealed class BatchQueueHistory
     private const int BatchBytes = 300;
 
     private readonly Random _random;
-    private readonly ProducerSettings _settings = new(TimeSpan.Zero, BatchBytes, TimeSpan.Zero, TimeSpan.Zero, RecordBatchOptions.Plain);
+    private readonly ProducerSettings _settings = new(
+        TimeSpan.Zero,
+        BatchBytes,
+        TimeSpan.Zero,
+        TimeSpan.Zero,
+        RecordBatchOptions.Plain
+    );
     private readonly BuilderPool _builders;
     private readonly PayloadPool _pool = new(poisonOnReturn: true);
     private readonly MemoryBudget _budget = new(long.MaxValue);
@@ -39,18 +45,22 @@ internal sealed class BatchQueueHistory
 
     internal async Task RunAsync(bool mayExpire)
     {
-        for (var i = 0; i < Steps; i++) Step(_random.Next(29));
+        for (var i = 0; i < Steps; i++)
+            Step(_random.Next(29));
         _isLed = true;
         for (var i = 0; !_line.IsEmpty; i++)
         {
             Assert.True(i < 10_000, "The line does not get empty.");
             _now += 5;
             Send();
-            while (_connection.Count > 0) Serve(isAnswerLost: false);
-            while (_answers.Count > 0) Hear();
+            while (_connection.Count > 0)
+                Serve(isAnswerLost: false);
+            while (_answers.Count > 0)
+                Hear();
         }
 
-        while (_broken.Count > 0) ServeLate();
+        while (_broken.Count > 0)
+            ServeLate();
         await CheckAsync(mayExpire);
     }
 
@@ -59,16 +69,33 @@ internal sealed class BatchQueueHistory
         _now++;
         switch (choice)
         {
-            case < 10: Add(); break;
-            case < 15: Send(); break;
-            case < 19: Serve(isAnswerLost: _random.Next(8) == 0); break;
-            case < 24: Hear(); break;
-            case 24: Cut(); break;
-            case 25: ServeLate(); break;
-            case 26: Elect(); break;
-            case 27: _now += 10; break;
+            case < 10:
+                Add();
+                break;
+            case < 15:
+                Send();
+                break;
+            case < 19:
+                Serve(isAnswerLost: _random.Next(8) == 0);
+                break;
+            case < 24:
+                Hear();
+                break;
+            case 24:
+                Cut();
+                break;
+            case 25:
+                ServeLate();
+                break;
+            case 26:
+                Elect();
+                break;
+            case 27:
+                _now += 10;
+                break;
             default:
-                if (_line.Expire(_now, static (_, _) => { }) is { } closed) closed.Seal(_pool);
+                if (_line.Expire(_now, static (_, _) => { }) is { } closed)
+                    closed.Seal(_pool);
                 break;
         }
     }
@@ -76,9 +103,17 @@ internal sealed class BatchQueueHistory
     private void Add()
     {
         var value = _records.Count;
-        if (_random.Next(40) == 0) value = -value - 1;
+        if (_random.Next(40) == 0)
+            value = -value - 1;
         var record = new SerializedRecord();
-        record.Write("t", Array.Empty<byte>(), Serdes.ByteArray, BitConverter.GetBytes(value), isTombstone: false, Serdes.ByteArray);
+        record.Write(
+            "t",
+            Array.Empty<byte>(),
+            Serdes.ByteArray,
+            BitConverter.GetBytes(value),
+            isTombstone: false,
+            Serdes.ByteArray
+        );
         var (delivery, full, _) = _line.Append(record, _now, [], 60, send: null, _builders, _now);
         Assert.True(_budget.TryTake(60));
         full?.Seal(_pool);
@@ -89,7 +124,8 @@ internal sealed class BatchQueueHistory
     {
         while (_line.TryTake(producerId: 7, _now) is { } batch)
         {
-            if (!batch.IsSealed) batch.Seal(_pool);
+            if (!batch.IsSealed)
+                batch.Seal(_pool);
             batch.WriteSequence();
             _connection.Enqueue((batch, batch.Memory.ToArray()));
         }
@@ -97,17 +133,22 @@ internal sealed class BatchQueueHistory
 
     private void Serve(bool isAnswerLost)
     {
-        if (!_connection.TryDequeue(out var sent)) return;
+        if (!_connection.TryDequeue(out var sent))
+            return;
         var (code, offset) = _isLed ? _partition.Append(sent.Bytes) : (ErrorCode.NotLeaderOrFollower, -1);
         _answers.Add((sent.Batch, isAnswerLost ? LostAnswer() : code, offset));
     }
 
-    /// <summary>What is said of a batch that the partition may have: a leader that steps down knows no more of those it appended.</summary>
+    /// <summary>
+    /// What is said of a batch that the partition may have: a leader that steps down knows no more of those it
+    /// appended.
+    /// </summary>
     private ErrorCode LostAnswer() => _random.Next(2) == 0 ? ErrorCode.RequestTimedOut : ErrorCode.NotLeaderOrFollower;
 
     private void Hear()
     {
-        if (_answers.Count == 0) return;
+        if (_answers.Count == 0)
+            return;
         var next = _random.Next(_answers.Count);
         var (batch, code, offset) = _answers[next];
         _answers.RemoveAt(next);
@@ -118,28 +159,34 @@ internal sealed class BatchQueueHistory
     {
         var sent = _connection;
         _connection = new Queue<(ProducerBatch Batch, byte[] Bytes)>();
-        if (sent.Count == 0) return;
+        if (sent.Count == 0)
+            return;
         _broken.Add(new Queue<byte[]>(sent.Select(static s => s.Bytes)));
-        foreach (var (batch, _) in sent) Answer(batch, ErrorCode.NetworkException, -1);
+        foreach (var (batch, _) in sent)
+            Answer(batch, ErrorCode.NetworkException, -1);
     }
 
     /// <summary>A leader that steps down says so for what it has appended and not yet acknowledged, too.</summary>
     private void Elect()
     {
         _isLed = _random.Next(3) > 0;
-        if (_isLed) return;
+        if (_isLed)
+            return;
         for (var i = 0; i < _answers.Count; i++)
         {
-            if (_answers[i].Code == ErrorCode.None) _answers[i] = (_answers[i].Batch, ErrorCode.NotLeaderOrFollower, -1);
+            if (_answers[i].Code == ErrorCode.None)
+                _answers[i] = (_answers[i].Batch, ErrorCode.NotLeaderOrFollower, -1);
         }
     }
 
     private void ServeLate()
     {
-        if (_broken.Count == 0) return;
+        if (_broken.Count == 0)
+            return;
         var late = _broken[_random.Next(_broken.Count)];
         _partition.Append(late.Dequeue());
-        if (late.Count == 0) _broken.Remove(late);
+        if (late.Count == 0)
+            _broken.Remove(late);
     }
 
     private void Answer(ProducerBatch batch, ErrorCode code, long offset)
@@ -151,16 +198,22 @@ internal sealed class BatchQueueHistory
         }
         else if (_line.OnNotWritten(batch, verdict, new Problem(code), _now))
         {
-            var problem = batch.IsSplitWithUnknownOutcome && verdict == BatchAttemptOutcome.OutOfOrder ? PartitionBatchQueue.UnknownOutcome : new Problem(code);
-            if (batch.Count > 1 && ProduceErrorClassifier.IsRecordError(code)) _line.Replace(batch, batch.Split(RecordBatchOptions.Plain, _pool), _now);
-            else _line.Fail(batch, new RaftLogException("Sending", problem, TimeSpan.Zero), _now);
+            var problem =
+                batch.IsSplitWithUnknownOutcome && verdict == BatchAttemptOutcome.OutOfOrder
+                    ? PartitionBatchQueue.UnknownOutcome
+                    : new Problem(code);
+            if (batch.Count > 1 && ProduceErrorClassifier.IsRecordError(code))
+                _line.Replace(batch, batch.Split(RecordBatchOptions.Plain, _pool), _now);
+            else
+                _line.Fail(batch, new RaftLogException("Sending", problem, TimeSpan.Zero), _now);
         }
     }
 
     private async Task CheckAsync(bool mayExpire)
     {
         // Written once and in order: the values ascend.
-        for (var i = 1; i < _partition.Log.Count; i++) Assert.True(_partition.Log[i - 1] < _partition.Log[i], string.Join(' ', _partition.Log));
+        for (var i = 1; i < _partition.Log.Count; i++)
+            Assert.True(_partition.Log[i - 1] < _partition.Log[i], string.Join(' ', _partition.Log));
         foreach (var (value, delivery) in _records)
         {
             Assert.True(delivery.IsCompleted);
@@ -170,7 +223,8 @@ internal sealed class BatchQueueHistory
             }
             catch (RaftLogException failure)
             {
-                if (failure.Message.Contains("the broker rejected the retry", StringComparison.Ordinal)) continue;
+                if (failure.Message.Contains("the broker rejected the retry", StringComparison.Ordinal))
+                    continue;
                 Assert.Equal(value < 0 && !mayExpire, failure.ErrorCode == ErrorCode.InvalidRecord && !mayExpire);
                 Assert.True(mayExpire || value < 0, failure.Message);
             }

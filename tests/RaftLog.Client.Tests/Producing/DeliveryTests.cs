@@ -19,7 +19,10 @@ public class DeliveryTests
     public async Task A_delivery_completes_or_fails_with_its_task()
     {
         var source = new TaskCompletionSource<RecordMetadata>();
-        var (pending, failed) = (new Delivery(source.Task), new Delivery(Task.FromException<RecordMetadata>(new TimeoutException())));
+        var (pending, failed) = (
+            new Delivery(source.Task),
+            new Delivery(Task.FromException<RecordMetadata>(new TimeoutException()))
+        );
         var awaiting = AwaitAsync(pending);
 
         Assert.False(pending.IsCompleted);

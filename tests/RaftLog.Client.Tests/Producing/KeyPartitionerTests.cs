@@ -5,7 +5,9 @@ namespace RaftLog.Client.Tests.Producing;
 
 public class KeyPartitionerTests
 {
-    /// <summary>The expected partitions are those of librdkafka 2.0.2: murmur2_random, consistent_random and fnv1a_random.</summary>
+    /// <summary>
+    /// The expected partitions are those of librdkafka 2.0.2: murmur2_random, consistent_random and fnv1a_random.
+    /// </summary>
     [Theory]
     [InlineData("a", 100772, 344195, 963672)]
     [InlineData("order-42", 151521, 802517, 990869)]
@@ -18,7 +20,8 @@ public class KeyPartitionerTests
     {
         var bytes = key is null ? null : Encoding.UTF8.GetBytes(key);
 
-        var partitions = Enum.GetValues<PartitionerKind>().Select(kind => new KeyPartitioner(kind, custom: null).PartitionOf("orders", bytes, 1_000_003));
+        var partitions = Enum.GetValues<PartitionerKind>()
+            .Select(kind => new KeyPartitioner(kind, custom: null).PartitionOf("orders", bytes, 1_000_003));
 
         Assert.Equal([murmur2, crc32, fnv1a], partitions);
     }

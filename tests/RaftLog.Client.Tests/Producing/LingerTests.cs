@@ -7,7 +7,11 @@ namespace RaftLog.Client.Tests.Producing;
 /// <summary>The linger is longer than a test may take, so a record that lingers is sent only by a flush.</summary>
 public abstract class LingerTests(BrokerUnderTest broker)
 {
-    private static readonly ProducerOptions<string, int> LongLinger = new() { Linger = TimeSpan.FromHours(1), DeliveryTimeout = TimeSpan.FromDays(1) };
+    private static readonly ProducerOptions<string, int> LongLinger = new()
+    {
+        Linger = TimeSpan.FromHours(1),
+        DeliveryTimeout = TimeSpan.FromDays(1),
+    };
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -21,8 +25,12 @@ public abstract class LingerTests(BrokerUnderTest broker)
         await using var producer = client.CreateProducer(LongLinger);
 
         Assert.Equal(0, (await SendAsync(producer, topic)).Offset);
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => SendAsync(producer, topic, new() { Partition = -1 }));
-        await Assert.ThrowsAsync<RaftLogException>(() => SendAsync(producer, topic, new() { Headers = [new("large", new byte[2 << 20])] }));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            SendAsync(producer, topic, new() { Partition = -1 })
+        );
+        await Assert.ThrowsAsync<RaftLogException>(() =>
+            SendAsync(producer, topic, new() { Headers = [new("large", new byte[2 << 20])] })
+        );
         Assert.Equal(1, (await SendAsync(producer, topic)).Offset);
         Assert.Equal(2, (await SendAsync(producer, topic)).Offset);
     }
@@ -56,7 +64,8 @@ public abstract class LingerTests(BrokerUnderTest broker)
         await RoundAsync();
         var before = ProduceRequests;
 
-        for (var round = 0; round < 3; round++) await RoundAsync();
+        for (var round = 0; round < 3; round++)
+            await RoundAsync();
 
         Assert.Equal(before + 3, ProduceRequests);
 
@@ -69,8 +78,11 @@ public abstract class LingerTests(BrokerUnderTest broker)
         }
     }
 
-    private static Task<RecordMetadata> SendAsync(Producer<string, int> producer, string topic, RecordOptions options = default) =>
-        producer.SendAsync(topic, "k", 0, options, Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
+    private static Task<RecordMetadata> SendAsync(
+        Producer<string, int> producer,
+        string topic,
+        RecordOptions options = default
+    ) => producer.SendAsync(topic, "k", 0, options, Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
 }
 
 public class LingerTestsOnRaftLog(RaftLogBroker broker) : LingerTests(broker), IClassFixture<RaftLogBroker>;

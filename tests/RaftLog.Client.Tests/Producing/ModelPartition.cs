@@ -3,7 +3,9 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Tests.Producing;
 
-/// <summary>A partition's rules for idempotent producers (KIP-98), and its log: the number that each record has for its value.</summary>
+/// <summary>
+/// A partition's rules for idempotent producers (KIP-98), and its log: the number that each record has for its value.
+/// </summary>
 internal sealed class ModelPartition
 {
     private const int RememberedMax = 5;
@@ -19,32 +21,40 @@ internal sealed class ModelPartition
         var header = reader.Header;
         var values = new List<int>();
         var records = new RecordEnumerator(reader.Block, header.RecordsCount);
-        while (records.MoveNext()) values.Add(BitConverter.ToInt32(records.Current.Value.Span));
-        if (values.Exists(static v => v < 0)) return (ErrorCode.InvalidRecord, -1);
+        while (records.MoveNext())
+            values.Add(BitConverter.ToInt32(records.Current.Value.Span));
+        if (values.Exists(static v => v < 0))
+            return (ErrorCode.InvalidRecord, -1);
 
         if (_producers.TryGetValue(header.ProducerId, out var known))
         {
-            if (header.ProducerEpoch < known.Epoch) return (ErrorCode.InvalidProducerEpoch, -1);
+            if (header.ProducerEpoch < known.Epoch)
+                return (ErrorCode.InvalidProducerEpoch, -1);
             if (header.ProducerEpoch > known.Epoch)
             {
-                if (header.BaseSequence != 0) return (ErrorCode.OutOfOrderSequenceNumber, -1);
+                if (header.BaseSequence != 0)
+                    return (ErrorCode.OutOfOrderSequenceNumber, -1);
                 known = null;
             }
             else
             {
                 foreach (var (sequence, count, offset) in known.Remembered)
                 {
-                    if (sequence == header.BaseSequence && count == values.Count) return (ErrorCode.None, offset);
+                    if (sequence == header.BaseSequence && count == values.Count)
+                        return (ErrorCode.None, offset);
                 }
 
-                if (header.BaseSequence != known.Next) return (ErrorCode.OutOfOrderSequenceNumber, -1);
+                if (header.BaseSequence != known.Next)
+                    return (ErrorCode.OutOfOrderSequenceNumber, -1);
             }
         }
 
-        if (known is null) _producers[header.ProducerId] = known = new Producer(header.ProducerEpoch);
+        if (known is null)
+            _producers[header.ProducerId] = known = new Producer(header.ProducerEpoch);
         known.Next = header.BaseSequence + values.Count;
         known.Remembered.Enqueue((header.BaseSequence, values.Count, Log.Count));
-        if (known.Remembered.Count > RememberedMax) known.Remembered.Dequeue();
+        if (known.Remembered.Count > RememberedMax)
+            known.Remembered.Dequeue();
         Log.AddRange(values);
         return (ErrorCode.None, Log.Count - values.Count);
     }

@@ -7,13 +7,15 @@ public class PartitionBatchQueueTests
     [Fact]
     public async Task Records_are_written_once_and_in_order_despite_connection_and_leader_faults_and_only_invalid_ones_fail()
     {
-        for (var seed = 0; seed < Histories; seed++) await RunAsync(seed, delivery: 1_000_000, mayExpire: false);
+        for (var seed = 0; seed < Histories; seed++)
+            await RunAsync(seed, delivery: 1_000_000, mayExpire: false);
     }
 
     [Fact]
     public async Task Records_whose_time_is_over_are_written_once_at_most_and_never_behind_later_ones()
     {
-        for (var seed = 0; seed < Histories; seed++) await RunAsync(seed, delivery: 60, mayExpire: true);
+        for (var seed = 0; seed < Histories; seed++)
+            await RunAsync(seed, delivery: 60, mayExpire: true);
     }
 
     private static async Task RunAsync(int seed, long delivery, bool mayExpire)

@@ -16,8 +16,13 @@ public abstract class PartitionerTests(BrokerUnderTest broker)
         Assert.Equal(5, await SendAsync(new()));
         Assert.Equal(4, await SendAsync(new() { Partitioner = PartitionerKind.Crc32 }));
         Assert.Equal(6, await SendAsync(new() { Partitioner = PartitionerKind.Fnv1a }));
-        Assert.Equal(4, await SendAsync(new(), new() { Partitioner = new KeyPartitioner(PartitionerKind.Crc32, custom: null) }));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => SendAsync(new() { Partitioner = (PartitionerKind)3 }));
+        Assert.Equal(
+            4,
+            await SendAsync(new(), new() { Partitioner = new KeyPartitioner(PartitionerKind.Crc32, custom: null) })
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            SendAsync(new() { Partitioner = (PartitionerKind)3 })
+        );
 
         async Task<int> SendAsync(ProducerOptions<string, string> options, RecordOptions record = default)
         {
@@ -31,23 +36,32 @@ public abstract class PartitionerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(partitions: 7, []);
-        await using var producer = client.CreateProducer<string, string>(new()
-        {
-            Partitioner = PartitionerKind.Crc32,
-            CustomPartitioner = static (_, key, hasKey, count) => key switch
+        await using var producer = client.CreateProducer<string, string>(
+            new()
             {
-                [] => hasKey ? 0 : count - 1,
-                [(byte)'>'] => count,
-                [(byte)'!'] => throw new FormatException(),
-                _ => null,
-            },
-        });
+                Partitioner = PartitionerKind.Crc32,
+                CustomPartitioner = static (_, key, hasKey, count) =>
+                    key switch
+                    {
+                        [] => hasKey ? 0 : count - 1,
+                        [(byte)'>'] => count,
+                        [(byte)'!'] => throw new FormatException(),
+                        _ => null,
+                    },
+            }
+        );
 
         var outOfRange = await Assert.ThrowsAsync<InvalidOperationException>(() => SendAsync(">"));
         await Assert.ThrowsAsync<FormatException>(() => SendAsync("!"));
 
-        Assert.Equal($"CustomPartitioner returned partition 7 for topic {topic}. Return a partition from 0 to 6, or null.", outOfRange.Message);
-        Assert.Equal((0, 6, 4, 2), (await SendAsync(""), await SendAsync(null), await SendAsync("a"), await SendAsync("!", partition: 2)));
+        Assert.Equal(
+            $"CustomPartitioner returned partition 7 for topic {topic}. Return a partition from 0 to 6, or null.",
+            outOfRange.Message
+        );
+        Assert.Equal(
+            (0, 6, 4, 2),
+            (await SendAsync(""), await SendAsync(null), await SendAsync("a"), await SendAsync("!", partition: 2))
+        );
         Assert.Equal(0, client.Memory.HeldBytes);
 
         async Task<int> SendAsync(string? key, int? partition = null) =>

@@ -25,7 +25,13 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         await using var producer = client.CreateProducer<string?, byte[]?>(
-            new() { Compression = codec, KeySerializer = Serdes.String!, ValueSerializer = Serdes.ByteArray! });
+            new()
+            {
+                Compression = codec,
+                KeySerializer = Serdes.String!,
+                ValueSerializer = Serdes.ByteArray!,
+            }
+        );
         var topic = await CreateTopicAsync(client);
         var time = DateTimeOffset.FromUnixTimeMilliseconds(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 60_000);
         RecordHeader[] headers = [new("a", [1, 2]), new("a", null), new("é", [])];
@@ -41,7 +47,10 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         Assert.Equal([value, [], null], records.Select(static r => r.Value));
         Assert.Equal([false, false, true], records.Select(static r => r.IsTombstone));
         Assert.Equal(time, records[0].Timestamp);
-        Assert.Equal(headers.Select(static h => (h.Key, h.Value)), records[0].Headers.Select(static h => (h.Key, h.Value)));
+        Assert.Equal(
+            headers.Select(static h => (h.Key, h.Value)),
+            records[0].Headers.Select(static h => (h.Key, h.Value))
+        );
     }
 
     [Fact]
@@ -49,7 +58,14 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
-        broker.Proxy.Plan(ApiKey.Produce, Fault.None, Fault.CutBeforeAnswer, Fault.CutBeforeRequest, Fault.None, Fault.CutBeforeAnswer);
+        broker.Proxy.Plan(
+            ApiKey.Produce,
+            Fault.None,
+            Fault.CutBeforeAnswer,
+            Fault.CutBeforeRequest,
+            Fault.None,
+            Fault.CutBeforeAnswer
+        );
 
         await SendNumbersAsync(client, topic, 2000);
     }
@@ -59,7 +75,15 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
-        broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerNotLeader, Fault.None, Fault.AnswerNotLeader, Fault.None, Fault.AnswerNotLeader, Fault.AnswerNotLeader);
+        broker.Proxy.Plan(
+            ApiKey.Produce,
+            Fault.AnswerNotLeader,
+            Fault.None,
+            Fault.AnswerNotLeader,
+            Fault.None,
+            Fault.AnswerNotLeader,
+            Fault.AnswerNotLeader
+        );
 
         await SendNumbersAsync(client, topic, 2000);
     }
@@ -95,13 +119,18 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var producer = client.CreateProducer<string, byte[]>(new() { Linger = TimeSpan.FromSeconds(1) });
 
         var deliveries = new List<Delivery>();
-        for (var i = 0; i < 100; i++) deliveries.Add(await producer.EnqueueAsync(topic, "k", new byte[i == 40 ? 5000 : 100], ct: Ct));
+        for (var i = 0; i < 100; i++)
+            deliveries.Add(await producer.EnqueueAsync(topic, "k", new byte[i == 40 ? 5000 : 100], ct: Ct));
         var flush = await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
 
         Assert.Equal(ErrorCode.MessageTooLarge, flush.ErrorCode);
-        Assert.Equal(ErrorCode.MessageTooLarge, (await Assert.ThrowsAsync<RaftLogException>(() => deliveries[40].AsTask(Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.MessageTooLarge,
+            (await Assert.ThrowsAsync<RaftLogException>(() => deliveries[40].AsTask(Ct))).ErrorCode
+        );
         deliveries.RemoveAt(40);
-        for (var i = 0; i < deliveries.Count; i++) Assert.Equal(i, (await deliveries[i]).Offset);
+        for (var i = 0; i < deliveries.Count; i++)
+            Assert.Equal(i, (await deliveries[i]).Offset);
         await producer.FlushAsync(Ct);
     }
 
@@ -111,12 +140,17 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client, new() { ["max.message.bytes"] = "3000" });
         await using var producer = client.CreateProducer<string, byte[]>();
-        for (var i = 0; i < 10; i++) await producer.EnqueueAsync(topic, "k", new byte[i % 3 == 1 ? 5000 : 100], ct: Ct);
+        for (var i = 0; i < 10; i++)
+            await producer.EnqueueAsync(topic, "k", new byte[i % 3 == 1 ? 5000 : 100], ct: Ct);
 
         var flush = await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
 
         Assert.Equal(ErrorCode.MessageTooLarge, flush.ErrorCode);
-        Assert.EndsWith("That is the first of 3 records that were not delivered. To identify them, await the Delivery of each.", flush.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "That is the first of 3 records that were not delivered. To identify them, await the Delivery of each.",
+            flush.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -127,7 +161,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var producer = client.CreateProducer<string, byte[]>(new() { BatchBytes = 1000 });
         broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
 
-        for (var i = 0; i < 9; i++) await producer.EnqueueAsync(topic, "k", new byte[1000], ct: Ct);
+        for (var i = 0; i < 9; i++)
+            await producer.EnqueueAsync(topic, "k", new byte[1000], ct: Ct);
         var tenth = producer.EnqueueAsync(topic, "k", new byte[1000], ct: Ct).AsTask();
         using var impatient = new CancellationTokenSource();
         var eleventh = producer.EnqueueAsync(topic, "k", new byte[1000], ct: impatient.Token).AsTask();
@@ -147,14 +182,19 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(10));
         await using var other = broker.Connect();
         var topic = await CreateTopicAsync(other);
-        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1)));
-        await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit });
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1))
+        );
+        await using var producer = client.CreateProducer<string, string>(
+            new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit }
+        );
         var before = ProduceRequests;
         broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 200)]);
 
         var rejected = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests >= before + 2);
-        await clock.AdvanceUntilAsync(limit, () => rejected.IsCompleted && client.Memory.HeldBytes == 0); // no attempt is under way
+        // no attempt is under way
+        await clock.AdvanceUntilAsync(limit, () => rejected.IsCompleted && client.Memory.HeldBytes == 0);
         broker.Proxy.ClearFaults(ApiKey.Produce);
         var next = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => next.IsCompleted);
@@ -162,7 +202,11 @@ public abstract class ProducerTests(BrokerUnderTest broker)
 
         Assert.Equal(ErrorCode.NotLeaderOrFollower, failure.ErrorCode);
         Assert.True(failure.IsRetriable);
-        Assert.StartsWith($"Sending to {topic}-0 failed at {broker.Proxy.Address} after ", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Sending to {topic}-0 failed at {broker.Proxy.Address} after ",
+            failure.Message,
+            StringComparison.Ordinal
+        );
         Assert.EndsWith("check that a majority of its replicas are online.", failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, (await next).Offset);
     }
@@ -175,8 +219,12 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var producer = client.CreateProducer<string, string>();
         broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(
-            () => producer.SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            producer
+                .SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct)
+                .AsTask()
+                .WaitAsync(TestCluster.WaitTimeout, Ct)
+        );
         broker.Proxy.ClearFaults(ApiKey.Metadata);
 
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, failure.ErrorCode);
@@ -186,14 +234,21 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     public async Task The_first_record_of_a_topic_fails_in_its_time_although_no_broker_responds()
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromHours(1));
-        await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeSpan.FromMilliseconds(300) });
+        await using var producer = client.CreateProducer<string, string>(
+            new() { DeliveryTimeout = TimeSpan.FromMilliseconds(300) }
+        );
         broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(
-            () => producer.SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            producer
+                .SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct)
+                .AsTask()
+                .WaitAsync(TestCluster.WaitTimeout, Ct)
+        );
         broker.Proxy.ClearFaults(ApiKey.Metadata);
 
-        // The error is that of the last attempt. On a busy machine, the first attempt may still be in progress at the deadline.
+        // The error is that of the last attempt. On a busy machine, the first attempt may still be in progress at the
+        // deadline.
         Assert.True(failure.ErrorCode is ErrorCode.NetworkException or ErrorCode.RequestTimedOut, failure.Message);
     }
 
@@ -208,7 +263,9 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await Task.WhenAll(producer.DisposeAsync().AsTask(), producer.DisposeAsync().AsTask());
 
         Assert.True(delivery.IsCompleted);
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => producer.EnqueueAsync(topic, "k", "v", ct: Ct).AsTask());
+        await Assert.ThrowsAsync<ObjectDisposedException>(() =>
+            producer.EnqueueAsync(topic, "k", "v", ct: Ct).AsTask()
+        );
     }
 
     [Fact]
@@ -217,15 +274,23 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
         var producer = client.CreateProducer<string, byte[]>(
-            new() { BatchBytes = 1000, DeliveryTimeout = TimeSpan.FromHours(1), DisposeTimeout = TimeSpan.FromMilliseconds(100) });
+            new()
+            {
+                BatchBytes = 1000,
+                DeliveryTimeout = TimeSpan.FromHours(1),
+                DisposeTimeout = TimeSpan.FromMilliseconds(100),
+            }
+        );
         broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
         var deliveries = new List<Delivery>();
 
         // One batch under way, some that wait for it, and one that is open.
-        for (var i = 0; i < 10; i++) deliveries.Add(await producer.EnqueueAsync(topic, "k", new byte[400], ct: Ct));
+        for (var i = 0; i < 10; i++)
+            deliveries.Add(await producer.EnqueueAsync(topic, "k", new byte[400], ct: Ct));
         await producer.DisposeAsync();
 
-        foreach (var delivery in deliveries) await Assert.ThrowsAsync<RaftLogException>(() => delivery.AsTask(Ct));
+        foreach (var delivery in deliveries)
+            await Assert.ThrowsAsync<RaftLogException>(() => delivery.AsTask(Ct));
         broker.Proxy.ReleaseHeldResponses();
         await TestCluster.EventuallyAsync(() => client.Memory.HeldBytes == 0);
     }
@@ -236,7 +301,9 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(10));
         await using var other = broker.Connect();
         var topic = await CreateTopicAsync(other);
-        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1)));
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1))
+        );
         var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit });
         var before = ProduceRequests;
         broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
@@ -264,7 +331,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
 
         var bytes = Allocations.Of(() =>
         {
-            for (var i = 0; i < Records; i++) Assert.True(IsIn(producer.EnqueueAsync(topic, "key", value)));
+            for (var i = 0; i < Records; i++)
+                Assert.True(IsIn(producer.EnqueueAsync(topic, "key", value)));
         });
 
         // Each batch of 64 KiB has some objects.
@@ -278,8 +346,10 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         const int Records = 100;
         Assert.SkipWhen(
-            typeof(RaftLogClient).Assembly.GetCustomAttribute<DebuggableAttribute>() is { IsJITOptimizerDisabled: true },
-            "code that is not optimised allocates 64 bytes here; dotnet test -c Release runs this");
+            typeof(RaftLogClient).Assembly.GetCustomAttribute<DebuggableAttribute>()
+                is { IsJITOptimizerDisabled: true },
+            "code that is not optimised allocates 64 bytes here; dotnet test -c Release runs this"
+        );
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>(new() { Linger = TimeSpan.Zero });
@@ -287,7 +357,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
 
         var bytes = Allocations.Of(() =>
         {
-            for (var i = 0; i < Records; i++) WaitFor(producer.SendAsync(topic, "key", value, ct: Ct));
+            for (var i = 0; i < Records; i++)
+                WaitFor(producer.SendAsync(topic, "key", value, ct: Ct));
         });
 
         Assert.InRange(bytes / Records, 0, 8);
@@ -310,7 +381,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
                     Assert.Equal(i + 1, Block(producer.SendAsync(topic, "k", i + 1, ct: Ct)).Offset);
                 }
             },
-            Ct);
+            Ct
+        );
     }
 
     [Fact]
@@ -330,7 +402,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
                     others.Join();
                 }
             },
-            Ct);
+            Ct
+        );
 
         Assert.Equal(20, (await producer.SendAsync(topic, "k", 20, ct: Ct)).Offset);
     }
@@ -357,7 +430,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     /// <summary>Waits without an allocation.</summary>
     private static void WaitFor(ValueTask<RecordMetadata> sending)
     {
-        while (!sending.IsCompleted) Thread.Yield();
+        while (!sending.IsCompleted)
+            Thread.Yield();
         Block(sending);
     }
 
@@ -368,17 +442,24 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     /// <summary>True when there was nothing to wait for.</summary>
     private static bool IsIn(ValueTask<Delivery> adding) => adding.IsCompletedSuccessfully;
 
-    /// <summary>Enqueues numbers and checks that the topic has each of them once, in order, where its delivery says.</summary>
+    /// <summary>
+    /// Enqueues numbers and checks that the topic has each of them once, in order, where its delivery says.
+    /// </summary>
     private static async Task SendNumbersAsync(RaftLogClient client, string topic, int count)
     {
         await using var producer = client.CreateProducer<string, int>(new() { BatchBytes = 1000 });
         var deliveries = new List<Delivery>();
-        for (var i = 0; i < count; i++) deliveries.Add(await producer.EnqueueAsync(topic, "k", i, ct: Ct));
+        for (var i = 0; i < count; i++)
+            deliveries.Add(await producer.EnqueueAsync(topic, "k", i, ct: Ct));
         await producer.FlushAsync(Ct);
 
-        for (var i = 0; i < count; i++) Assert.Equal(i, (await deliveries[i]).Offset);
+        for (var i = 0; i < count; i++)
+            Assert.Equal(i, (await deliveries[i]).Offset);
         await using var reader = client.CreateReader<string, int>(topic);
-        var values = await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct);
+        var values = await reader
+            .ReadAsync(Position.Earliest, Position.End, Ct)
+            .Select(static r => r.Value)
+            .ToListAsync(Ct);
         Assert.Equal(Enumerable.Range(0, count), values);
     }
 

@@ -17,16 +17,26 @@ public class RequestLimitTests
     {
         await using var proxy = new FaultProxy();
         var options = new BrokerOptions { Listeners = [new ListenerOptions { Port = 0, Advertised = proxy.Address }] };
-        (options.Node.DataDir, options.Admin.Port, options.Network.RequestBytesMax) = (NodeOptions.InMemoryDataDir, 0, 10_000);
+        (options.Node.DataDir, options.Admin.Port, options.Network.RequestBytesMax) = (
+            NodeOptions.InMemoryDataDir,
+            0,
+            10_000
+        );
         await using var broker = await BrokerServer.StartAsync(options, cancellationToken: Ct);
         proxy.Broker = broker.KafkaEndpoints[0];
-        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = proxy.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) });
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions { BootstrapServers = proxy.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) }
+        );
         var topic = await client.CreateFilledAsync(1, []);
         await using var producer = client.CreateProducer<string, byte[]>(new() { UncheckedBytesMax = 1000 });
-        if (firstLookupFails) proxy.Plan(ApiKey.DescribeConfigs, Fault.CutBeforeRequest);
+        if (firstLookupFails)
+            proxy.Plan(ApiKey.DescribeConfigs, Fault.CutBeforeRequest);
 
         Assert.Equal(0, (await producer.SendAsync(topic, "k", new byte[5000], ct: Ct)).Offset);
-        var (tooLarge, small) = (producer.SendAsync(topic, "k", new byte[100_000], ct: Ct).AsTask(), producer.SendAsync(topic, "k", [], ct: Ct).AsTask());
+        var (tooLarge, small) = (
+            producer.SendAsync(topic, "k", new byte[100_000], ct: Ct).AsTask(),
+            producer.SendAsync(topic, "k", [], ct: Ct).AsTask()
+        );
 
         Assert.Equal(ErrorCode.MessageTooLarge, (await Assert.ThrowsAsync<RaftLogException>(() => tooLarge)).ErrorCode);
         Assert.Equal(1, (await small).Offset);

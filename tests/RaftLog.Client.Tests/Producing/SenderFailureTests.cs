@@ -14,7 +14,9 @@ public class SenderFailureTests(RaftLogBroker broker) : IClassFixture<RaftLogBro
     {
         const int Bytes = 100;
         var (budget, pool) = (new MemoryBudget(long.MaxValue), new PayloadPool());
-        var builders = new BuilderPool(new ProducerSettings(TimeSpan.Zero, Bytes, TimeSpan.Zero, TimeSpan.Zero, RecordBatchOptions.Plain));
+        var builders = new BuilderPool(
+            new ProducerSettings(TimeSpan.Zero, Bytes, TimeSpan.Zero, TimeSpan.Zero, RecordBatchOptions.Plain)
+        );
         var queue = new PartitionBatchQueue(new TopicPartition("t", 0), default, Bytes, TimeProvider.System, budget);
         var record = new SerializedRecord();
         record.Write("t", "key", Serdes.String, "value", isTombstone: false, Serdes.String);
@@ -44,7 +46,9 @@ public class SenderFailureTests(RaftLogBroker broker) : IClassFixture<RaftLogBro
         for (var i = 0; i < 2; i++)
         {
             var delivery = await producer.EnqueueAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: ct);
-            var failure = await Assert.ThrowsAsync<RaftLogException>(() => delivery.AsTask(ct).WaitAsync(TimeSpan.FromMinutes(1), ct));
+            var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+                delivery.AsTask(ct).WaitAsync(TimeSpan.FromMinutes(1), ct)
+            );
             Assert.Contains("Internal client error", failure.Message, StringComparison.Ordinal);
         }
     }
@@ -56,9 +60,7 @@ public class SenderFailureTests(RaftLogBroker broker) : IClassFixture<RaftLogBro
 
         public bool Change(TimeSpan dueTime, TimeSpan period) => throw new InvalidOperationException("Injected fault.");
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() { }
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }

@@ -50,7 +50,8 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
 
         Task[] callers = [SendAsync(Small), SendAsync(TooLarge), SendAsync(TooLarge), SendAsync(Small)];
         broker.Proxy.ReleaseHeldResponses();
-        await Task.WhenAll(callers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await Task.WhenAll(callers)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         Assert.Equal([false, true, true, false], callers.Select(static c => c.IsFaulted));
 
@@ -79,7 +80,8 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
                 await producer.FlushAsync(ct);
                 Assert.Fail("The flush succeeded.");
             },
-            ct: Ct);
+            ct: Ct
+        );
         await enqueued.Task;
         await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
         flushed.SetResult();
@@ -126,7 +128,8 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(500), () => sends[0].IsCompleted);
         broker.Proxy.ClearFaults(ApiKey.Metadata);
 
-        foreach (var send in sends) await Assert.ThrowsAsync<RaftLogException>(() => send);
+        foreach (var send in sends)
+            await Assert.ThrowsAsync<RaftLogException>(() => send);
         var flush = producer.FlushAsync(Ct);
         await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => flush.IsCompleted);
     }
@@ -135,10 +138,15 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     public async Task The_buffers_of_a_burst_are_not_all_kept()
     {
         await using var client = broker.Connect();
-        await using var records = new RecordAccumulator(client, new ProducerOptions<string, byte[]>().Check(), client.ProduceConnections);
+        await using var records = new RecordAccumulator(
+            client,
+            new ProducerOptions<string, byte[]>().Check(),
+            client.ProduceConnections
+        );
         var burst = Enumerable.Range(0, 200).Select(_ => records.Rent()).ToList();
         var value = new byte[100_000];
-        foreach (var record in burst) record.Write("orders", "k", Serdes.String, value, isTombstone: false, Serdes.ByteArray);
+        foreach (var record in burst)
+            record.Write("orders", "k", Serdes.String, value, isTombstone: false, Serdes.ByteArray);
 
         burst.ForEach(records.Return);
 
@@ -157,7 +165,9 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await admin.Admin.CreatePartitionsAsync(topic, 2, Ct);
 
         Assert.Equal(1, (await producer.SendAsync(topic, "k", 0, new() { Partition = 1 }, Ct)).Partition);
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => producer.SendAsync(topic, "k", 0, new() { Partition = 2 }, Ct).AsTask());
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            producer.SendAsync(topic, "k", 0, new() { Partition = 2 }, Ct).AsTask()
+        );
     }
 
     [Theory]
@@ -169,17 +179,25 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var admin = broker.Connect();
         var topic = await CreateTopicAsync(admin);
         await using var client = broker.Connect(o => o.TimeProvider = clock);
-        await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromDays(1) });
+        await using var producer = client.CreateProducer<string, int>(
+            new() { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromDays(1) }
+        );
         await client.Admin.DescribeTopicAsync(topic, Ct);
         await admin.Admin.DeleteTopicAsync(topic, Ct);
-        if (!brokerCreates) broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+        if (!brokerCreates)
+            broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
 
         var send = producer.SendAsync(topic, "k", 0, ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(400), () => send.IsCompleted);
         broker.Proxy.ClearFaults(ApiKey.Metadata);
 
-        if (brokerCreates) Assert.Equal(0, (await send).Offset);
-        else Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await Assert.ThrowsAsync<RaftLogException>(() => send)).ErrorCode);
+        if (brokerCreates)
+            Assert.Equal(0, (await send).Offset);
+        else
+            Assert.Equal(
+                ErrorCode.UnknownTopicOrPartition,
+                (await Assert.ThrowsAsync<RaftLogException>(() => send)).ErrorCode
+            );
     }
 
     [Fact]
@@ -197,7 +215,9 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         broker.Proxy.DisconnectAll();
         await admin.Admin.DescribeTopicAsync(topic, Ct);
         broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerNotLeader);
-        var written = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => producer.SendAsync(topic, "k", Small, ct: Ct).AsTask()));
+        var written = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => producer.SendAsync(topic, "k", Small, ct: Ct).AsTask())
+        );
 
         Assert.Equal([0, 1, 2], written.Select(static w => w.Offset));
     }
@@ -209,7 +229,9 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>(new() { RequestBytesMax = 1000 });
 
-        var sends = new[] { Small, new byte[2000], Small }.Select(value => producer.SendAsync(topic, "k", value, ct: Ct).AsTask()).ToArray();
+        var sends = new[] { Small, new byte[2000], Small }
+            .Select(value => producer.SendAsync(topic, "k", value, ct: Ct).AsTask())
+            .ToArray();
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => sends[1]);
         Assert.Equal((ErrorCode.MessageTooLarge, false), (failure.ErrorCode, failure.IsRetriable));
@@ -219,7 +241,10 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     private static async Task<string> CreateTopicAsync(RaftLogClient client)
     {
         var topic = BrokerUnderTest.NewTopic();
-        await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1, Config = { ["max.message.bytes"] = "3000" } }, ct: Ct);
+        await client.Admin.CreateTopicAsync(
+            new NewTopic(topic) { Partitions = 1, Config = { ["max.message.bytes"] = "3000" } },
+            ct: Ct
+        );
         return topic;
     }
 }

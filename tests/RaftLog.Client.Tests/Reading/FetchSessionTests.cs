@@ -22,7 +22,10 @@ public class FetchSessionTests
         var request = _session.NewRequest([At(0), At(1, offset: 5), At(3)], Limits);
 
         Assert.Equal((Id, 1), (request.SessionId, request.SessionEpoch));
-        Assert.Equal([(1, 5L), (3, 0L)], request.Topics.SelectMany(static t => t.Partitions).Select(static p => (p.Partition, p.FetchOffset)));
+        Assert.Equal(
+            [(1, 5L), (3, 0L)],
+            request.Topics.SelectMany(static t => t.Partitions).Select(static p => (p.Partition, p.FetchOffset))
+        );
         var forgotten = Assert.Single(request.ForgottenTopicsData);
         Assert.Equal((TopicId, 2), (forgotten.TopicId, Assert.Single(forgotten.Partitions)));
     }
@@ -36,7 +39,10 @@ public class FetchSessionTests
         var rows = new List<FetchRow>();
         _session.HandleResponse(_session.NewRequest([At(1), At(0, 9)], Limits), Reporting(partition: 8, end: 3), rows);
 
-        Assert.Equal([(0, 1, -1L), (1, 0, 9L)], rows.Select(static r => (r.Index, r.Data.PartitionIndex, r.Data.HighWatermark)).Order());
+        Assert.Equal(
+            [(0, 1, -1L), (1, 0, 9L)],
+            rows.Select(static r => (r.Index, r.Data.PartitionIndex, r.Data.HighWatermark)).Order()
+        );
     }
 
     [Fact]
@@ -72,7 +78,8 @@ public class FetchSessionTests
         Open(At(0));
         Exchange([At(0)], new FetchResponse());
 
-        for (var i = 0; i < 2; i++) AssertFull(Exchange([At(0)], new FetchResponse()), id: 0);
+        for (var i = 0; i < 2; i++)
+            AssertFull(Exchange([At(0)], new FetchResponse()), id: 0);
     }
 
     [Fact]
@@ -111,13 +118,30 @@ public class FetchSessionTests
         Assert.Equal(-1, _session.NewRequest([At(0)], Limits).SessionEpoch);
     }
 
-    private static FetchPosition At(int partition, long offset = 0) => new(new TopicPartition("t", partition), TopicId, offset);
+    private static FetchPosition At(int partition, long offset = 0) =>
+        new(new TopicPartition("t", partition), TopicId, offset);
 
-    private static FetchResponse Reporting(int partition, long end) => new()
-    {
-        SessionId = Id,
-        Responses = [new() { TopicId = TopicId, Partitions = [new() { PartitionIndex = partition, HighWatermark = end, LastStableOffset = end }] }],
-    };
+    private static FetchResponse Reporting(int partition, long end) =>
+        new()
+        {
+            SessionId = Id,
+            Responses =
+            [
+                new()
+                {
+                    TopicId = TopicId,
+                    Partitions =
+                    [
+                        new()
+                        {
+                            PartitionIndex = partition,
+                            HighWatermark = end,
+                            LastStableOffset = end,
+                        },
+                    ],
+                },
+            ],
+        };
 
     private static void AssertFull(FetchRequest request, int id)
     {

@@ -22,7 +22,10 @@ public abstract class IncrementalFetchTests : IDisposable
         _broker = broker;
         broker.Proxy.OnRequest = (api, frame) =>
         {
-            if (api == ApiKey.Fetch && RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out _, out var body) == DecodeStatus.Done)
+            if (
+                api == ApiKey.Fetch
+                && RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out _, out var body) == DecodeStatus.Done
+            )
                 _fetches.Enqueue((FetchRequest)body!);
         };
     }
@@ -44,13 +47,17 @@ public abstract class IncrementalFetchTests : IDisposable
         var topic = await client.CreateFilledAsync(30, []);
         await using var consumer = client.CreateConsumer(Options(topic));
         await using var reader = client.CreateReader<string, int>(topic, new() { FetchWaitMax = ShortWait });
-        var records = (isConsumer ? consumer.ReadAsync(Ct) : reader.ReadAsync(Position.Earliest, ct: Ct)).GetAsyncEnumerator(Ct);
+        var records = (
+            isConsumer ? consumer.ReadAsync(Ct) : reader.ReadAsync(Position.Earliest, ct: Ct)
+        ).GetAsyncEnumerator(Ct);
         var next = records.MoveNextAsync().AsTask();
         await NextFetchAsync(IsIdle);
 
         await client.CreateProducer<string, int>().SendAsync(topic, "k", 7, new() { Partition = 17 }, Ct);
         Assert.True(await next);
-        var moved = await FetchAsync(static f => f.Topics.Exists(static t => t.Partitions.Exists(static p => p.FetchOffset == 1)));
+        var moved = await FetchAsync(static f =>
+            f.Topics.Exists(static t => t.Partitions.Exists(static p => p.FetchOffset == 1))
+        );
         Assert.Equal((17, 7), (records.Current.Partition, records.Current.Value));
         await records.DisposeAsync();
         await consumer.DisposeAsync();
@@ -63,7 +70,10 @@ public abstract class IncrementalFetchTests : IDisposable
     public async Task A_read_to_a_fixed_end_opens_no_session()
     {
         await using var client = _broker.Connect();
-        await using var reader = client.CreateReader<string, int>(await client.CreateFilledAsync(2, [0, 1, 2]), new() { PartitionBytesMax = 1 });
+        await using var reader = client.CreateReader<string, int>(
+            await client.CreateFilledAsync(2, [0, 1, 2]),
+            new() { PartitionBytesMax = 1 }
+        );
 
         Assert.Equal(6, await reader.ReadAsync(Position.Earliest, Position.End, Ct).CountAsync(Ct));
 
@@ -82,7 +92,12 @@ public abstract class IncrementalFetchTests : IDisposable
         await NextFetchAsync(IsIdle);
 
         consumer.Pause([new(topic, 1)]);
-        Assert.Equal([1], Assert.Single((await FetchAsync(static f => f.ForgottenTopicsData.Count > 0)).ForgottenTopicsData).Partitions);
+        Assert.Equal(
+            [1],
+            Assert
+                .Single((await FetchAsync(static f => f.ForgottenTopicsData.Count > 0)).ForgottenTopicsData)
+                .Partitions
+        );
         await producer.SendAsync(topic, "k", 7, new() { Partition = 1 }, Ct);
         await NextFetchAsync(IsIdle);
         Assert.False(next.IsCompleted);
@@ -120,12 +135,20 @@ public abstract class IncrementalFetchTests : IDisposable
 
         Assert.True(hasRecords);
         Assert.DoesNotContain(replacement, (int[])[0, evicted]);
-        await Waiting.UntilAsync(async () => await AskAsync(replacement, epoch: 1000) == ErrorCode.FetchSessionIdNotFound);
+        await Waiting.UntilAsync(async () =>
+            await AskAsync(replacement, epoch: 1000) == ErrorCode.FetchSessionIdNotFound
+        );
 
         async Task<(int SessionId, bool HasRecords)> StepAsync(long offset)
         {
             var limits = new FetchLimits(ShortWait, 1000, 1000, Isolation.ReadUncommitted);
-            var fetch = sessions.Start(leader, [offset], o => new FetchPosition(new TopicPartition(topic, 0), topicId, o), limits, Ct);
+            var fetch = sessions.Start(
+                leader,
+                [offset],
+                o => new FetchPosition(new TopicPartition(topic, 0), topicId, o),
+                limits,
+                Ct
+            );
             using var response = await fetch.Response;
             return (response.Body.SessionId, !Assert.Single(fetch.Rows).Data.Records.Bytes.IsEmpty);
         }
@@ -133,7 +156,12 @@ public abstract class IncrementalFetchTests : IDisposable
         async Task<ErrorCode> AskAsync(int id, int epoch)
         {
             var request = new FetchRequest { SessionId = id, SessionEpoch = epoch };
-            using var response = await admin.Calls.RequestAsync<FetchRequest, FetchResponse>(leader, request, admin.Options.RequestTimeout, Ct);
+            using var response = await admin.Calls.RequestAsync<FetchRequest, FetchResponse>(
+                leader,
+                request,
+                admin.Options.RequestTimeout,
+                Ct
+            );
             return response.Body.ErrorCode;
         }
     }
@@ -144,8 +172,13 @@ public abstract class IncrementalFetchTests : IDisposable
         const int Backlog = 15;
         await using var client = _broker.Connect();
         var topic = await client.CreateFilledAsync(4, []);
-        await using var producer = client.CreateProducer<string, string>(new() { BatchBytes = 1, Linger = TimeSpan.Zero });
-        await using var reader = client.CreateReader<string, string>(topic, new() { FetchWaitMax = ShortWait, PartitionBytesMax = 100 });
+        await using var producer = client.CreateProducer<string, string>(
+            new() { BatchBytes = 1, Linger = TimeSpan.Zero }
+        );
+        await using var reader = client.CreateReader<string, string>(
+            topic,
+            new() { FetchWaitMax = ShortWait, PartitionBytesMax = 100 }
+        );
         await using var records = reader.ReadAsync(Position.Earliest, ct: Ct).GetAsyncEnumerator(Ct);
         var first = records.MoveNextAsync().AsTask();
         await NextFetchAsync(IsIdle);
@@ -155,19 +188,28 @@ public abstract class IncrementalFetchTests : IDisposable
         // The reader rests while the backlog builds up.
         foreach (var partition in (int[])[2, 0])
         {
-            for (var i = 0; i < Backlog; i++) await producer.SendAsync(topic, "k", "small", new() { Partition = partition }, Ct);
+            for (var i = 0; i < Backlog; i++)
+                await producer.SendAsync(topic, "k", "small", new() { Partition = partition }, Ct);
         }
 
         await producer.SendAsync(topic, "k", new string('x', 5000), new() { Partition = 1 }, Ct);
         var before = 0;
-        while (await records.MoveNextAsync() && records.Current.Partition != 1) before++;
+        while (await records.MoveNextAsync() && records.Current.Partition != 1)
+            before++;
 
         Assert.InRange(before, 0, 6);
     }
 
-    private static ConsumerOptions<string, int> Options(string topic) => new() { GroupId = topic, Topics = [topic], FetchWaitMax = ShortWait };
+    private static ConsumerOptions<string, int> Options(string topic) =>
+        new()
+        {
+            GroupId = topic,
+            Topics = [topic],
+            FetchWaitMax = ShortWait,
+        };
 
-    private static bool IsIdle(FetchRequest fetch) => fetch is { SessionEpoch: > 0, Topics: [], ForgottenTopicsData: [] };
+    private static bool IsIdle(FetchRequest fetch) =>
+        fetch is { SessionEpoch: > 0, Topics: [], ForgottenTopicsData: [] };
 
     /// <summary>Waits for two more such fetches, so that one of them has had its response.</summary>
     private Task NextFetchAsync(Func<FetchRequest, bool> matches)
@@ -183,7 +225,9 @@ public abstract class IncrementalFetchTests : IDisposable
     }
 }
 
-public class IncrementalFetchTestsOnRaftLog(RaftLogBroker broker) : IncrementalFetchTests(broker), IClassFixture<RaftLogBroker>;
+public class IncrementalFetchTestsOnRaftLog(RaftLogBroker broker)
+    : IncrementalFetchTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

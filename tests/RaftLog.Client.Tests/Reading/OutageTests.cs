@@ -9,7 +9,9 @@ public sealed class OutageTests
     [Fact]
     public void Malformed_Protobuf_is_a_poison_record_although_its_exception_is_an_IOException()
     {
-        var failure = Assert.ThrowsAny<IOException>(static () => Google.Protobuf.WellKnownTypes.Timestamp.Parser.ParseFrom([0x0f, 0xff]));
+        var failure = Assert.ThrowsAny<IOException>(static () =>
+            Google.Protobuf.WellKnownTypes.Timestamp.Parser.ParseFrom([0x0f, 0xff])
+        );
 
         Assert.False(TransientFailure.IsCauseOf(failure));
         Assert.True(TransientFailure.IsCauseOf(new IOException()));

@@ -21,10 +21,18 @@ public class PartitionCursorTests
     {
         byte[][] log =
         [
-            Batch(0, producer: 1), Marker(1, producer: 1, ControlRecordType.Commit),
-            Batch(2, producer: 1), Batch(3, producer: 2), Batch(4), Batch(5, producer: 1), Marker(6, producer: 1, ControlRecordType.Abort),
-            Batch(7, producer: 1), Marker(8, producer: 1, ControlRecordType.Commit),
-            Batch(9, producer: 1), Marker(10, producer: 1, ControlRecordType.Abort), Marker(11, producer: 2, ControlRecordType.Commit),
+            Batch(0, producer: 1),
+            Marker(1, producer: 1, ControlRecordType.Commit),
+            Batch(2, producer: 1),
+            Batch(3, producer: 2),
+            Batch(4),
+            Batch(5, producer: 1),
+            Marker(6, producer: 1, ControlRecordType.Abort),
+            Batch(7, producer: 1),
+            Marker(8, producer: 1, ControlRecordType.Commit),
+            Batch(9, producer: 1),
+            Marker(10, producer: 1, ControlRecordType.Abort),
+            Marker(11, producer: 2, ControlRecordType.Commit),
         ];
 
         Assert.Equal("0 3 4 7, next 12", Read(0, log, (1, 9), (1, 2)));
@@ -34,14 +42,20 @@ public class PartitionCursorTests
 
     [Fact]
     public void An_aborted_transaction_whose_records_were_compacted_away_hides_nothing_behind_its_marker() =>
-        Assert.Equal("6, next 7", Read(0, [Marker(5, producer: 1, ControlRecordType.Abort), Batch(6, producer: 1)], (1, 2)));
+        Assert.Equal(
+            "6, next 7",
+            Read(0, [Marker(5, producer: 1, ControlRecordType.Abort), Batch(6, producer: 1)], (1, 2))
+        );
 
     [Fact]
     public void A_reader_gets_over_gaps_and_over_batches_that_have_lost_their_last_records_or_all()
     {
         var thinned = Builder(10).KeepLastOffsetDelta(4).ToArray();
         var empty = Batch(20)[..RecordBatchHeader.Bytes];
-        BinaryPrimitives.WriteInt32BigEndian(empty.AsSpan(sizeof(long)), empty.Length - RecordBatchHeader.LengthPrefixBytes);
+        BinaryPrimitives.WriteInt32BigEndian(
+            empty.AsSpan(sizeof(long)),
+            empty.Length - RecordBatchHeader.LengthPrefixBytes
+        );
         BinaryPrimitives.WriteInt32BigEndian(empty.AsSpan(LastOffsetDeltaAt), 9);
         BinaryPrimitives.WriteInt32BigEndian(empty.AsSpan(RecordsCountAt), 0);
 
@@ -52,9 +66,14 @@ public class PartitionCursorTests
     [Fact]
     public void A_tombstone_keeps_its_time_in_a_batch_whose_base_is_a_delete_horizon()
     {
-        var batch = new RecordBatchBuilder().Append(9_000, new NullableBytes("a"u8), default).Append(1_000, new NullableBytes("b"u8), default).ToArray();
+        var batch = new RecordBatchBuilder()
+            .Append(9_000, new NullableBytes("a"u8), default)
+            .Append(1_000, new NullableBytes("b"u8), default)
+            .ToArray();
 
-        var record = Assert.Single(Decoder().Decode(new FetchedBatch(0, 1, long.MaxValue, With(batch, BatchAttributes.DeleteHorizon)), out _));
+        var record = Assert.Single(
+            Decoder().Decode(new FetchedBatch(0, 1, long.MaxValue, With(batch, BatchAttributes.DeleteHorizon)), out _)
+        );
 
         Assert.Equal(("b", true, 1_000), (record.Key, record.IsTombstone, record.Timestamp.ToUnixTimeMilliseconds()));
     }
@@ -64,7 +83,14 @@ public class PartitionCursorTests
         var response = new FetchResponse.PartitionData
         {
             Records = new WireRecords(log.SelectMany(static b => b).ToArray()),
-            AbortedTransactions = [.. aborted.Select(static a => new FetchResponse.AbortedTransaction { ProducerId = a.Producer, FirstOffset = a.First })],
+            AbortedTransactions =
+            [
+                .. aborted.Select(static a => new FetchResponse.AbortedTransaction
+                {
+                    ProducerId = a.Producer,
+                    FirstOffset = a.First,
+                }),
+            ],
         };
         var (cursor, batches) = (new PartitionCursor(0, from, long.MaxValue), new List<FetchedBatch>());
         Assert.Null(cursor.ReadBatches(response, batches, new BrokerAddress("leader", 1)));
@@ -76,9 +102,17 @@ public class PartitionCursorTests
     private static byte[] Batch(long offset, long producer = -1) => Builder(offset, producer).ToArray();
 
     private static RecordBatchBuilder Builder(long offset, long producer = -1) =>
-        new RecordBatchBuilder(new() { BaseOffset = new Offset(offset), ProducerId = producer, IsTransactional = producer >= 0 }).Append(0, default, default);
+        new RecordBatchBuilder(
+            new()
+            {
+                BaseOffset = new Offset(offset),
+                ProducerId = producer,
+                IsTransactional = producer >= 0,
+            }
+        ).Append(0, default, default);
 
-    private static byte[] Marker(long offset, long producer, ControlRecordType type) => ControlBatch.Build(new TransactionMarker(type, producer, 0, 0, 0), new Offset(offset));
+    private static byte[] Marker(long offset, long producer, ControlRecordType type) =>
+        ControlBatch.Build(new TransactionMarker(type, producer, 0, 0, 0), new Offset(offset));
 
     private static byte[] With(byte[] batch, BatchAttributes attribute)
     {

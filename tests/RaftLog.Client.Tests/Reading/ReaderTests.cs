@@ -37,7 +37,9 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var records = await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct);
 
         Assert.Equal(Enumerable.Range(0, Records), records.Select(static r => r.Value).Order());
-        Assert.All(records.GroupBy(static r => r.Partition), static p => Assert.Equal(p.Select(static r => r.Value).Order(), p.Select(static r => r.Value)));
+        Assert.All(records.GroupBy(static r => r.Partition), static p =>
+            Assert.Equal(p.Select(static r => r.Value).Order(), p.Select(static r => r.Value))
+        );
         Assert.Empty(await nothing.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct));
     }
 
@@ -49,11 +51,18 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>();
         var start = DateTimeOffset.FromUnixTimeMilliseconds(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 100_000);
-        for (var i = 0; i < 10; i++) await producer.EnqueueAsync(topic, "k", i, new() { Timestamp = start.AddSeconds(i) }, Ct);
+        for (var i = 0; i < 10; i++)
+            await producer.EnqueueAsync(topic, "k", i, new() { Timestamp = start.AddSeconds(i) }, Ct);
         await producer.FlushAsync(Ct);
         await using var reader = client.CreateReader<string, int>(topic);
 
-        Assert.Equal([7, 8, 9], await reader.ReadAsync(Position.AtTime(start.AddSeconds(6.5)), Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct));
+        Assert.Equal(
+            [7, 8, 9],
+            await reader
+                .ReadAsync(Position.AtTime(start.AddSeconds(6.5)), Position.End, Ct)
+                .Select(static r => r.Value)
+                .ToListAsync(Ct)
+        );
         Assert.Empty(await reader.ReadAsync(Position.AtTime(start.AddSeconds(60)), Position.End, Ct).ToListAsync(Ct));
     }
 
@@ -79,9 +88,18 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);
         await using var reader = client.CreateReader<string, int>(topic, new() { PartitionBytesMax = 1 });
-        broker.Proxy.Plan(ApiKey.Fetch, Fault.CutBeforeAnswer, Fault.None, Fault.AnswerNotLeader, Fault.CutBeforeRequest);
+        broker.Proxy.Plan(
+            ApiKey.Fetch,
+            Fault.CutBeforeAnswer,
+            Fault.None,
+            Fault.AnswerNotLeader,
+            Fault.CutBeforeRequest
+        );
 
-        var values = await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct);
+        var values = await reader
+            .ReadAsync(Position.Earliest, Position.End, Ct)
+            .Select(static r => r.Value)
+            .ToListAsync(Ct);
 
         Assert.Equal(Enumerable.Range(0, Records), values);
     }
@@ -96,7 +114,12 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         broker.Proxy.Plan(ApiKey.Metadata, Fault.HideLastLeader);
 
         var from = Position.AtOffsets(new Dictionary<int, long> { [0] = 0, [1] = 0 });
-        var records = await reader.ReadAsync(from, ct: Ct).Take(Records).ToListAsync(Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
+        var records = await reader
+            .ReadAsync(from, ct: Ct)
+            .Take(Records)
+            .ToListAsync(Ct)
+            .AsTask()
+            .WaitAsync(TestCluster.WaitTimeout, Ct);
 
         Assert.Equal(Enumerable.Range(0, Records), records.Select(static r => r.Value).Order());
     }
@@ -108,7 +131,9 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var topic = await FillAsync(client, partitions: 1);
         await using var reader = client.CreateReader<string, int>(topic);
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(async () => await reader.ReadAsync(At(5000), ct: Ct).FirstAsync(Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await reader.ReadAsync(At(5000), ct: Ct).FirstAsync(Ct)
+        );
 
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
         Assert.Contains("Offset 5000 of partition 0 is out of range", failure.Message, StringComparison.Ordinal);
@@ -121,10 +146,16 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var topic = await FillAsync(client, partitions: 1);
         await using var reader = client.CreateReader<string, int>(topic);
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(async () => await reader.ReadAsync(At(Records + 1), Position.End, Ct).ToListAsync(Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(async () =>
+            await reader.ReadAsync(At(Records + 1), Position.End, Ct).ToListAsync(Ct)
+        );
 
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
-        Assert.Contains($"Offset {Records + 1} of partition 0 is out of range", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"Offset {Records + 1} of partition 0 is out of range",
+            failure.Message,
+            StringComparison.Ordinal
+        );
         Assert.Empty(await reader.ReadAsync(At(Records), Position.End, Ct).ToListAsync(Ct));
         Assert.Empty(await reader.ReadAsync(At(Records), At(7), Ct).ToListAsync(Ct));
     }
@@ -138,10 +169,15 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var kept = new Dictionary<int, long> { [1] = 20 };
 
         var one = await reader.ReadAsync(Position.AtOffsets(kept), Position.End, Ct).ToListAsync(Ct);
-        var all = await reader.ReadAsync(Position.AtOffsets(kept, others: Position.Earliest), Position.End, Ct).ToListAsync(Ct);
+        var all = await reader
+            .ReadAsync(Position.AtOffsets(kept, others: Position.Earliest), Position.End, Ct)
+            .ToListAsync(Ct);
 
         Assert.Equal([(1, 5)], one.CountBy(static r => r.Partition).Select(static p => (p.Key, p.Value)));
-        Assert.Equal([(0, 25), (1, 5), (2, 25), (3, 25)], all.CountBy(static r => r.Partition).Select(static p => (p.Key, p.Value)).Order());
+        Assert.Equal(
+            [(0, 25), (1, 5), (2, 25), (3, 25)],
+            all.CountBy(static r => r.Partition).Select(static p => (p.Key, p.Value)).Order()
+        );
     }
 
     [Fact]
@@ -151,14 +187,16 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, byte[]>();
-        foreach (var length in new[] { 4, 4, 3, 4 }) await producer.EnqueueAsync(topic, "k", new byte[length], ct: Ct);
+        foreach (var length in new[] { 4, 4, 3, 4 })
+            await producer.EnqueueAsync(topic, "k", new byte[length], ct: Ct);
         await producer.FlushAsync(Ct);
         await using var reader = client.CreateReader<string, int>(topic);
         var offsets = new List<long>();
 
         var failure = await Assert.ThrowsAsync<RecordFormatException>(async () =>
         {
-            await foreach (var record in reader.ReadAsync(Position.Earliest, Position.End, Ct)) offsets.Add(record.Offset);
+            await foreach (var record in reader.ReadAsync(Position.Earliest, Position.End, Ct))
+                offsets.Add(record.Offset);
         });
         offsets.Add((await reader.ReadAsync(At(failure.Offset + 1), Position.End, Ct).SingleAsync(Ct)).Offset);
 
@@ -173,7 +211,8 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var topic = await FillAsync(client, partitions: 1);
         await using var reader = client.CreateReader<string, int>(topic);
         await using var records = reader.ReadAsync(Position.Earliest, ct: Ct).GetAsyncEnumerator(Ct);
-        for (var i = 0; i < Records; i++) Assert.True(await records.MoveNextAsync());
+        for (var i = 0; i < Records; i++)
+            Assert.True(await records.MoveNextAsync());
 
         await client.Admin.DeleteTopicAsync(topic, Ct);
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
@@ -204,7 +243,8 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var topic = await admin.CreateFilledAsync(1, [0, 1]);
         await using var reader = client.CreateReader<string, int>(topic);
         await using var records = reader.ReadAsync(Position.Earliest, ct: Ct).GetAsyncEnumerator(Ct);
-        for (var i = 0; i < 2; i++) Assert.True(await records.MoveNextAsync());
+        for (var i = 0; i < 2; i++)
+            Assert.True(await records.MoveNextAsync());
 
         await admin.Admin.DeleteTopicAsync(topic, Ct);
         await admin.CreateFilledAsync(1, [10, 11, 12], topic);
@@ -219,7 +259,9 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         await using var reader = client.CreateReader<string, int>(await FillAsync(client, partitions: 1));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        await using var records = reader.ReadAsync(Position.Earliest, Position.End, end.Token).GetAsyncEnumerator(end.Token);
+        await using var records = reader
+            .ReadAsync(Position.Earliest, Position.End, end.Token)
+            .GetAsyncEnumerator(end.Token);
         Assert.True(await records.MoveNextAsync());
 
         await end.CancelAsync();
@@ -258,7 +300,8 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var (next, values) = (new Dictionary<int, long>(), new List<int>());
         await Waiting.UntilAsync(async () =>
         {
-            await foreach (var record in reader.ResumeAsync(next, Position.End, Ct)) values.Add(record.Value);
+            await foreach (var record in reader.ResumeAsync(next, Position.End, Ct))
+                values.Add(record.Value);
             return values.Count > 0;
         });
         await client.Admin.DeleteRecordsAsync(topic, Position.End, Ct);
@@ -275,7 +318,8 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = partitions }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>(new() { BatchBytes = 400 });
-        for (var i = 0; i < Records; i++) await producer.EnqueueAsync(topic, "k", i, new() { Partition = i % partitions }, Ct);
+        for (var i = 0; i < Records; i++)
+            await producer.EnqueueAsync(topic, "k", i, new() { Partition = i % partitions }, Ct);
         await producer.FlushAsync(Ct);
         return topic;
     }

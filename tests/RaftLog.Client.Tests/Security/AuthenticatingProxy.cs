@@ -9,7 +9,10 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>Stands before a broker, speaks TLS if it is told to, and lets nobody through who has not logged in. Answers one request at a time.</summary>
+/// <summary>
+/// Stands before a broker, speaks TLS if it is told to, and lets nobody through who has not logged in. Answers one
+/// request at a time.
+/// </summary>
 internal sealed class AuthenticatingProxy : IAsyncDisposable
 {
     internal const string Username = "alice";
@@ -39,7 +42,10 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
     /// <summary>What it asks for; null for no login.</summary>
     internal string? Mechanism { get; init; }
 
-    /// <summary>How long it says that a login is good for; zero for ever. Late ones are let through: only the client's haste is to be seen.</summary>
+    /// <summary>
+    /// How long it says that a login is good for; zero for ever. Late ones are let through: only the client's haste is
+    /// to be seen.
+    /// </summary>
     internal TimeSpan SessionLifetime { get; init; }
 
     internal int Connections => Volatile.Read(ref _connections);
@@ -58,7 +64,8 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
     {
         try
         {
-            while (true) _ = ServeAsync(await _listener.AcceptTcpClientAsync());
+            while (true)
+                _ = ServeAsync(await _listener.AcceptTcpClientAsync());
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
         {
@@ -96,21 +103,29 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
         while (true)
         {
             var frame = await FaultProxy.ReadAsync(client);
-            if (RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out var header, out var body) != DecodeStatus.Done) return;
-            IWireMessage? response = Mechanism is null ? null : body switch
-            {
-                SaslHandshakeRequest handshake => new SaslHandshakeResponse
+            if (
+                RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out var header, out var body) != DecodeStatus.Done
+            )
+                return;
+            IWireMessage? response = Mechanism is null
+                ? null
+                : body switch
                 {
-                    ErrorCode = handshake.Mechanism == Mechanism ? ErrorCode.None : ErrorCode.UnsupportedSaslMechanism,
-                    Mechanisms = [Mechanism],
-                },
-                SaslAuthenticateRequest authenticate => Judge(authenticate.AuthBytes.ToArray()),
-                _ => null,
-            };
-            if (response is SaslAuthenticateResponse { ErrorCode: ErrorCode.None, AuthBytes.IsEmpty: true }) isLoggedIn = true;
+                    SaslHandshakeRequest handshake => new SaslHandshakeResponse
+                    {
+                        ErrorCode =
+                            handshake.Mechanism == Mechanism ? ErrorCode.None : ErrorCode.UnsupportedSaslMechanism,
+                        Mechanisms = [Mechanism],
+                    },
+                    SaslAuthenticateRequest authenticate => Judge(authenticate.AuthBytes.ToArray()),
+                    _ => null,
+                };
+            if (response is SaslAuthenticateResponse { ErrorCode: ErrorCode.None, AuthBytes.IsEmpty: true })
+                isLoggedIn = true;
             if (response is null)
             {
-                if (Mechanism is not null && header.RequestApiKey != ApiKey.ApiVersions && !isLoggedIn) return;
+                if (Mechanism is not null && header.RequestApiKey != ApiKey.ApiVersions && !isLoggedIn)
+                    return;
                 await broker.WriteAsync(frame);
                 frame = await FaultProxy.ReadAsync(broker);
                 if (header.RequestApiKey is not (ApiKey.ApiVersions or ApiKey.Metadata))
@@ -123,7 +138,13 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
             }
 
             var output = new ArrayBufferWriter<byte>();
-            FrameEncoder.WriteResponse(output, header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, response);
+            FrameEncoder.WriteResponse(
+                output,
+                header.RequestApiKey,
+                header.RequestApiVersion,
+                header.CorrelationId,
+                response
+            );
             await client.WriteAsync(output.WrittenMemory);
         }
     }
@@ -131,17 +152,27 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
     /// <summary>The broker's answer, as if it were this door's.</summary>
     private IWireMessage Alter(byte[] frame, ApiKey api, short version)
     {
-        Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out _, out var body));
+        Assert.Equal(
+            DecodeStatus.Done,
+            ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out _, out var body)
+        );
         if (body is MetadataResponse metadata)
         {
-            foreach (var broker in metadata.Brokers) (broker.Host, broker.Port) = ("localhost", Port);
+            foreach (var broker in metadata.Brokers)
+                (broker.Host, broker.Port) = ("localhost", Port);
         }
         else if (Mechanism is not null)
         {
             var versions = (ApiVersionsResponse)body!; // decoded
-            versions.ApiKeys.RemoveAll(static a => a.ApiKey is (short)ApiKey.SaslHandshake or (short)ApiKey.SaslAuthenticate);
-            versions.ApiKeys.Add(new ApiVersionsResponse.ApiVersion { ApiKey = (short)ApiKey.SaslHandshake, MaxVersion = 1 });
-            versions.ApiKeys.Add(new ApiVersionsResponse.ApiVersion { ApiKey = (short)ApiKey.SaslAuthenticate, MaxVersion = 2 });
+            versions.ApiKeys.RemoveAll(static a =>
+                a.ApiKey is (short)ApiKey.SaslHandshake or (short)ApiKey.SaslAuthenticate
+            );
+            versions.ApiKeys.Add(
+                new ApiVersionsResponse.ApiVersion { ApiKey = (short)ApiKey.SaslHandshake, MaxVersion = 1 }
+            );
+            versions.ApiKeys.Add(
+                new ApiVersionsResponse.ApiVersion { ApiKey = (short)ApiKey.SaslAuthenticate, MaxVersion = 2 }
+            );
         }
 
         return body!; // decoded
@@ -150,7 +181,8 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
     private SaslAuthenticateResponse Judge(byte[] token)
     {
         var text = Encoding.UTF8.GetString(token);
-        var isRight = text == $"\0{Username}\0{Password}" || text == $"n,,\u0001auth=Bearer {Token}\u0001tenant=7\u0001\u0001";
+        var isRight =
+            text == $"\0{Username}\0{Password}" || text == $"n,,\u0001auth=Bearer {Token}\u0001tenant=7\u0001\u0001";
         if (isRight)
         {
             Interlocked.Increment(ref _logins);
@@ -158,8 +190,13 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
         }
 
         // A wrong token is told first in the mechanism's own words.
-        if (text.StartsWith("n,,", StringComparison.Ordinal)) return new SaslAuthenticateResponse { AuthBytes = "{\"status\":\"invalid_token\"}"u8.ToArray() };
+        if (text.StartsWith("n,,", StringComparison.Ordinal))
+            return new SaslAuthenticateResponse { AuthBytes = "{\"status\":\"invalid_token\"}"u8.ToArray() };
         Interlocked.Increment(ref _refusals);
-        return new SaslAuthenticateResponse { ErrorCode = ErrorCode.SaslAuthenticationFailed, ErrorMessage = "Authentication failed: invalid credentials." };
+        return new SaslAuthenticateResponse
+        {
+            ErrorCode = ErrorCode.SaslAuthenticationFailed,
+            ErrorMessage = "Authentication failed: invalid credentials.",
+        };
     }
 }

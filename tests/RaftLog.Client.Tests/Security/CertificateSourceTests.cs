@@ -21,18 +21,24 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     {
         _caPem = File.ReadAllText(_files.CaFile);
         _ca = X509Certificate2.CreateFromPem(_caPem);
-        _proxy = new AuthenticatingProxy(broker.Proxy.Broker!, new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext =
-                SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(_files.Issue("broker", "localhost")), [], offline: true),
-            ClientCertificateRequired = true,
-            AllowTlsResume = false,
-            RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
+        _proxy = new AuthenticatingProxy(
+            broker.Proxy.Broker!,
+            new SslServerAuthenticationOptions
             {
-                _seen.Enqueue($"{certificate?.Subject} of {chain?.ChainElements.Count}");
-                return certificate is not null;
-            },
-        });
+                ServerCertificateContext = SslStreamCertificateContext.Create(
+                    X509Certificate2.CreateFromPemFile(_files.Issue("broker", "localhost")),
+                    [],
+                    offline: true
+                ),
+                ClientCertificateRequired = true,
+                AllowTlsResume = false,
+                RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
+                {
+                    _seen.Enqueue($"{certificate?.Subject} of {chain?.ChainElements.Count}");
+                    return certificate is not null;
+                },
+            }
+        );
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -48,10 +54,22 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     public async Task Pem_text_is_accepted_with_a_separate_encrypted_key_or_with_escaped_line_breaks()
     {
         var (certificate, key) = _files.IssueEncrypted("split");
-        var split = new TlsOptions { CaPem = _caPem, CertificatePem = Text(certificate), KeyPem = Text(key), KeyPassword = CertificateFolder.Password };
+        var split = new TlsOptions
+        {
+            CaPem = _caPem,
+            CertificatePem = Text(certificate),
+            KeyPem = Text(key),
+            KeyPassword = CertificateFolder.Password,
+        };
 
         await ConnectAsync(split);
-        await ConnectAsync(new() { CaPem = _caPem.ReplaceLineEndings("\\n"), CertificatePem = Text(_files.Issue("joined")).ReplaceLineEndings("\\n") });
+        await ConnectAsync(
+            new()
+            {
+                CaPem = _caPem.ReplaceLineEndings("\\n"),
+                CertificatePem = Text(_files.Issue("joined")).ReplaceLineEndings("\\n"),
+            }
+        );
 
         Assert.Equal(["CN=split of 1", "CN=joined of 1"], _seen);
         Assert.DoesNotContain("BEGIN", new RaftLogClientOptions { Tls = split }.ToString(), StringComparison.Ordinal);
@@ -63,12 +81,28 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
         using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=intermediate", caKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        using var intermediate = request.Create(new X500DistinguishedName("CN=root"), X509SignatureGenerator.CreateForECDsa(caKey), Day(-1), Day(1), [1]);
+        using var intermediate = request.Create(
+            new X500DistinguishedName("CN=root"),
+            X509SignatureGenerator.CreateForECDsa(caKey),
+            Day(-1),
+            Day(1),
+            [1]
+        );
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var issued = new CertificateRequest("CN=object", key, HashAlgorithmName.SHA256)
-            .Create(intermediate.SubjectName, X509SignatureGenerator.CreateForECDsa(caKey), Day(-1), Day(1), [2]);
+        using var issued = new CertificateRequest("CN=object", key, HashAlgorithmName.SHA256).Create(
+            intermediate.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(caKey),
+            Day(-1),
+            Day(1),
+            [2]
+        );
         using var own = issued.CopyWithPrivateKey(key);
-        var tls = new TlsOptions { CaCertificates = [_ca], Certificate = own, IntermediateCertificates = [intermediate] };
+        var tls = new TlsOptions
+        {
+            CaCertificates = [_ca],
+            Certificate = own,
+            IntermediateCertificates = [intermediate],
+        };
 
         await ConnectAsync(tls);
         await ConnectAsync(tls);
@@ -83,11 +117,14 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
         using var first = X509Certificate2.CreateFromPemFile(_files.Issue("first"));
         using var second = X509Certificate2.CreateFromPemFile(_files.Issue("second"));
         X509Certificate2? current = null;
-        await using var client = Client(new()
-        {
-            CaProvider = _ => ValueTask.FromResult<X509Certificate2Collection>([_ca]),
-            CertificateProvider = _ => ValueTask.FromResult(current ?? throw new InvalidOperationException("vault secret")),
-        });
+        await using var client = Client(
+            new()
+            {
+                CaProvider = _ => ValueTask.FromResult<X509Certificate2Collection>([_ca]),
+                CertificateProvider = _ =>
+                    ValueTask.FromResult(current ?? throw new InvalidOperationException("vault secret")),
+            }
+        );
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
         current = first;
@@ -96,7 +133,11 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
         await client.Admin.ListGroupsAsync(Ct).ToListAsync(Ct);
 
         Assert.True(failure.IsRetriable);
-        Assert.Contains("Tls.CertificateProvider failed with InvalidOperationException.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Tls.CertificateProvider failed with InvalidOperationException.",
+            failure.Message,
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain("vault secret", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["CN=first of 1", "CN=second of 1"], _seen);
     }
@@ -104,7 +145,10 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     [Fact]
     public async Task A_callback_that_never_returns_is_named_after_the_connect_timeout()
     {
-        var (clock, called) = (new FakeTimeProvider(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var (clock, called) = (
+            new FakeTimeProvider(),
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+        );
         var options = new RaftLogClientOptions { TimeProvider = clock, Tls = new() };
         options.Tls.CaProvider = _ =>
         {
@@ -112,11 +156,19 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
             return new(new TaskCompletionSource<X509Certificate2Collection>().Task);
         };
 
-        var opening = BrokerConnector.ConnectAsync(new BrokerAddress("localhost", _proxy.Port), options, static () => { }, Ct);
+        var opening = BrokerConnector.ConnectAsync(
+            new BrokerAddress("localhost", _proxy.Port),
+            options,
+            static () => { },
+            Ct
+        );
         await called.Task.WaitAsync(Ct);
         clock.Advance(options.ConnectTimeout);
 
-        Assert.Equal("Tls.CaProvider did not return within ConnectTimeout.", (await Assert.ThrowsAsync<CallFailedException>(() => opening)).Message);
+        Assert.Equal(
+            "Tls.CaProvider did not return within ConnectTimeout.",
+            (await Assert.ThrowsAsync<CallFailedException>(() => opening)).Message
+        );
     }
 
     [Fact]
@@ -129,30 +181,52 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
         {
             using (var store = new X509Store(name, StoreLocation.CurrentUser, OpenFlags.ReadWrite))
             {
-                store.AddRange([_ca, old, SelfSigned("CN=billing, O=new", -2, 9), SelfSigned("CN=billing, O=future", 2, 9), SelfSigned("CN=billing2", -1, 9)]);
+                store.AddRange([
+                    _ca,
+                    old,
+                    SelfSigned("CN=billing, O=new", -2, 9),
+                    SelfSigned("CN=billing, O=future", 2, 9),
+                    SelfSigned("CN=billing2", -1, 9),
+                ]);
             }
 
             await ConnectAsync(With(new() { Subject = "billing" }));
             await ConnectAsync(With(new() { Subject = old.Subject }));
-            await ConnectAsync(With(new() { Thumbprint = $"\u200e{string.Join(' ', old.GetCertHash().Select(static b => $"{b:x2}"))}" }));
+            await ConnectAsync(
+                With(
+                    new() { Thumbprint = $"\u200e{string.Join(' ', old.GetCertHash().Select(static b => $"{b:x2}"))}" }
+                )
+            );
 
             Assert.Equal(["CN=billing, O=new of 1", "CN=billing, O=old of 1", "CN=billing, O=old of 1"], _seen);
-            await AssertFailsAsync(With(new() { Subject = "bill" }),
-                $"Tls.CertificateStore: the store CurrentUser/{name} cannot be used: it holds no certificate with the subject 'bill'.");
-            await AssertFailsAsync(With(new() { Subject = "CN=billing, O=future" }), "has expired, or is not valid yet");
+            await AssertFailsAsync(
+                With(new() { Subject = "bill" }),
+                $"Tls.CertificateStore: the store CurrentUser/{name} cannot be used: it holds no certificate with the subject 'bill'."
+            );
+            await AssertFailsAsync(
+                With(new() { Subject = "CN=billing, O=future" }),
+                "has expired, or is not valid yet"
+            );
             await AssertFailsAsync(With(new() { Subject = _ca.Subject }), "has no private key");
         }
         finally
         {
-            Directory.Delete(Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile),
-                ".dotnet/corefx/cryptography/x509stores", name), recursive: true);
+            Directory.Delete(
+                Path.Combine(
+                    Environment.GetFolderPath(Environment.SpecialFolder.UserProfile),
+                    ".dotnet/corefx/cryptography/x509stores",
+                    name
+                ),
+                recursive: true
+            );
         }
 
-        TlsOptions With(CertificateStoreOptions own) => new()
-        {
-            CaStore = new() { Name = name, Thumbprint = _ca.GetCertHashString(HashAlgorithmName.SHA256) },
-            CertificateStore = own with { Name = name },
-        };
+        TlsOptions With(CertificateStoreOptions own) =>
+            new()
+            {
+                CaStore = new() { Name = name, Thumbprint = _ca.GetCertHashString(HashAlgorithmName.SHA256) },
+                CertificateStore = own with { Name = name },
+            };
     }
 
     [Fact]
@@ -161,29 +235,66 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
         using var others = new CertificateFolder();
         var (certificate, key) = _files.IssueEncrypted("own");
 
-        await AssertFailsAsync(new() { CaPem = "BEGIN nothing" }, "Tls.CaPem: the PEM text cannot be used: it holds no certificate in PEM form.");
+        await AssertFailsAsync(
+            new() { CaPem = "BEGIN nothing" },
+            "Tls.CaPem: the PEM text cannot be used: it holds no certificate in PEM form."
+        );
         await AssertFailsAsync(new() { CaPem = Text(others.CaFile) }, "Set Tls.CaPem to the CA that issued it.");
-        await AssertFailsAsync(new() { CertificatePem = Text(certificate), KeyPem = Text(key) }, "the key is encrypted: set Tls.KeyPassword");
-        await AssertFailsAsync(new() { CertificatePem = Text(certificate), KeyPem = Text(_files.Issue("other")) },
-            "Tls.CertificatePem: the PEM text cannot be used");
-        await AssertFailsAsync(new() { Certificate = _ca }, "Tls.Certificate: the given certificate cannot be used: it has no private key.");
+        await AssertFailsAsync(
+            new() { CertificatePem = Text(certificate), KeyPem = Text(key) },
+            "the key is encrypted: set Tls.KeyPassword"
+        );
+        await AssertFailsAsync(
+            new() { CertificatePem = Text(certificate), KeyPem = Text(_files.Issue("other")) },
+            "Tls.CertificatePem: the PEM text cannot be used"
+        );
+        await AssertFailsAsync(
+            new() { Certificate = _ca },
+            "Tls.Certificate: the given certificate cannot be used: it has no private key."
+        );
         await AssertFailsAsync(new() { CaProvider = static _ => default }, "Tls.CaProvider returned null.");
     }
 
     [Fact]
     public void Conflicting_and_incomplete_options_are_rejected()
     {
-        foreach (var (tls, message) in ((TlsOptions, string)[])[
-            (new() { CaFile = "ca.pem", CaPem = _caPem }, "Tls.CaFile and Tls.CaPem each set the trusted CAs: keep only one."),
-            (new() { Certificate = _ca, CertificateStore = new() }, "Tls.Certificate and Tls.CertificateStore each set the client certificate"),
-            (new() { CertificateFile = "own.pem", KeyPem = "key" }, "Tls.KeyPem is set, and Tls.CertificatePem is not"),
-            (new() { CertificateFile = "own.pem", KeyFile = _caPem }, "Tls.KeyFile holds PEM text instead of a path: set Tls.KeyPem."),
-            (new() { CaCertificates = [] }, "Tls.CaCertificates is empty"),
-            (new() { IntermediateCertificates = [_ca] }, "Tls.IntermediateCertificates is set without a client certificate"),
-            (new() { CaStore = new() }, "Tls.CaStore needs either Thumbprint or Subject"),
-            (new() { CertificateStore = new() { Thumbprint = "abc" } }, "Tls.CertificateStore.Thumbprint must have 40")])
+        foreach (
+            var (tls, message) in ((TlsOptions, string)[])
+                [
+                    (
+                        new() { CaFile = "ca.pem", CaPem = _caPem },
+                        "Tls.CaFile and Tls.CaPem each set the trusted CAs: keep only one."
+                    ),
+                    (
+                        new() { Certificate = _ca, CertificateStore = new() },
+                        "Tls.Certificate and Tls.CertificateStore each set the client certificate"
+                    ),
+                    (
+                        new() { CertificateFile = "own.pem", KeyPem = "key" },
+                        "Tls.KeyPem is set, and Tls.CertificatePem is not"
+                    ),
+                    (
+                        new() { CertificateFile = "own.pem", KeyFile = _caPem },
+                        "Tls.KeyFile holds PEM text instead of a path: set Tls.KeyPem."
+                    ),
+                    (new() { CaCertificates = [] }, "Tls.CaCertificates is empty"),
+                    (
+                        new() { IntermediateCertificates = [_ca] },
+                        "Tls.IntermediateCertificates is set without a client certificate"
+                    ),
+                    (new() { CaStore = new() }, "Tls.CaStore needs either Thumbprint or Subject"),
+                    (
+                        new() { CertificateStore = new() { Thumbprint = "abc" } },
+                        "Tls.CertificateStore.Thumbprint must have 40"
+                    ),
+                ]
+        )
         {
-            Assert.StartsWith(message, Assert.Throws<ArgumentException>(() => Client(tls)).Message, StringComparison.Ordinal);
+            Assert.StartsWith(
+                message,
+                Assert.Throws<ArgumentException>(() => Client(tls)).Message,
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -194,11 +305,21 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     private static X509Certificate2 SelfSigned(string subject, int firstDay, int lastDay)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return new CertificateRequest(subject, key, HashAlgorithmName.SHA256).CreateSelfSigned(Day(firstDay), Day(lastDay));
+        return new CertificateRequest(subject, key, HashAlgorithmName.SHA256).CreateSelfSigned(
+            Day(firstDay),
+            Day(lastDay)
+        );
     }
 
     private RaftLogClient Client(TlsOptions tls) =>
-        new(new RaftLogClientOptions { BootstrapServers = _proxy.Address, Tls = tls, RetryBackoff = TimeSpan.FromMilliseconds(1) });
+        new(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = _proxy.Address,
+                Tls = tls,
+                RetryBackoff = TimeSpan.FromMilliseconds(1),
+            }
+        );
 
     private async Task ConnectAsync(TlsOptions tls)
     {

@@ -1,6 +1,8 @@
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>What an Apache Kafka broker is told so that it has ports with TLS, with certificates for clients, and with logins.</summary>
+/// <summary>
+/// What an Apache Kafka broker is told so that it has ports with TLS, with certificates for clients, and with logins.
+/// </summary>
 internal sealed class KafkaSecurity : IDisposable
 {
     internal const string Username = "alice";
@@ -22,17 +24,20 @@ internal sealed class KafkaSecurity : IDisposable
     internal int SaslPort { get; init; }
 
     /// <summary>For <c>listeners</c> and <c>advertised.listeners</c>, after others.</summary>
-    internal string Listeners => $",TLS://localhost:{TlsPort},MUTUAL://localhost:{MutualPort},LOGIN://localhost:{SaslPort}";
+    internal string Listeners =>
+        $",TLS://localhost:{TlsPort},MUTUAL://localhost:{MutualPort},LOGIN://localhost:{SaslPort}";
 
     /// <summary>For <c>listener.security.protocol.map</c>, after others.</summary>
     internal static string Protocols => ",TLS:SSL,MUTUAL:SSL,LOGIN:SASL_SSL";
 
     /// <summary>For the tool that formats the folder.</summary>
     internal static string[] Users =>
-    [
-        "--add-scram", $"SCRAM-SHA-256=[name={Username},password={Password}]",
-        "--add-scram", $"SCRAM-SHA-512=[name={Username},password={Password}]",
-    ];
+        [
+            "--add-scram",
+            $"SCRAM-SHA-256=[name={Username},password={Password}]",
+            "--add-scram",
+            $"SCRAM-SHA-512=[name={Username},password={Password}]",
+        ];
 
     /// <summary>Further lines of <c>server.properties</c>.</summary>
     internal string[] Lines
@@ -42,7 +47,10 @@ internal sealed class KafkaSecurity : IDisposable
             const string Security = "org.apache.kafka.common.security";
             return
             [
-                "ssl.keystore.type=PEM", $"ssl.keystore.location={_store}", "ssl.truststore.type=PEM", $"ssl.truststore.location={Certificates.CaFile}",
+                "ssl.keystore.type=PEM",
+                $"ssl.keystore.location={_store}",
+                "ssl.truststore.type=PEM",
+                $"ssl.truststore.location={Certificates.CaFile}",
                 "listener.name.mutual.ssl.client.auth=required",
                 "listener.name.login.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
                 $"listener.name.login.plain.sasl.jaas.config={Security}.plain.PlainLoginModule required user_{Username}=\"{Password}\";",

@@ -18,7 +18,16 @@ public class KafkaSecurityTests(KafkaBroker broker)
     [InlineData(SaslMechanism.OAuthBearer)]
     public async Task Records_go_both_ways_after_authentication_over_tls(SaslMechanism mechanism)
     {
-        await using var client = Connect(s => s.SaslPort, new() { Mechanism = mechanism, Username = KafkaSecurity.Username, Password = KafkaSecurity.Password, TokenProvider = TokenAsync });
+        await using var client = Connect(
+            s => s.SaslPort,
+            new()
+            {
+                Mechanism = mechanism,
+                Username = KafkaSecurity.Username,
+                Password = KafkaSecurity.Password,
+                TokenProvider = TokenAsync,
+            }
+        );
 
         await ExchangeAsync(client);
     }
@@ -29,7 +38,15 @@ public class KafkaSecurityTests(KafkaBroker broker)
     [InlineData(SaslMechanism.ScramSha512)]
     public async Task A_wrong_password_is_refused_at_once(SaslMechanism mechanism)
     {
-        await using var client = Connect(s => s.SaslPort, new() { Mechanism = mechanism, Username = KafkaSecurity.Username, Password = "wrong" });
+        await using var client = Connect(
+            s => s.SaslPort,
+            new()
+            {
+                Mechanism = mechanism,
+                Username = KafkaSecurity.Username,
+                Password = "wrong",
+            }
+        );
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeTopicAsync("t", Ct));
 
@@ -40,19 +57,25 @@ public class KafkaSecurityTests(KafkaBroker broker)
     [Fact]
     public async Task A_connection_outlives_sessions_of_two_seconds()
     {
-        await using var client = Connect(s => s.SaslPort, new() { Username = KafkaSecurity.Username, Password = KafkaSecurity.Password });
+        await using var client = Connect(
+            s => s.SaslPort,
+            new() { Username = KafkaSecurity.Username, Password = KafkaSecurity.Password }
+        );
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.FromMilliseconds(20) });
 
-        // On a machine that stands still for a moment a login may come too late. Then the next connection has its chance, and no record is lost.
+        // On a machine that stands still for a moment a login may come too late. Then the next connection has its
+        // chance, and no record is lost.
         var sent = 0;
         for (var attempt = 0; attempt < 5; attempt++)
         {
             var connection = await client.ProduceConnections.GetAsync(client.Metadata.View.Brokers.Values.Single(), Ct);
             var start = Stopwatch.GetTimestamp();
-            while (connection.IsOpen && Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(5)) Assert.Equal(sent++, (await producer.SendAsync(topic, "k", sent, ct: Ct)).Offset);
-            if (connection.IsOpen) return;
+            while (connection.IsOpen && Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(5))
+                Assert.Equal(sent++, (await producer.SendAsync(topic, "k", sent, ct: Ct)).Offset);
+            if (connection.IsOpen)
+                return;
         }
 
         Assert.Fail("No connection lived for longer than a session.");
@@ -74,7 +97,11 @@ public class KafkaSecurityTests(KafkaBroker broker)
     public async Task Tls_at_a_plain_port_and_none_at_a_port_with_tls_are_distinguished()
     {
         await using var secured = broker.Connect(o =>
-            (o.BootstrapServers, o.Tls) = ($"{broker.Proxy.Broker}", new() { CaFile = broker.Security.Certificates.CaFile }));
+            (o.BootstrapServers, o.Tls) = (
+                $"{broker.Proxy.Broker}",
+                new() { CaFile = broker.Security.Certificates.CaFile }
+            )
+        );
         await using var plain = new RaftLogClient($"localhost:{broker.Security.TlsPort}");
 
         var tooMuch = await Assert.ThrowsAsync<RaftLogException>(() => secured.ConnectAsync(Ct));
@@ -88,9 +115,12 @@ public class KafkaSecurityTests(KafkaBroker broker)
     private static ValueTask<string> TokenAsync(CancellationToken ct)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-        return ValueTask.FromResult($"{Encode("{\"alg\":\"none\"}")}.{Encode($"{{\"sub\":\"alice\",\"iat\":{now},\"exp\":{now + 600}}}")}.");
+        return ValueTask.FromResult(
+            $"{Encode("{\"alg\":\"none\"}")}.{Encode($"{{\"sub\":\"alice\",\"iat\":{now},\"exp\":{now + 600}}}")}."
+        );
 
-        static string Encode(string json) => Convert.ToBase64String(Encoding.UTF8.GetBytes(json)).TrimEnd('=').Replace('+', '-').Replace('/', '_');
+        static string Encode(string json) =>
+            Convert.ToBase64String(Encoding.UTF8.GetBytes(json)).TrimEnd('=').Replace('+', '-').Replace('/', '_');
     }
 
     private static async Task ExchangeAsync(RaftLogClient client)
@@ -105,10 +135,15 @@ public class KafkaSecurityTests(KafkaBroker broker)
         Assert.Equal("v", (await reader.ReadAsync(Position.Earliest, Position.End, Ct).SingleAsync(Ct)).Value);
     }
 
-    private RaftLogClient Connect(Func<KafkaSecurity, int> port, SaslOptions? sasl, bool withCertificate = false) => broker.Connect(o =>
-    {
-        o.BootstrapServers = $"localhost:{port(broker.Security)}";
-        o.Sasl = sasl;
-        o.Tls = new() { CaFile = broker.Security.Certificates.CaFile, CertificateFile = withCertificate ? broker.Security.Certificates.Issue("client") : null };
-    });
+    private RaftLogClient Connect(Func<KafkaSecurity, int> port, SaslOptions? sasl, bool withCertificate = false) =>
+        broker.Connect(o =>
+        {
+            o.BootstrapServers = $"localhost:{port(broker.Security)}";
+            o.Sasl = sasl;
+            o.Tls = new()
+            {
+                CaFile = broker.Security.Certificates.CaFile,
+                CertificateFile = withCertificate ? broker.Security.Certificates.Issue("client") : null,
+            };
+        });
 }

@@ -9,7 +9,9 @@ using System.Text;
 
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>An OIDC token endpoint on loopback. Records the requests, and sends the response that the test has set.</summary>
+/// <summary>
+/// An OIDC token endpoint on loopback. Records the requests, and sends the response that the test has set.
+/// </summary>
 internal sealed class MockIssuer : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -36,7 +38,8 @@ internal sealed class MockIssuer : IAsyncDisposable
     internal ConcurrentQueue<(string? Authorization, string Form)> Requests { get; } = new();
 
     /// <summary>A response with a token that is valid for 1,000 seconds.</summary>
-    internal static string Granting(string token) => $$"""{"access_token":"{{token}}","token_type":"Bearer","expires_in":1000}""";
+    internal static string Granting(string token) =>
+        $$"""{"access_token":"{{token}}","token_type":"Bearer","expires_in":1000}""";
 
     public async ValueTask DisposeAsync()
     {
@@ -48,7 +51,8 @@ internal sealed class MockIssuer : IAsyncDisposable
     {
         try
         {
-            while (true) _ = ServeAsync(await _listener.AcceptTcpClientAsync());
+            while (true)
+                _ = ServeAsync(await _listener.AcceptTcpClientAsync());
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
         {
@@ -62,20 +66,29 @@ internal sealed class MockIssuer : IAsyncDisposable
         try
         {
             await using Stream stream = _certificate is null ? client.GetStream() : new SslStream(client.GetStream());
-            if (stream is SslStream secured) await secured.AuthenticateAsServerAsync(_certificate!);
+            if (stream is SslStream secured)
+                await secured.AuthenticateAsServerAsync(_certificate!);
             using var reader = new StreamReader(stream, Encoding.ASCII);
             var headers = new Dictionary<string, string>();
             while (await reader.ReadLineAsync() is { Length: > 0 } line)
             {
-                if (line.Split(": ", 2) is [var name, var value]) headers[name] = value;
+                if (line.Split(": ", 2) is [var name, var value])
+                    headers[name] = value;
             }
 
-            var form = new char[int.Parse(headers.GetValueOrDefault("Content-Length", "0"), CultureInfo.InvariantCulture)];
-            if (form.Length == 0) return;
+            var form = new char[
+                int.Parse(headers.GetValueOrDefault("Content-Length", "0"), CultureInfo.InvariantCulture)
+            ];
+            if (form.Length == 0)
+                return;
             await reader.ReadBlockAsync(form);
             Requests.Enqueue((headers.GetValueOrDefault("Authorization"), new string(form)));
             await Delay;
-            await stream.WriteAsync(Encoding.UTF8.GetBytes($"HTTP/1.1 {Status} X\r\nLocation: /elsewhere\r\nConnection: close\r\n\r\n{Body}"));
+            await stream.WriteAsync(
+                Encoding.UTF8.GetBytes(
+                    $"HTTP/1.1 {Status} X\r\nLocation: /elsewhere\r\nConnection: close\r\n\r\n{Body}"
+                )
+            );
         }
         catch (Exception e) when (e is IOException or AuthenticationException)
         {

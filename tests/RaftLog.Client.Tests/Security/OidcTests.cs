@@ -21,7 +21,13 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private OidcOptions Oidc => new() { TokenEndpoint = _issuer.Url, ClientId = "billing", ClientSecret = Secret };
+    private OidcOptions Oidc =>
+        new()
+        {
+            TokenEndpoint = _issuer.Url,
+            ClientId = "billing",
+            ClientSecret = Secret,
+        };
 
     public async ValueTask DisposeAsync()
     {
@@ -39,7 +45,11 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         oidc.Parameters["resource"] = "a&b";
         await using var client = new RaftLogClient(Options(oidc));
 
-        Task[] calls = [client.ConnectAsync(Ct), client.ProduceConnections.GetAsync(new BrokerAddress("localhost", _proxy.Port), Ct)];
+        Task[] calls =
+        [
+            client.ConnectAsync(Ct),
+            client.ProduceConnections.GetAsync(new BrokerAddress("localhost", _proxy.Port), Ct),
+        ];
         await Waiting.UntilAsync(() => _proxy.Connections == 2 && !_issuer.Requests.IsEmpty);
         release.SetResult();
         await Task.WhenAll(calls);
@@ -47,8 +57,14 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
 
         var (authorization, form) = Assert.Single(_issuer.Requests);
         Assert.Equal(3, _proxy.Logins);
-        Assert.Equal($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"billing:{EncodedSecret}"))}", authorization);
-        Assert.Equal(["audience=kafka", "grant_type=client_credentials", "resource=a%26b", "scope=read+write"], form.Split('&').Order());
+        Assert.Equal(
+            $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"billing:{EncodedSecret}"))}",
+            authorization
+        );
+        Assert.Equal(
+            ["audience=kafka", "grant_type=client_credentials", "resource=a%26b", "scope=read+write"],
+            form.Split('&').Order()
+        );
         Assert.DoesNotContain("hush", $"{client.Options} {client.Options.Sasl!.Oidc}", StringComparison.Ordinal);
     }
 
@@ -57,7 +73,10 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
     {
         await Cache(Oidc with { SendCredentialsInBody = true }).GetAsync(Ct);
 
-        Assert.Equal((null, "grant_type=client_credentials&client_id=billing&client_secret=hush+hush%2B%3A"), Assert.Single(_issuer.Requests));
+        Assert.Equal(
+            (null, "grant_type=client_credentials&client_id=billing&client_secret=hush+hush%2B%3A"),
+            Assert.Single(_issuer.Requests)
+        );
     }
 
     [Theory]
@@ -85,13 +104,18 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         _issuer.Status = 503;
 
         _clock.Advance(TimeSpan.FromSeconds(800));
-        for (var i = 0; i < 3; i++) Assert.Equal(AuthenticatingProxy.Token, await cache.GetAsync(Ct));
+        for (var i = 0; i < 3; i++)
+            Assert.Equal(AuthenticatingProxy.Token, await cache.GetAsync(Ct));
         _clock.Advance(TimeSpan.FromSeconds(200));
         var failure = await Assert.ThrowsAsync<CallFailedException>(() => cache.GetAsync(Ct).AsTask());
 
         Assert.True(failure.Problem.IsRetriable);
         Assert.Equal(3, _issuer.Requests.Count);
-        Assert.StartsWith("OIDC token refresh failed", Assert.Single(_logs.Of(LogLevel.Warning)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "OIDC token refresh failed",
+            Assert.Single(_logs.Of(LogLevel.Warning)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -124,8 +148,10 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         _clock.Advance(client.Options.ConnectTimeout);
 
         Assert.Equal($"The OIDC token endpoint {_issuer.Url} did not respond within 2 s.", early.Message);
-        Assert.Equal($"The OIDC token endpoint {_issuer.Url} did not respond within 10 s.",
-            (await Assert.ThrowsAsync<CallFailedException>(() => token)).Message);
+        Assert.Equal(
+            $"The OIDC token endpoint {_issuer.Url} did not respond within 10 s.",
+            (await Assert.ThrowsAsync<CallFailedException>(() => token)).Message
+        );
         Assert.True((await Assert.ThrowsAsync<RaftLogException>(() => connecting)).IsRetriable);
     }
 
@@ -134,7 +160,10 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
     {
         _issuer.Body = MockIssuer.Granting("revoked");
         await using var client = new RaftLogClient(Options(Oidc));
-        Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.SaslAuthenticationFailed,
+            (await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct))).ErrorCode
+        );
 
         _issuer.Body = MockIssuer.Granting(AuthenticatingProxy.Token);
         _clock.Advance(client.Options.RetryBackoffMax);
@@ -143,18 +172,29 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
     }
 
     [Theory]
-    [InlineData(401, $$"""{"error":"invalid_client","error_description":"Not {{Secret}}\nor {{EncodedSecret}}."}""",
-        "HTTP 401: invalid_client: Not *** or ***.", false)]
+    [InlineData(
+        401,
+        $$"""{"error":"invalid_client","error_description":"Not {{Secret}}\nor {{EncodedSecret}}."}""",
+        "HTTP 401: invalid_client: Not *** or ***.",
+        false
+    )]
     [InlineData(400, $"<html>{Secret}</html>", "returned HTTP 400.", false)]
     [InlineData(307, "", "Redirects are not followed", false)]
     [InlineData(200, "[]", "returned no valid access_token.", false)]
     [InlineData(200, """{"access_token":"hush hush"}""", "returned no valid access_token.", false)]
     [InlineData(200, null, "above the limit of 262144 bytes", false)]
     [InlineData(429, """{"error":"slow_down"}""", "returned HTTP 429: slow_down.", true)]
-    public async Task An_error_of_the_issuer_is_quoted_without_the_secret(int status, string? body, string expected, bool isRetriable)
+    public async Task An_error_of_the_issuer_is_quoted_without_the_secret(
+        int status,
+        string? body,
+        string expected,
+        bool isRetriable
+    )
     {
         (_issuer.Status, _issuer.Body) = (status, body ?? MockIssuer.Granting(new string('x', 300_000)));
-        await using var client = new RaftLogClient(Options(Oidc with { TokenEndpoint = new Uri(_issuer.Url, "?key=hush") }));
+        await using var client = new RaftLogClient(
+            Options(Oidc with { TokenEndpoint = new Uri(_issuer.Url, "?key=hush") })
+        );
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
@@ -175,27 +215,62 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
 
         foreach (var caFile in (string?[])[null, others.CaFile])
         {
-            var failure = await Assert.ThrowsAsync<CallFailedException>(
-                () => Cache(Oidc with { TokenEndpoint = issuer.Url, CaFile = caFile }).GetAsync(Ct).AsTask());
+            var failure = await Assert.ThrowsAsync<CallFailedException>(() =>
+                Cache(Oidc with { TokenEndpoint = issuer.Url, CaFile = caFile }).GetAsync(Ct).AsTask()
+            );
             Assert.Contains("Sasl.Oidc.CaFile", failure.Problem.Remedy, StringComparison.Ordinal);
         }
 
         Assert.Empty(issuer.Requests);
-        Assert.Equal(AuthenticatingProxy.Token, await Cache(Oidc with { TokenEndpoint = issuer.Url, CaFile = files.CaFile }).GetAsync(Ct));
+        Assert.Equal(
+            AuthenticatingProxy.Token,
+            await Cache(Oidc with { TokenEndpoint = issuer.Url, CaFile = files.CaFile }).GetAsync(Ct)
+        );
     }
 
     [Fact]
     public void Unsafe_incomplete_and_conflicting_options_are_rejected()
     {
         var sasl = Options(Oidc).Sasl!;
-        foreach (var (wrong, expected) in ((SaslOptions, string)[])[
-            (sasl with { Oidc = Oidc with { TokenEndpoint = new Uri("http://issuer.invalid/token") } }, "would send the client secret unencrypted"),
-            (sasl with { Oidc = Oidc with { TokenEndpoint = new UriBuilder(_issuer.Url) { UserName = "hush" }.Uri } }, "contains credentials"),
-            (sasl with { Oidc = Oidc with { TokenEndpoint = null } }, "Sasl.Oidc.TokenEndpoint must be set"),
-            (sasl with { Oidc = Oidc with { ClientSecret = "" } }, "Sasl.Oidc.ClientSecret must be set"),
-            (sasl with { Oidc = Oidc with { Parameters = new Dictionary<string, string> { ["client_secret"] = Secret } } }, "contains 'client_secret'"),
-            (sasl with { TokenProvider = static _ => default }, "exactly one of Sasl.TokenProvider and Sasl.Oidc"),
-            (sasl with { Mechanism = SaslMechanism.ScramSha512 }, "set it to OAuthBearer")])
+        foreach (
+            var (wrong, expected) in ((SaslOptions, string)[])
+                [
+                    (
+                        sasl with
+                        {
+                            Oidc = Oidc with { TokenEndpoint = new Uri("http://issuer.invalid/token") },
+                        },
+                        "would send the client secret unencrypted"
+                    ),
+                    (
+                        sasl with
+                        {
+                            Oidc = Oidc with { TokenEndpoint = new UriBuilder(_issuer.Url) { UserName = "hush" }.Uri },
+                        },
+                        "contains credentials"
+                    ),
+                    (sasl with { Oidc = Oidc with { TokenEndpoint = null } }, "Sasl.Oidc.TokenEndpoint must be set"),
+                    (sasl with { Oidc = Oidc with { ClientSecret = "" } }, "Sasl.Oidc.ClientSecret must be set"),
+                    (
+                        sasl with
+                        {
+                            Oidc = Oidc with
+                            {
+                                Parameters = new Dictionary<string, string> { ["client_secret"] = Secret },
+                            },
+                        },
+                        "contains 'client_secret'"
+                    ),
+                    (
+                        sasl with
+                        {
+                            TokenProvider = static _ => default,
+                        },
+                        "exactly one of Sasl.TokenProvider and Sasl.Oidc"
+                    ),
+                    (sasl with { Mechanism = SaslMechanism.ScramSha512 }, "set it to OAuthBearer"),
+                ]
+        )
         {
             // Only the options are checked: nothing connects.
             var message = Assert.Throws<ArgumentException>(wrong.Check).Message;
@@ -206,11 +281,18 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
 
     private OidcTokenCache Cache(OidcOptions oidc) => oidc.NewCache(Options(oidc));
 
-    private RaftLogClientOptions Options(OidcOptions oidc) => new()
-    {
-        BootstrapServers = _proxy.Address,
-        TimeProvider = _clock,
-        LoggerFactory = _logs,
-        Sasl = new() { Mechanism = SaslMechanism.OAuthBearer, Oidc = oidc, Extensions = { ["tenant"] = "7" }, AllowUnencryptedSecrets = true },
-    };
+    private RaftLogClientOptions Options(OidcOptions oidc) =>
+        new()
+        {
+            BootstrapServers = _proxy.Address,
+            TimeProvider = _clock,
+            LoggerFactory = _logs,
+            Sasl = new()
+            {
+                Mechanism = SaslMechanism.OAuthBearer,
+                Oidc = oidc,
+                Extensions = { ["tenant"] = "7" },
+                AllowUnencryptedSecrets = true,
+            },
+        };
 }

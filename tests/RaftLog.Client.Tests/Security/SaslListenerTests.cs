@@ -14,7 +14,9 @@ public sealed class SaslListenerTests
     [InlineData(SaslMechanism.Plain)]
     [InlineData(SaslMechanism.ScramSha256)]
     [InlineData(SaslMechanism.ScramSha512)]
-    public async Task Records_go_both_ways_after_authentication_and_a_wrong_password_is_rejected_at_once(SaslMechanism mechanism)
+    public async Task Records_go_both_ways_after_authentication_and_a_wrong_password_is_rejected_at_once(
+        SaslMechanism mechanism
+    )
     {
         await using var broker = await StartAsync();
         await using var client = Connect(broker, mechanism, "first-secret");
@@ -35,12 +37,19 @@ public sealed class SaslListenerTests
     {
         using var files = new CertificateFolder();
         await using var broker = await StartAsync(tls: new() { Certificate = files.Issue("broker", "127.0.0.1") });
-        await using var client = new RaftLogClient(new RaftLogClientOptions
-        {
-            BootstrapServers = broker.BootstrapServers,
-            Tls = new() { CaFile = files.CaFile },
-            Sasl = new() { Mechanism = SaslMechanism.Plain, Username = "admin", Password = "first-secret" },
-        });
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                Tls = new() { CaFile = files.CaFile },
+                Sasl = new()
+                {
+                    Mechanism = SaslMechanism.Plain,
+                    Username = "admin",
+                    Password = "first-secret",
+                },
+            }
+        );
 
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 }, ct: Ct);
     }
@@ -49,11 +58,21 @@ public sealed class SaslListenerTests
     public async Task A_client_without_authentication_gets_nothing()
     {
         await using var broker = await StartAsync();
-        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, ConnectTimeout = TimeSpan.FromSeconds(5) });
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                ConnectTimeout = TimeSpan.FromSeconds(5),
+            }
+        );
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
-        Assert.Contains("If the listener requires SASL authentication, set Sasl in the client's options.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "If the listener requires SASL authentication, set Sasl in the client's options.",
+            failure.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -61,21 +80,26 @@ public sealed class SaslListenerTests
     {
         var clock = new FakeTimeProvider();
         await using var broker = await StartAsync(sessionLifetime: TimeSpan.FromMinutes(10));
-        await using var client = new RaftLogClient(Options(broker, SaslMechanism.ScramSha256, "first-secret") with
-        {
-            // The clock jumps: nothing but the login may become due by that.
-            TimeProvider = clock,
-            RequestTimeout = TimeSpan.FromHours(1),
-            CallTimeout = TimeSpan.FromHours(1),
-            MetadataAgeMax = TimeSpan.FromHours(1),
-            ConnectionIdleMax = TimeSpan.FromHours(1),
-        });
+        await using var client = new RaftLogClient(
+            Options(broker, SaslMechanism.ScramSha256, "first-secret") with
+            {
+                // The clock jumps: nothing but the login may become due by that.
+                TimeProvider = clock,
+                RequestTimeout = TimeSpan.FromHours(1),
+                CallTimeout = TimeSpan.FromHours(1),
+                MetadataAgeMax = TimeSpan.FromHours(1),
+                ConnectionIdleMax = TimeSpan.FromHours(1),
+            }
+        );
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 }, ct: Ct);
-        await using var producer = client.CreateProducer<string, int>(new ProducerOptions<string, int> { Linger = TimeSpan.Zero });
+        await using var producer = client.CreateProducer<string, int>(
+            new ProducerOptions<string, int> { Linger = TimeSpan.Zero }
+        );
 
         for (var sent = 0; sent < 4; sent++)
         {
-            if (sent > 0) clock.Advance(TimeSpan.FromMinutes(9.5));
+            if (sent > 0)
+                clock.Advance(TimeSpan.FromMinutes(9.5));
             Assert.Equal(sent, (await producer.SendAsync("t", "k", sent, ct: Ct)).Offset);
             await client.Admin.DescribeTopicAsync("t", Ct);
             await client.Admin.ListGroupsAsync(ct: Ct).CountAsync(Ct);
@@ -89,29 +113,54 @@ public sealed class SaslListenerTests
         Assert.Equal(["12"], ValuesOf("raftlog_kafka_requests_total{api=\"SaslHandshake\",result=\"ok\"}"));
 
         IEnumerable<string> ValuesOf(string series) =>
-            metrics.Split('\n').Where(line => line.StartsWith(series, StringComparison.Ordinal)).Select(static line => line.Split(' ')[^1]);
+            metrics
+                .Split('\n')
+                .Where(line => line.StartsWith(series, StringComparison.Ordinal))
+                .Select(static line => line.Split(' ')[^1]);
     }
 
-    private static RaftLogClient Connect(BrokerServer broker, SaslMechanism mechanism, string password) => new(Options(broker, mechanism, password));
+    private static RaftLogClient Connect(BrokerServer broker, SaslMechanism mechanism, string password) =>
+        new(Options(broker, mechanism, password));
 
-    private static RaftLogClientOptions Options(BrokerServer broker, SaslMechanism mechanism, string password) => new()
-    {
-        BootstrapServers = broker.BootstrapServers,
-        Sasl = new() { Mechanism = mechanism, Username = "admin", Password = password, AllowUnencryptedSecrets = true },
-    };
+    private static RaftLogClientOptions Options(BrokerServer broker, SaslMechanism mechanism, string password) =>
+        new()
+        {
+            BootstrapServers = broker.BootstrapServers,
+            Sasl = new()
+            {
+                Mechanism = mechanism,
+                Username = "admin",
+                Password = password,
+                AllowUnencryptedSecrets = true,
+            },
+        };
 
     private static Task<BrokerServer> StartAsync(TimeSpan? sessionLifetime = null, ListenerTlsOptions? tls = null)
     {
         var sasl = new ListenerSaslOptions
         {
-            Mechanisms = [ListenerSaslMechanism.Plain, ListenerSaslMechanism.ScramSha256, ListenerSaslMechanism.ScramSha512],
+            Mechanisms =
+            [
+                ListenerSaslMechanism.Plain,
+                ListenerSaslMechanism.ScramSha256,
+                ListenerSaslMechanism.ScramSha512,
+            ],
             SessionLifetime = sessionLifetime,
         };
         var security = tls is null ? ListenerSecurity.SaslPlaintext : ListenerSecurity.SaslTls;
         var options = new BrokerOptions
         {
             Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new ListenerOptions { Port = 0, Security = security, Sasl = sasl, Tls = tls ?? new() }],
+            Listeners =
+            [
+                new ListenerOptions
+                {
+                    Port = 0,
+                    Security = security,
+                    Sasl = sasl,
+                    Tls = tls ?? new(),
+                },
+            ],
             Security = { Administrator = { Name = "admin", Password = "first-secret" } },
             Admin = { Port = 0 },
         };

@@ -13,7 +13,11 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     [Fact]
     public async Task A_client_reauthenticates_on_the_same_connection_before_its_session_expires()
     {
-        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "PLAIN", SessionLifetime = TimeSpan.FromSeconds(2) };
+        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!)
+        {
+            Mechanism = "PLAIN",
+            SessionLifetime = TimeSpan.FromSeconds(2),
+        };
         await using var client = new RaftLogClient(Options(proxy, Plain(AuthenticatingProxy.Password)));
         await client.ConnectAsync(Ct);
 
@@ -33,12 +37,16 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         await using var producer = client.CreateProducer<string, string>();
         await using var reader = client.CreateReader<string, string>("t");
 
-        foreach (var call in (Func<Task>[])[
-            () => client.ConnectAsync(Ct),
-            () => client.Admin.CreateTopicAsync(new NewTopic("t"), ct: Ct),
-            () => client.Admin.DescribeTopicAsync("t", Ct),
-            () => producer.SendAsync("t", "k", "v", ct: Ct).AsTask(),
-            () => reader.ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct).AsTask()])
+        foreach (
+            var call in (Func<Task>[])
+                [
+                    () => client.ConnectAsync(Ct),
+                    () => client.Admin.CreateTopicAsync(new NewTopic("t"), ct: Ct),
+                    () => client.Admin.DescribeTopicAsync("t", Ct),
+                    () => producer.SendAsync("t", "k", "v", ct: Ct).AsTask(),
+                    () => reader.ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct).AsTask(),
+                ]
+        )
         {
             var failure = await Assert.ThrowsAsync<RaftLogException>(call);
             Assert.Equal(ErrorCode.SaslAuthenticationFailed, failure.ErrorCode);
@@ -59,10 +67,14 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         await using var client = new RaftLogClient(Options(proxy, Bearer(_ => ValueTask.FromResult(token))));
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
-        await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeSpan.FromHours(1) });
+        await using var producer = client.CreateProducer<string, string>(
+            new() { DeliveryTimeout = TimeSpan.FromHours(1) }
+        );
 
         token = "revoked";
-        var failure = await Assert.ThrowsAsync<RaftLogException>(() => producer.SendAsync(topic, "k", "v", ct: Ct).AsTask());
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            producer.SendAsync(topic, "k", "v", ct: Ct).AsTask()
+        );
         token = AuthenticatingProxy.Token;
 
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, failure.ErrorCode);
@@ -79,7 +91,11 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
         Assert.Equal(ErrorCode.UnsupportedSaslMechanism, failure.ErrorCode);
-        Assert.Contains("The listener does not accept PLAIN. Enabled mechanisms: GSSAPI.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "The listener does not accept PLAIN. Enabled mechanisms: GSSAPI.",
+            failure.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -93,7 +109,11 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         var tooLittle = await Assert.ThrowsAsync<RaftLogException>(() => anonymous.ConnectAsync(Ct));
 
         Assert.Contains("This listener does not use SASL.", tooMuch.Message, StringComparison.Ordinal);
-        Assert.Contains("If the listener requires SASL authentication, set Sasl", tooLittle.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "If the listener requires SASL authentication, set Sasl",
+            tooLittle.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -107,7 +127,13 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
             asked.TrySetResult();
             return new ValueTask<string>(token.Task);
         });
-        await using var client = new RaftLogClient(Options(proxy, sasl) with { ConnectTimeout = TimeSpan.FromSeconds(1), TimeProvider = clock });
+        await using var client = new RaftLogClient(
+            Options(proxy, sasl) with
+            {
+                ConnectTimeout = TimeSpan.FromSeconds(1),
+                TimeProvider = clock,
+            }
+        );
 
         var opening = client.ProduceConnections.GetAsync(new BrokerAddress("localhost", proxy.Port), Ct);
         await asked.Task.WaitAsync(TestCluster.WaitTimeout, Ct);
@@ -133,16 +159,37 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     [Fact]
     public void Options_without_credentials_are_refused_at_once()
     {
-        Assert.Throws<ArgumentException>(static () => new RaftLogClient(new RaftLogClientOptions { Sasl = new() { Username = "alice" } }));
-        Assert.Throws<ArgumentException>(static () => new RaftLogClient(new RaftLogClientOptions { Sasl = new() { Mechanism = SaslMechanism.OAuthBearer } }));
+        Assert.Throws<ArgumentException>(static () =>
+            new RaftLogClient(new RaftLogClientOptions { Sasl = new() { Username = "alice" } })
+        );
+        Assert.Throws<ArgumentException>(static () =>
+            new RaftLogClient(new RaftLogClientOptions { Sasl = new() { Mechanism = SaslMechanism.OAuthBearer } })
+        );
     }
 
-    private static SaslOptions Plain(string password) => new()
-    { Mechanism = SaslMechanism.Plain, Username = AuthenticatingProxy.Username, Password = password, AllowUnencryptedSecrets = true };
+    private static SaslOptions Plain(string password) =>
+        new()
+        {
+            Mechanism = SaslMechanism.Plain,
+            Username = AuthenticatingProxy.Username,
+            Password = password,
+            AllowUnencryptedSecrets = true,
+        };
 
     private static SaslOptions Bearer(Func<CancellationToken, ValueTask<string>> provider) =>
-        new() { Mechanism = SaslMechanism.OAuthBearer, TokenProvider = provider, Extensions = { ["tenant"] = "7" }, AllowUnencryptedSecrets = true };
+        new()
+        {
+            Mechanism = SaslMechanism.OAuthBearer,
+            TokenProvider = provider,
+            Extensions = { ["tenant"] = "7" },
+            AllowUnencryptedSecrets = true,
+        };
 
     private static RaftLogClientOptions Options(AuthenticatingProxy proxy, SaslOptions sasl) =>
-        new() { BootstrapServers = proxy.Address, Sasl = sasl, RetryBackoff = TimeSpan.FromMilliseconds(10) };
+        new()
+        {
+            BootstrapServers = proxy.Address,
+            Sasl = sasl,
+            RetryBackoff = TimeSpan.FromMilliseconds(10),
+        };
 }

@@ -7,7 +7,8 @@ namespace RaftLog.Client.Tests.Security;
 /// <summary>The exchange that RFC 7677 §3 prints.</summary>
 public class ScramConversationTests
 {
-    private const string ServerFirst = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";
+    private const string ServerFirst =
+        "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -19,7 +20,8 @@ public class ScramConversationTests
         Assert.Equal("n,,n=user,r=rOprNGfwEbeRWgbNEkqO", Encoding.UTF8.GetString(await conversation.BeginAsync(Ct)));
         Assert.Equal(
             "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=",
-            Encoding.UTF8.GetString(conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(ServerFirst))!));
+            Encoding.UTF8.GetString(conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(ServerFirst))!)
+        );
         Assert.Null(conversation.EvaluateChallenge("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="u8));
     }
 
@@ -33,7 +35,9 @@ public class ScramConversationTests
         var conversation = Begin("user");
         conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(ServerFirst));
 
-        var rejection = Assert.Throws<SaslException>(() => conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(final)));
+        var rejection = Assert.Throws<SaslException>(() =>
+            conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(final))
+        );
 
         Assert.Contains("impostor", rejection.Message, StringComparison.Ordinal);
     }
@@ -50,7 +54,12 @@ public class ScramConversationTests
 
     [Fact]
     public async Task Commas_in_a_name_are_escaped() =>
-        Assert.StartsWith("n,,n=a=2Cb=3Dc,r=", Encoding.UTF8.GetString(await Begin("a,b=c").BeginAsync(Ct)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "n,,n=a=2Cb=3Dc,r=",
+            Encoding.UTF8.GetString(await Begin("a,b=c").BeginAsync(Ct)),
+            StringComparison.Ordinal
+        );
 
-    private static ScramConversation Begin(string username) => new("SCRAM-SHA-256", HashAlgorithmName.SHA256, username, "pencil", "rOprNGfwEbeRWgbNEkqO");
+    private static ScramConversation Begin(string username) =>
+        new("SCRAM-SHA-256", HashAlgorithmName.SHA256, username, "pencil", "rOprNGfwEbeRWgbNEkqO");
 }

@@ -15,8 +15,16 @@ public sealed class TlsListenerTests : IDisposable
     [Fact]
     public async Task Large_records_of_several_partitions_come_back_as_they_were_sent()
     {
-        await using var broker = await StartAsync(new ListenerTlsOptions { Certificate = _files.Issue("broker", "127.0.0.1") });
-        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, Tls = new() { CaFile = _files.CaFile } });
+        await using var broker = await StartAsync(
+            new ListenerTlsOptions { Certificate = _files.Issue("broker", "127.0.0.1") }
+        );
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                Tls = new() { CaFile = _files.CaFile },
+            }
+        );
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 4 }, ct: Ct);
         await using var producer = client.CreateProducer<int, byte[]>();
         await using var reader = client.CreateReader<int, byte[]>("t");
@@ -44,7 +52,15 @@ public sealed class TlsListenerTests : IDisposable
         var options = new BrokerOptions
         {
             Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.Tls, Tls = tls }],
+            Listeners =
+            [
+                new ListenerOptions
+                {
+                    Port = 0,
+                    Security = ListenerSecurity.Tls,
+                    Tls = tls,
+                },
+            ],
             Admin = { Port = 0 },
         };
         return BrokerServer.StartAsync(options, cancellationToken: Ct);

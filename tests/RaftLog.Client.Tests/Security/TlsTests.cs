@@ -41,7 +41,11 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         await informed.ConnectAsync(Ct);
 
         Assert.False(failure.IsRetriable);
-        Assert.Contains("the broker's certificate is not for localhost, but for broker.example.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "the broker's certificate is not for localhost, but for broker.example.",
+            failure.Message,
+            StringComparison.Ordinal
+        );
         Assert.Contains("Tls.ServerName", failure.Message, StringComparison.Ordinal);
     }
 
@@ -58,7 +62,11 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         File.Copy(_files.CaFile, others.CaFile, overwrite: true);
         await client.ConnectAsync(Ct);
 
-        Assert.Contains("which is not a trusted CA in this machine's trust store.", byMachine.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "which is not a trusted CA in this machine's trust store.",
+            byMachine.Message,
+            StringComparison.Ordinal
+        );
         Assert.EndsWith("Set Tls.CaFile to the CA that issued it.", byMachine.Message, StringComparison.Ordinal);
         Assert.Contains($"was not signed by the CA in {others.CaFile}", failure.Message, StringComparison.Ordinal);
     }
@@ -69,10 +77,19 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         await using var proxy = Proxy("localhost", asksForCertificate: true);
         var (certificate, key) = _files.IssueEncrypted("encrypted");
 
-        foreach (var own in (TlsOptions[])[
-            new() { CertificateFile = _files.Issue("plain") },
-            new() { CertificateFile = certificate, KeyFile = key, KeyPassword = CertificateFolder.Password },
-            new() { CertificateFile = _files.IssuePkcs12("store"), KeyPassword = CertificateFolder.Password }])
+        foreach (
+            var own in (TlsOptions[])
+                [
+                    new() { CertificateFile = _files.Issue("plain") },
+                    new()
+                    {
+                        CertificateFile = certificate,
+                        KeyFile = key,
+                        KeyPassword = CertificateFolder.Password,
+                    },
+                    new() { CertificateFile = _files.IssuePkcs12("store"), KeyPassword = CertificateFolder.Password },
+                ]
+        )
         {
             await using var client = Connect(proxy, own with { CaFile = _files.CaFile });
             await client.ConnectAsync(Ct);
@@ -91,15 +108,23 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         var (certificate, key) = _files.IssueEncrypted("renewed");
         var written = await File.ReadAllBytesAsync(key, Ct);
         File.Copy(_files.IssueEncrypted("old").Key, key, overwrite: true);
-        var tls = new TlsOptions { CaFile = _files.CaFile, CertificateFile = certificate, KeyFile = key, KeyPassword = CertificateFolder.Password };
-        var pause = TimeSpan.FromMilliseconds(7);
-        await using var client = new RaftLogClient(new RaftLogClientOptions
+        var tls = new TlsOptions
         {
-            BootstrapServers = proxy.Address,
-            Tls = tls,
-            RetryBackoff = pause,
-            TimeProvider = new ClockWithPauses(pause, () => File.WriteAllBytes(key, written)),
-        });
+            CaFile = _files.CaFile,
+            CertificateFile = certificate,
+            KeyFile = key,
+            KeyPassword = CertificateFolder.Password,
+        };
+        var pause = TimeSpan.FromMilliseconds(7);
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = proxy.Address,
+                Tls = tls,
+                RetryBackoff = pause,
+                TimeProvider = new ClockWithPauses(pause, () => File.WriteAllBytes(key, written)),
+            }
+        );
 
         await client.ConnectAsync(Ct);
 
@@ -123,9 +148,19 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     public async Task Tls_at_a_plain_port_and_none_at_a_port_with_tls_are_distinguished()
     {
         await using var proxy = Proxy("localhost");
-        var options = new RaftLogClientOptions { BootstrapServers = proxy.Address, ConnectTimeout = TimeSpan.FromSeconds(30) };
+        var options = new RaftLogClientOptions
+        {
+            BootstrapServers = proxy.Address,
+            ConnectTimeout = TimeSpan.FromSeconds(30),
+        };
         await using var plain = new RaftLogClient(options);
-        await using var secured = new RaftLogClient(options with { BootstrapServers = $"{broker.Proxy.Broker}", Tls = new() { CaFile = _files.CaFile } });
+        await using var secured = new RaftLogClient(
+            options with
+            {
+                BootstrapServers = $"{broker.Proxy.Broker}",
+                Tls = new() { CaFile = _files.CaFile },
+            }
+        );
 
         var tooLittle = await Assert.ThrowsAsync<RaftLogException>(() => plain.ConnectAsync(Ct));
         var tooMuch = await Assert.ThrowsAsync<RaftLogException>(() => secured.ConnectAsync(Ct));
@@ -136,17 +171,28 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     }
 
     private static RaftLogClient Connect(AuthenticatingProxy proxy, TlsOptions tls) =>
-        new(new RaftLogClientOptions { BootstrapServers = proxy.Address, Tls = tls, RetryBackoff = TimeSpan.FromMilliseconds(10) });
+        new(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = proxy.Address,
+                Tls = tls,
+                RetryBackoff = TimeSpan.FromMilliseconds(10),
+            }
+        );
 
     private AuthenticatingProxy Proxy(string host, bool asksForCertificate = false)
     {
         var file = _files.Issue($"broker-{host}", host);
-        return new AuthenticatingProxy(broker.Proxy.Broker!, new SslServerAuthenticationOptions
-        {
-            ServerCertificate = X509Certificate2.CreateFromPemFile(file, file),
-            ClientCertificateRequired = asksForCertificate,
-            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null || !asksForCertificate,
-        });
+        return new AuthenticatingProxy(
+            broker.Proxy.Broker!,
+            new SslServerAuthenticationOptions
+            {
+                ServerCertificate = X509Certificate2.CreateFromPemFile(file, file),
+                ClientCertificateRequired = asksForCertificate,
+                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                    certificate is not null || !asksForCertificate,
+            }
+        );
     }
 
     /// <summary>Does something when a pause of a certain length begins.</summary>
@@ -154,7 +200,8 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            if (dueTime == pause) act();
+            if (dueTime == pause)
+                act();
             return base.CreateTimer(callback, state, dueTime, period);
         }
     }

@@ -31,7 +31,13 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
         _topic = await _client.CreateFilledAsync(partitions: 1, []);
         await using var producer = _client.CreateProducer<string, string>(new() { Linger = TimeSpan.FromMinutes(1) });
         foreach (var value in "a slow b".Split(' '))
-            await producer.EnqueueAsync(_topic, "k", value, new() { Headers = [RecordHeaders.Text("schema", "1")] }, Ct);
+            await producer.EnqueueAsync(
+                _topic,
+                "k",
+                value,
+                new() { Headers = [RecordHeaders.Text("schema", "1")] },
+                Ct
+            );
         await producer.FlushAsync(Ct);
     }
 
@@ -94,8 +100,10 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
         await _gates.WhenReachedAsync("slow");
 
         await _consumer!.SeekAsync(_topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 2 }), Ct);
-        if (fails) _gates.Fail("slow", new FormatException());
-        else _gates.Open("slow");
+        if (fails)
+            _gates.Fail("slow", new FormatException());
+        else
+            _gates.Open("slow");
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
         Assert.Equal(["k=b/1"], _read);
@@ -105,9 +113,15 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
     public async Task A_deserializer_of_a_derived_type_works_through_its_synchronous_method()
     {
         _gates.Open("slow");
-        await using var reader = _client.CreateReader<string, object>(_topic, new() { ValueDeserializer = new GatedDeserializer(_gates) });
+        await using var reader = _client.CreateReader<string, object>(
+            _topic,
+            new() { ValueDeserializer = new GatedDeserializer(_gates) }
+        );
 
-        Assert.Equal(["a/1", "slow/1", "b/1"], await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct));
+        Assert.Equal(
+            ["a/1", "slow/1", "b/1"],
+            await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct)
+        );
     }
 
     [Fact]
@@ -115,8 +129,12 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
     {
         var progress = 0;
         var builder = new RecordBatchBuilder(new RecordBatchOptions());
-        for (var i = 0; i < 3; i++) builder.Append(0, "k"u8.ToArray(), "a"u8.ToArray());
-        var decoder = new BatchDecoder<string, string>(_topic, Serdes.String, new GatedDeserializer(_gates)) { OnProgress = () => progress++ };
+        for (var i = 0; i < 3; i++)
+            builder.Append(0, "k"u8.ToArray(), "a"u8.ToArray());
+        var decoder = new BatchDecoder<string, string>(_topic, Serdes.String, new GatedDeserializer(_gates))
+        {
+            OnProgress = () => progress++,
+        };
 
         await decoder.PrepareAsync(new FetchedBatch(0, 0, long.MaxValue, builder.ToArray()), Ct);
 
@@ -130,12 +148,20 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
         if (loop == Loop.Reader)
         {
             await using var reader = _client.CreateReader<string, string>(_topic, new() { ValueDeserializer = values });
-            await foreach (var record in reader.ReadAsync(Position.Earliest, ct: stop.Token)) await NoteAsync(record);
+            await foreach (var record in reader.ReadAsync(Position.Earliest, ct: stop.Token))
+                await NoteAsync(record);
             return;
         }
 
         await using var consumer = _consumer = _client.CreateConsumer<string, string>(
-            new() { GroupId = _topic, Topics = [_topic], ValueDeserializer = values, FetchWaitMax = TimeSpan.FromMilliseconds(20) });
+            new()
+            {
+                GroupId = _topic,
+                Topics = [_topic],
+                ValueDeserializer = values,
+                FetchWaitMax = TimeSpan.FromMilliseconds(20),
+            }
+        );
         if (loop == Loop.Handlers)
         {
             await consumer.RunAsync((record, _) => NoteAsync(record), ct: stop.Token);
@@ -146,20 +172,28 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
         {
             Loop.Records => consumer.ReadAsync(stop.Token),
             Loop.Batches => consumer.ReadBatchesAsync(stop.Token).SelectMany(static batch => batch),
-            _ => consumer.CollectBatchesAsync(new() { MaxWait = TimeSpan.Zero }, stop.Token).SelectMany(static batch => batch),
+            _ => consumer
+                .CollectBatchesAsync(new() { MaxWait = TimeSpan.Zero }, stop.Token)
+                .SelectMany(static batch => batch),
         };
-        await foreach (var record in records) await NoteAsync(record);
+        await foreach (var record in records)
+            await NoteAsync(record);
 
         async ValueTask NoteAsync(ConsumedRecord<string, string> record)
         {
             _read.Add($"{record.Key}={record.Value}");
-            if (record.Offset == 2) await stop.CancelAsync();
+            if (record.Offset == 2)
+                await stop.CancelAsync();
         }
     }
 
     private sealed class GatedDeserializer(Gates gates) : IAsyncRecordDeserializer<string>
     {
-        public async ValueTask<string> DeserializeAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken ct)
+        public async ValueTask<string> DeserializeAsync(
+            ReadOnlyMemory<byte> data,
+            SerializationContext context,
+            CancellationToken ct
+        )
         {
             await Task.Yield();
             await gates.PassAsync(Serdes.String.Deserialize(data.Span, context)).WaitAsync(ct);
@@ -168,7 +202,9 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
     }
 }
 
-public class AsyncDeserializerTestsOnRaftLog(RaftLogBroker broker) : AsyncDeserializerTests(broker), IClassFixture<RaftLogBroker>;
+public class AsyncDeserializerTestsOnRaftLog(RaftLogBroker broker)
+    : AsyncDeserializerTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -65,10 +65,17 @@ public abstract class AsyncSerializerTests : TransactionTestBase
         var sound = EnqueueAsync(producer, "sound");
 
         // A serializer that keeps its schemas in a topic can fail with the client's own exception.
-        _gates.Fail("slow", new RaftLogException("Reading schemas", new Problem(ErrorCode.UnknownTopicOrPartition), TimeSpan.Zero));
+        _gates.Fail(
+            "slow",
+            new RaftLogException("Reading schemas", new Problem(ErrorCode.UnknownTopicOrPartition), TimeSpan.Zero)
+        );
         await cancellation.CancelAsync();
 
-        Assert.StartsWith("Reading schemas", (await Assert.ThrowsAsync<RaftLogException>(() => failed)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Reading schemas",
+            (await Assert.ThrowsAsync<RaftLogException>(() => failed)).Message,
+            StringComparison.Ordinal
+        );
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         Assert.Equal(0, (await await sound).Offset);
         _gates.Open("slower");
@@ -92,7 +99,11 @@ public abstract class AsyncSerializerTests : TransactionTestBase
         clock.Advance(options.DeliveryTimeout - options.DisposeTimeout);
 
         foreach (var call in hanging)
-            Assert.Contains("within DeliveryTimeout", (await Assert.ThrowsAsync<RaftLogException>(() => call)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "within DeliveryTimeout",
+                (await Assert.ThrowsAsync<RaftLogException>(() => call)).Message,
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]
@@ -159,17 +170,27 @@ public abstract class AsyncSerializerTests : TransactionTestBase
     {
         var writer = new ArrayBufferWriter<byte>();
 
-        ((ISerializer<string>)new YieldingSerializer()).Serialize("v", writer, new SerializationContext(Name, IsKey: false));
+        ((ISerializer<string>)new YieldingSerializer()).Serialize(
+            "v",
+            writer,
+            new SerializationContext(Name, IsKey: false)
+        );
 
         Assert.Equal("v"u8, writer.WrittenSpan);
     }
 
-    private Task<Delivery> EnqueueAsync(Producer<string, string> producer, string value) => producer.EnqueueAsync(Name, "k", value, First, Ct).AsTask();
+    private Task<Delivery> EnqueueAsync(Producer<string, string> producer, string value) =>
+        producer.EnqueueAsync(Name, "k", value, First, Ct).AsTask();
 
     /// <summary>Ignores its token.</summary>
     private sealed class GatedSerializer(Gates gates) : IAsyncRecordSerializer<string>
     {
-        public async ValueTask SerializeAsync(string value, IBufferWriter<byte> writer, SerializationContext context, CancellationToken ct)
+        public async ValueTask SerializeAsync(
+            string value,
+            IBufferWriter<byte> writer,
+            SerializationContext context,
+            CancellationToken ct
+        )
         {
             await gates.PassAsync(value).ConfigureAwait(false);
             context.AddHeader(RecordHeaders.Text("schema", value));
@@ -179,7 +200,12 @@ public abstract class AsyncSerializerTests : TransactionTestBase
 
     private sealed class YieldingSerializer : IAsyncRecordSerializer<string>
     {
-        public async ValueTask SerializeAsync(string value, IBufferWriter<byte> writer, SerializationContext context, CancellationToken ct)
+        public async ValueTask SerializeAsync(
+            string value,
+            IBufferWriter<byte> writer,
+            SerializationContext context,
+            CancellationToken ct
+        )
         {
             await Task.Yield();
             Serdes.String.Serialize(value, writer, context);
@@ -187,7 +213,9 @@ public abstract class AsyncSerializerTests : TransactionTestBase
     }
 }
 
-public class AsyncSerializerTestsOnRaftLog(RaftLogBroker broker) : AsyncSerializerTests(broker), IClassFixture<RaftLogBroker>;
+public class AsyncSerializerTestsOnRaftLog(RaftLogBroker broker)
+    : AsyncSerializerTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

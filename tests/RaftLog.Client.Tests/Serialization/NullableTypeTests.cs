@@ -31,7 +31,10 @@ public abstract class NullableTypeTests(BrokerUnderTest broker)
         var record = await reader.ReadAsync(Position.Earliest, Position.End, Ct).SingleAsync(Ct);
         await producer.SendAsync(topic, record.Key, "copy", ct: Ct);
 
-        Assert.Equal([null, null], await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Key).ToListAsync(Ct));
+        Assert.Equal(
+            [null, null],
+            await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Key).ToListAsync(Ct)
+        );
     }
 
     [Fact]
@@ -41,7 +44,11 @@ public abstract class NullableTypeTests(BrokerUnderTest broker)
 
         var failure = Assert.Throws<ArgumentException>(() => client.CreateProducer<decimal?, string>());
 
-        Assert.StartsWith("There is no default serde for Decimal?: set KeySerializer", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "There is no default serde for Decimal?: set KeySerializer",
+            failure.Message,
+            StringComparison.Ordinal
+        );
     }
 
     private static async Task RoundTripAsync<T>(RaftLogClient client)
@@ -55,7 +62,10 @@ public abstract class NullableTypeTests(BrokerUnderTest broker)
 
         await using var reader = client.CreateReader<T?, T?>(topic);
         var records = await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct);
-        Assert.Equal([(false, true, false), (true, false, true)], records.Select(static r => (r.Key.HasValue, r.Value.HasValue, r.IsTombstone)));
+        Assert.Equal(
+            [(false, true, false), (true, false, true)],
+            records.Select(static r => (r.Key.HasValue, r.Value.HasValue, r.IsTombstone))
+        );
     }
 }
 

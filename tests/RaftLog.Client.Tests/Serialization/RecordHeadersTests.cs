@@ -5,7 +5,12 @@ namespace RaftLog.Client.Tests.Serialization;
 public class RecordHeadersTests
 {
     private static readonly RecordHeader[] Headers =
-        [RecordHeaders.Text("via", "Köln"), RecordHeaders.Text("null", null), RecordHeaders.Text("via", "Bonn"), RecordHeaders.Text("empty", "")];
+    [
+        RecordHeaders.Text("via", "Köln"),
+        RecordHeaders.Text("null", null),
+        RecordHeaders.Text("via", "Bonn"),
+        RecordHeaders.Text("empty", ""),
+    ];
 
     [Fact]
     public void A_repeated_name_gives_the_last_header_or_all_in_order()

@@ -24,7 +24,12 @@ public class SerdesTests
     [Fact]
     public void Json_by_reflection_applies_naming_and_escaping_options()
     {
-        var serde = Serdes.Json<Order>(new JsonSerializerOptions(JsonSerializerDefaults.Web) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+        var serde = Serdes.Json<Order>(
+            new JsonSerializerOptions(JsonSerializerDefaults.Web)
+            {
+                Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            }
+        );
 
         Assert.Equal("""{"item":"café","count":2}""", Encoding.UTF8.GetString(Serialize(serde, new Order("café", 2))));
     }

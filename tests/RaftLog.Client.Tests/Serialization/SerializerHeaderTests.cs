@@ -17,17 +17,28 @@ public abstract class SerializerHeaderTests(BrokerUnderTest broker)
         // The first record waits for the topic's metadata; the others are appended at once.
         await using var client = broker.Connect();
         var serde = new HeaderSerde();
-        await using var producer = client.CreateProducer<string, string>(new() { KeySerializer = serde, ValueSerializer = serde });
+        await using var producer = client.CreateProducer<string, string>(
+            new() { KeySerializer = serde, ValueSerializer = serde }
+        );
         List<RecordHeader> shared = [RecordHeaders.Text("from", "test")];
         await producer.SendAsync(topic, "k1", "v1", new() { Headers = shared }, Ct);
         await producer.SendAsync(topic, null, "v2", new() { Headers = shared }, Ct);
         await producer.SendTombstoneAsync(topic, "k3", ct: Ct);
         await producer.SendTombstoneAsync(topic, null, ct: Ct);
 
-        await using var reader = client.CreateReader<string, string>(topic, new() { KeyDeserializer = serde, ValueDeserializer = serde });
+        await using var reader = client.CreateReader<string, string>(
+            topic,
+            new() { KeyDeserializer = serde, ValueDeserializer = serde }
+        );
         var records = await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct);
-        Assert.Equal([("k1", "v1"), (null, "v2"), ("k3", null), (null, null)], records.Select(static r => (r.Key, r.Value)));
-        Assert.Equal(["from key value", "from value", "key", ""], records.Select(static r => string.Join(' ', r.Headers.Select(static h => h.Key))));
+        Assert.Equal(
+            [("k1", "v1"), (null, "v2"), ("k3", null), (null, null)],
+            records.Select(static r => (r.Key, r.Value))
+        );
+        Assert.Equal(
+            ["from key value", "from value", "key", ""],
+            records.Select(static r => string.Join(' ', r.Headers.Select(static h => h.Key)))
+        );
         Assert.Single(shared);
     }
 
@@ -52,11 +63,14 @@ public abstract class SerializerHeaderTests(BrokerUnderTest broker)
         public void Serialize(string value, IBufferWriter<byte> writer, in SerializationContext context) =>
             context.AddHeader(RecordHeaders.Text(context.IsKey ? "key" : "value", value));
 
-        public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) => context.Headers.GetText(context.IsKey ? "key" : "value") ?? "";
+        public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+            context.Headers.GetText(context.IsKey ? "key" : "value") ?? "";
     }
 }
 
-public class SerializerHeaderTestsOnRaftLog(RaftLogBroker broker) : SerializerHeaderTests(broker), IClassFixture<RaftLogBroker>;
+public class SerializerHeaderTestsOnRaftLog(RaftLogBroker broker)
+    : SerializerHeaderTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -9,8 +9,16 @@ public abstract class ProducerInterfaceTests(BrokerUnderTest broker) : Transacti
     [InlineData(typeof(Transaction<string, int>), typeof(IRaftLogTransaction<string, int>))]
     public void The_interface_has_every_public_method_of_its_class(Type type, Type contract) =>
         Assert.Equal(
-            type.GetMethods().Where(m => m.DeclaringType == type).Select(static m => m.Name).Order(StringComparer.Ordinal),
-            contract.GetMethods().Select(static m => m.Name).Append(nameof(IAsyncDisposable.DisposeAsync)).Order(StringComparer.Ordinal));
+            type.GetMethods()
+                .Where(m => m.DeclaringType == type)
+                .Select(static m => m.Name)
+                .Order(StringComparer.Ordinal),
+            contract
+                .GetMethods()
+                .Select(static m => m.Name)
+                .Append(nameof(IAsyncDisposable.DisposeAsync))
+                .Order(StringComparer.Ordinal)
+        );
 
     [Fact]
     public async Task A_transaction_runs_through_the_interfaces()
@@ -31,7 +39,9 @@ public abstract class ProducerInterfaceTests(BrokerUnderTest broker) : Transacti
     }
 }
 
-public class ProducerInterfaceTestsOnRaftLog(RaftLogBroker broker) : ProducerInterfaceTests(broker), IClassFixture<RaftLogBroker>;
+public class ProducerInterfaceTestsOnRaftLog(RaftLogBroker broker)
+    : ProducerInterfaceTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -11,7 +11,14 @@ public abstract class RecoveryRecipeTests(BrokerUnderTest broker) : TransactionT
     {
         var input = await Client.CreateFilledAsync(partitions: 1, [1, 2 * RecordBytesMax, 3]);
         await using var producer = NewProducer();
-        await using var consumer = Client.CreateConsumer<string, int>(new() { GroupId = Name, Topics = [input], AckMode = AckMode.Transactional });
+        await using var consumer = Client.CreateConsumer<string, int>(
+            new()
+            {
+                GroupId = Name,
+                Topics = [input],
+                AckMode = AckMode.Transactional,
+            }
+        );
 
         var tooLarge = new HashSet<(int Partition, long Offset)>();
         await foreach (var batch in consumer.ReadBatchesAsync(Ct))
@@ -22,13 +29,16 @@ public abstract class RecoveryRecipeTests(BrokerUnderTest broker) : TransactionT
                 await using var transaction = await producer.BeginTransactionAsync(Ct);
                 foreach (var order in batch)
                 {
-                    var output = tooLarge.Contains((order.Partition, order.Offset)) ? "failed" : new string('x', order.Value);
+                    var output = tooLarge.Contains((order.Partition, order.Offset))
+                        ? "failed"
+                        : new string('x', order.Value);
                     deliveries.Add((order.Offset, await transaction.EnqueueAsync(Name, "k", output, ct: Ct)));
                 }
 
                 await transaction.SendOffsetsAsync(batch, Ct);
                 await transaction.CommitAsync(Ct);
-                if (batch[^1].Offset == 2) break;
+                if (batch[^1].Offset == 2)
+                    break;
             }
             catch (RaftLogException e) when (!e.IsFatal)
             {
@@ -40,7 +50,8 @@ public abstract class RecoveryRecipeTests(BrokerUnderTest broker) : TransactionT
                     }
                     catch (RaftLogException failure)
                     {
-                        if (failure.ErrorCode == ErrorCode.MessageTooLarge) tooLarge.Add((batch.Partition, offset));
+                        if (failure.ErrorCode == ErrorCode.MessageTooLarge)
+                            tooLarge.Add((batch.Partition, offset));
                     }
                 }
             }
@@ -62,15 +73,20 @@ public abstract class RecoveryRecipeTests(BrokerUnderTest broker) : TransactionT
         {
             try
             {
-                await foreach (var record in reader.ResumeAsync(next, Position.End, Ct)) read.Add((record.Partition, record.Offset));
+                await foreach (var record in reader.ResumeAsync(next, Position.End, Ct))
+                    read.Add((record.Partition, record.Offset));
                 break;
             }
             catch (RaftLogException e) when (e.ErrorCode == ErrorCode.OffsetOutOfRange)
             {
                 var earliest = await Client.Admin.ListOffsetsAsync(reader.Topic, Position.Earliest, Ct);
-                var deleted = earliest.Where(first => next.TryGetValue(first.Key, out var offset) && offset < first.Value).ToList();
-                if (deleted.Count == 0) throw;
-                foreach (var (partition, first) in deleted) next[partition] = first;
+                var deleted = earliest
+                    .Where(first => next.TryGetValue(first.Key, out var offset) && offset < first.Value)
+                    .ToList();
+                if (deleted.Count == 0)
+                    throw;
+                foreach (var (partition, first) in deleted)
+                    next[partition] = first;
             }
         }
 
@@ -78,7 +94,9 @@ public abstract class RecoveryRecipeTests(BrokerUnderTest broker) : TransactionT
     }
 }
 
-public class RecoveryRecipeTestsOnRaftLog(RaftLogBroker broker) : RecoveryRecipeTests(broker), IClassFixture<RaftLogBroker>;
+public class RecoveryRecipeTestsOnRaftLog(RaftLogBroker broker)
+    : RecoveryRecipeTests(broker),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

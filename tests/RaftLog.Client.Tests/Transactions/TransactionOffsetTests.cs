@@ -3,7 +3,9 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Transactions;
 
-/// <summary>Consume, transform, produce. The input has the records a, b and c, and each comes in a batch of its own.</summary>
+/// <summary>
+/// Consume, transform, produce. The input has the records a, b and c, and each comes in a batch of its own.
+/// </summary>
 public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) : TransactionTestBase(broker, isV2)
 {
     private string Input => $"{Name}-in";
@@ -13,7 +15,8 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         await base.InitializeAsync();
         await Client.Admin.CreateTopicAsync(new(Input) { Partitions = 1 }, ct: Ct);
         await using var producer = Client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero });
-        foreach (var value in "abc") await producer.SendAsync(Input, "k", $"{value}", ct: Ct);
+        foreach (var value in "abc")
+            await producer.SendAsync(Input, "k", $"{value}", ct: Ct);
     }
 
     [Fact]
@@ -53,7 +56,9 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         await using (var consumer = NewConsumer())
         {
             await (await CopyAsync(NewProducer(), await FirstAsync(consumer))).CommitAsync(Ct);
-            await Assert.ThrowsAsync<InvalidOperationException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+            await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+                await consumer.ReadAsync(Ct).FirstAsync(Ct)
+            );
         }
 
         Assert.Equal("b", (await FirstAsync(NewConsumer()))[0].Value);
@@ -63,7 +68,15 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     public async Task A_consumer_that_starts_at_the_end_stores_where_that_was()
     {
         var consumer = Client.CreateConsumer<string, string>(
-            new() { GroupId = Name, Topics = [Input], AckMode = AckMode.Transactional, StartAt = Position.End, CommitInterval = TimeSpan.FromHours(1) });
+            new()
+            {
+                GroupId = Name,
+                Topics = [Input],
+                AckMode = AckMode.Transactional,
+                StartAt = Position.End,
+                CommitInterval = TimeSpan.FromHours(1),
+            }
+        );
         var reading = FirstAsync(consumer);
 
         await Waiting.UntilAsync(async () => (await Client.Admin.ListGroupOffsetsAsync(Name, Ct)).Values.Contains(3));
@@ -79,7 +92,9 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         var batch = await NextAsync(batches, "a");
         await using (var transaction = await NewProducer().BeginTransactionAsync(Ct))
         {
-            await Assert.ThrowsAsync<RaftLogException>(async () => await transaction.SendAsync(Name, "k", new string('z', RecordBytesMax), ct: Ct));
+            await Assert.ThrowsAsync<RaftLogException>(async () =>
+                await transaction.SendAsync(Name, "k", new string('z', RecordBytesMax), ct: Ct)
+            );
             await Assert.ThrowsAsync<RaftLogException>(() => transaction.SendOffsetsAsync(batch, Ct));
         }
 
@@ -110,7 +125,14 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     public async Task A_consumer_that_has_lost_its_partition_commits_nothing(bool knowsIt)
     {
         var consumer = Client.CreateConsumer<string, string>(
-            new() { GroupId = Name, Topics = [Input], AckMode = AckMode.Transactional, AlterGroup = static group => group with { IsClassic = true, SessionTimeout = TimeSpan.FromSeconds(1) } });
+            new()
+            {
+                GroupId = Name,
+                Topics = [Input],
+                AckMode = AckMode.Transactional,
+                AlterGroup = static group => group with { IsClassic = true, SessionTimeout = TimeSpan.FromSeconds(1) },
+            }
+        );
         var batch = await FirstAsync(consumer);
         await (knowsIt ? consumer.DisposeAsync().AsTask() : consumer.AbandonAsync());
         await Waiting.UntilAsync(async () => (await Client.Admin.DescribeGroupAsync(Name, Ct)).Members.Count == 0);
@@ -141,9 +163,13 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         Assert.Equal("a b", await ReadSettledAsync());
     }
 
-    private static async Task<ConsumedBatch<string, string>> FirstAsync(Consumer<string, string> consumer) => await consumer.ReadBatchesAsync(Ct).FirstAsync(Ct);
+    private static async Task<ConsumedBatch<string, string>> FirstAsync(Consumer<string, string> consumer) =>
+        await consumer.ReadBatchesAsync(Ct).FirstAsync(Ct);
 
-    private static async Task<ConsumedBatch<string, string>> NextAsync(IAsyncEnumerator<ConsumedBatch<string, string>> batches, string expected)
+    private static async Task<ConsumedBatch<string, string>> NextAsync(
+        IAsyncEnumerator<ConsumedBatch<string, string>> batches,
+        string expected
+    )
     {
         await batches.MoveNextAsync();
         Assert.Equal(expected, Assert.Single(batches.Current).Value);
@@ -151,17 +177,23 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     /// <summary>The older protocol of groups goes with the older one of transactions.</summary>
-    private Consumer<string, string> NewConsumer(AckMode mode = AckMode.Transactional) => Client.CreateConsumer<string, string>(new()
-    {
-        GroupId = Name,
-        Topics = [Input],
-        AckMode = mode,
-        PartitionBytesMax = 1,
-        FetchWaitMax = TimeSpan.FromMilliseconds(20),
-        AlterGroup = group => group with { IsClassic = !IsV2 },
-    });
+    private Consumer<string, string> NewConsumer(AckMode mode = AckMode.Transactional) =>
+        Client.CreateConsumer<string, string>(
+            new()
+            {
+                GroupId = Name,
+                Topics = [Input],
+                AckMode = mode,
+                PartitionBytesMax = 1,
+                FetchWaitMax = TimeSpan.FromMilliseconds(20),
+                AlterGroup = group => group with { IsClassic = !IsV2 },
+            }
+        );
 
-    private async Task<Transaction<string, string>> CopyAsync(Producer<string, string> producer, ConsumedBatch<string, string> batch)
+    private async Task<Transaction<string, string>> CopyAsync(
+        Producer<string, string> producer,
+        ConsumedBatch<string, string> batch
+    )
     {
         var transaction = await WriteAsync(producer, batch[0].Value!); // no tombstone
         try
@@ -177,9 +209,13 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 }
 
-public class TransactionOffsetTestsV1OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: false), IClassFixture<RaftLogBroker>;
+public class TransactionOffsetTestsV1OnRaftLog(RaftLogBroker broker)
+    : TransactionOffsetTests(broker, isV2: false),
+        IClassFixture<RaftLogBroker>;
 
-public class TransactionOffsetTestsV2OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: true), IClassFixture<RaftLogBroker>;
+public class TransactionOffsetTestsV2OnRaftLog(RaftLogBroker broker)
+    : TransactionOffsetTests(broker, isV2: true),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -20,7 +20,10 @@ public abstract class TransactionTestBase(BrokerUnderTest broker, bool isV2) : I
     private protected bool IsV2 => isV2;
 
     public virtual async ValueTask InitializeAsync() =>
-        await Client.Admin.CreateTopicAsync(new(Name) { Partitions = 2, Config = { ["max.message.bytes"] = $"{RecordBytesMax}" } }, ct: Ct);
+        await Client.Admin.CreateTopicAsync(
+            new(Name) { Partitions = 2, Config = { ["max.message.bytes"] = $"{RecordBytesMax}" } },
+            ct: Ct
+        );
 
     public ValueTask DisposeAsync()
     {
@@ -29,31 +32,55 @@ public abstract class TransactionTestBase(BrokerUnderTest broker, bool isV2) : I
         return Client.DisposeAsync();
     }
 
-    private protected Producer<string, string> NewProducer(TimeSpan? timeout = null) => Client.CreateProducer<string, string>(
-        new() { TransactionalId = Name, MayUseTransactionsV2 = isV2, TransactionTimeout = timeout ?? TimeSpan.FromMinutes(5) });
+    private protected Producer<string, string> NewProducer(TimeSpan? timeout = null) =>
+        Client.CreateProducer<string, string>(
+            new()
+            {
+                TransactionalId = Name,
+                MayUseTransactionsV2 = isV2,
+                TransactionTimeout = timeout ?? TimeSpan.FromMinutes(5),
+            }
+        );
 
     /// <summary>Begins a transaction, and writes to both partitions in turn.</summary>
-    private protected async Task<Transaction<string, string>> WriteAsync(Producer<string, string> producer, params string[] values)
+    private protected async Task<Transaction<string, string>> WriteAsync(
+        Producer<string, string> producer,
+        params string[] values
+    )
     {
         var transaction = await producer.BeginTransactionAsync(Ct);
-        for (var i = 0; i < values.Length; i++) await transaction.EnqueueAsync(Name, "k", values[i], new() { Partition = i % 2 }, Ct);
+        for (var i = 0; i < values.Length; i++)
+            await transaction.EnqueueAsync(Name, "k", values[i], new() { Partition = i % 2 }, Ct);
         await producer.FlushAsync(Ct);
         return transaction;
     }
 
-    private protected async Task CommitAsync(Producer<string, string> producer, params string[] values) => await (await WriteAsync(producer, values)).CommitAsync(Ct);
+    private protected async Task CommitAsync(Producer<string, string> producer, params string[] values) =>
+        await (await WriteAsync(producer, values)).CommitAsync(Ct);
 
     /// <summary>The values of both partitions, sorted.</summary>
     private protected async Task<string> ReadAsync(Isolation isolation = Isolation.ReadCommitted)
     {
         await using var reader = Client.CreateReader<string, string>(Name, new() { Isolation = isolation });
-        return string.Join(' ', await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).Order(StringComparer.Ordinal).ToListAsync(Ct));
+        return string.Join(
+            ' ',
+            await reader
+                .ReadAsync(Position.Earliest, Position.End, Ct)
+                .Select(static r => r.Value)
+                .Order(StringComparer.Ordinal)
+                .ToListAsync(Ct)
+        );
     }
 
     /// <summary>What is committed, once all partitions have the marker of the last transaction.</summary>
     private protected async Task<string> ReadSettledAsync()
     {
-        await Waiting.UntilAsync(async () => (await Client.Admin.DescribeTransactionAsync(Name, Ct)).State is "Empty" or "CompleteCommit" or "CompleteAbort");
+        await Waiting.UntilAsync(async () =>
+            (await Client.Admin.DescribeTransactionAsync(Name, Ct)).State
+                is "Empty"
+                    or "CompleteCommit"
+                    or "CompleteAbort"
+        );
         return await ReadAsync();
     }
 }

@@ -33,8 +33,10 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         {
             await using (var aborted = await producer.BeginTransactionAsync(Ct))
             {
-                for (var i = 0; i < 200; i++) await aborted.EnqueueAsync(Name, $"{i}", "x", ct: Ct);
-                if (value != "b") _ = aborted.Work.Records.WaitForResultsAsync(Ct);
+                for (var i = 0; i < 200; i++)
+                    await aborted.EnqueueAsync(Name, $"{i}", "x", ct: Ct);
+                if (value != "b")
+                    _ = aborted.Work.Records.WaitForResultsAsync(Ct);
             }
 
             await CommitAsync(producer, value, value);
@@ -54,7 +56,10 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         await transaction.CommitAsync(Ct);
 
         Assert.Equal(0, (await sending).Offset);
-        Assert.Equal("a", (await Client.CreateReader<string, string>(other).ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct)).Value);
+        Assert.Equal(
+            "a",
+            (await Client.CreateReader<string, string>(other).ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct)).Value
+        );
     }
 
     [Fact]
@@ -67,7 +72,10 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => transaction.CommitAsync(Ct));
         await CommitAsync(producer, "a", "b");
 
-        Assert.Equal((ErrorCode.MessageTooLarge, false, TransactionOutcome.Aborted), (failure.ErrorCode, failure.IsFatal, transaction.Outcome));
+        Assert.Equal(
+            (ErrorCode.MessageTooLarge, false, TransactionOutcome.Aborted),
+            (failure.ErrorCode, failure.IsFatal, transaction.Outcome)
+        );
         Assert.Equal("a b", await ReadSettledAsync());
     }
 
@@ -133,7 +141,10 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         var again = await Assert.ThrowsAsync<RaftLogException>(async () => await zombie.BeginTransactionAsync(Ct));
         await successors.CommitAsync(Ct);
 
-        Assert.Equal((ErrorCode.ProducerFenced, true, true, TransactionOutcome.Aborted), (failure.ErrorCode, failure.IsFatal, again.IsFatal, left.Outcome));
+        Assert.Equal(
+            (ErrorCode.ProducerFenced, true, true, TransactionOutcome.Aborted),
+            (failure.ErrorCode, failure.IsFatal, again.IsFatal, left.Outcome)
+        );
         Assert.Equal("a b", await ReadSettledAsync());
     }
 
@@ -149,7 +160,10 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => transaction.CommitAsync(Ct));
 
         Assert.Equal((TransactionOutcome.Aborted, !IsV2), (transaction.Outcome, failure.IsFatal));
-        if (IsV2) Assert.True((await producer.BeginTransactionAsync(Ct)).Work.Identity.Epoch > transaction.Work.Identity.Epoch);
+        if (IsV2)
+            Assert.True(
+                (await producer.BeginTransactionAsync(Ct)).Work.Identity.Epoch > transaction.Work.Identity.Epoch
+            );
     }
 
     [Fact]
@@ -172,10 +186,18 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         var ended = await WriteAsync(producer);
         await ended.CommitAsync(Ct);
 
-        var outside = await Assert.ThrowsAsync<InvalidOperationException>(async () => await producer.SendAsync(Name, "k", "x", ct: Ct));
-        var late = await Assert.ThrowsAsync<InvalidOperationException>(async () => await ended.EnqueueAsync(Name, "k", "x", ct: Ct));
-        var plain = await Assert.ThrowsAsync<InvalidOperationException>(async () => await Client.CreateProducer<string, string>().BeginTransactionAsync(Ct));
-        var slow = await Assert.ThrowsAsync<RaftLogException>(() => NewProducer(TimeSpan.FromDays(1)).InitTransactionsAsync(Ct));
+        var outside = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+            await producer.SendAsync(Name, "k", "x", ct: Ct)
+        );
+        var late = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+            await ended.EnqueueAsync(Name, "k", "x", ct: Ct)
+        );
+        var plain = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+            await Client.CreateProducer<string, string>().BeginTransactionAsync(Ct)
+        );
+        var slow = await Assert.ThrowsAsync<RaftLogException>(() =>
+            NewProducer(TimeSpan.FromDays(1)).InitTransactionsAsync(Ct)
+        );
 
         Assert.Contains("BeginTransactionAsync", outside.Message, StringComparison.Ordinal);
         Assert.Contains("has ended", late.Message, StringComparison.Ordinal);
@@ -194,16 +216,28 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         var described = await Client.Admin.DescribeTransactionAsync(listed.TransactionalId, Ct);
 
         Assert.Equal((0, 0, 0), (open.TransactionStartOffset, open.LastSequence, producers[1].Count));
-        Assert.Equal((Name, "Ongoing", TimeSpan.FromMinutes(5), open.ProducerEpoch), (described.TransactionalId, listed.State, described.Timeout, described.ProducerEpoch));
+        Assert.Equal(
+            (Name, "Ongoing", TimeSpan.FromMinutes(5), open.ProducerEpoch),
+            (described.TransactionalId, listed.State, described.Timeout, described.ProducerEpoch)
+        );
         Assert.Equal([new TopicPartition(Name, 0)], described.Partitions);
         Assert.NotNull(described.StartedAt);
-        Assert.Equal(ErrorCode.TransactionalIdNotFound, (await Assert.ThrowsAsync<RaftLogException>(() => Client.Admin.DescribeTransactionAsync("nobody", Ct))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.TransactionalIdNotFound,
+            (
+                await Assert.ThrowsAsync<RaftLogException>(() => Client.Admin.DescribeTransactionAsync("nobody", Ct))
+            ).ErrorCode
+        );
     }
 }
 
-public class TransactionTestsV1OnRaftLog(RaftLogBroker broker) : TransactionTests(broker, isV2: false), IClassFixture<RaftLogBroker>;
+public class TransactionTestsV1OnRaftLog(RaftLogBroker broker)
+    : TransactionTests(broker, isV2: false),
+        IClassFixture<RaftLogBroker>;
 
-public class TransactionTestsV2OnRaftLog(RaftLogBroker broker) : TransactionTests(broker, isV2: true), IClassFixture<RaftLogBroker>;
+public class TransactionTestsV2OnRaftLog(RaftLogBroker broker)
+    : TransactionTests(broker, isV2: true),
+        IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
 [Slow(SlowBecause.Processes)]

@@ -10,14 +10,15 @@ public sealed class ConsumerGroupsBroker : IAsyncLifetime
 
     internal HostedBroker Broker => _broker ?? throw new InvalidOperationException("The broker is not started.");
 
-    public async ValueTask InitializeAsync() => _broker = await HostedBroker.StartAsync(static o =>
-    {
-        o.Groups["group.initial.rebalance.delay.ms"] = "0";
-        o.Groups["group.consumer.min.heartbeat.interval.ms"] = "100";
-        o.Groups["group.consumer.heartbeat.interval.ms"] = "200";
-        o.Groups["group.consumer.min.session.timeout.ms"] = "1000";
-        o.Groups["group.consumer.session.timeout.ms"] = "6000";
-    });
+    public async ValueTask InitializeAsync() =>
+        _broker = await HostedBroker.StartAsync(static o =>
+        {
+            o.Groups["group.initial.rebalance.delay.ms"] = "0";
+            o.Groups["group.consumer.min.heartbeat.interval.ms"] = "100";
+            o.Groups["group.consumer.heartbeat.interval.ms"] = "200";
+            o.Groups["group.consumer.min.session.timeout.ms"] = "1000";
+            o.Groups["group.consumer.session.timeout.ms"] = "6000";
+        });
 
     public async ValueTask DisposeAsync() => await Broker.DisposeAsync();
 }
@@ -83,10 +84,10 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
 
         using var second = Start(topic, static config => config.GroupInstanceId = "same");
 
-        await GroupClient.UntilAsync(
-            "the second is told",
-            () => second.Failure is KafkaException { Error.Code: ErrorCode.UnreleasedInstanceId }
-                || second.Errors.Any(static error => error.Code == ErrorCode.UnreleasedInstanceId));
+        await GroupClient.UntilAsync("the second is told", () =>
+            second.Failure is KafkaException { Error.Code: ErrorCode.UnreleasedInstanceId }
+            || second.Errors.Any(static error => error.Code == ErrorCode.UnreleasedInstanceId)
+        );
         Assert.Single(first.Assigned);
     }
 
@@ -103,7 +104,9 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         await GroupClient.ProduceAsync(Bootstrap, "kip848-regex-b", 3, 0, 30);
 
         await GroupClient.UntilAsync("it reads", () => member.Read.Count == 30);
-        Assert.All(member.Assigned, static row => Assert.StartsWith("kip848-regex-", row.Topic, StringComparison.Ordinal));
+        Assert.All(member.Assigned, static row =>
+            Assert.StartsWith("kip848-regex-", row.Topic, StringComparison.Ordinal)
+        );
         Assert.Null(member.Failure);
     }
 
@@ -113,9 +116,9 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         // The client's own engine knows back references, and RE2 has none.
         using var member = Start(@"^kip848-(a)\1", group: "kip848-no-regex");
 
-        await GroupClient.UntilAsync(
-            "it is told",
-            () => member.Errors.Any(IsRefusal) || (member.Failure is KafkaException { Error: { } error } && IsRefusal(error)));
+        await GroupClient.UntilAsync("it is told", () =>
+            member.Errors.Any(IsRefusal) || (member.Failure is KafkaException { Error: { } error } && IsRefusal(error))
+        );
     }
 
     [Fact]
@@ -149,7 +152,9 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         using var again = Start(topic);
 
         await GroupClient.UntilAsync("the rest is read", () => again.Read.Count >= 50);
-        Assert.All(again.Read, static row => Assert.InRange(int.Parse(row.Value, System.Globalization.CultureInfo.InvariantCulture), 100, 149));
+        Assert.All(again.Read, static row =>
+            Assert.InRange(int.Parse(row.Value, System.Globalization.CultureInfo.InvariantCulture), 100, 149)
+        );
     }
 
     [Fact]
@@ -161,8 +166,12 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         using (var member = Start(topic))
         {
             await GroupClient.UntilAsync("it has everything", () => member.Assigned.Count == 2);
-            var listed = await admin.ListConsumerGroupsAsync(new ListConsumerGroupsOptions { MatchTypes = [ConsumerGroupType.Consumer] });
-            Assert.Contains(listed.Valid, static group => group is { GroupId: "kip848-seen", Type: ConsumerGroupType.Consumer, State: ConsumerGroupState.Stable });
+            var listed = await admin.ListConsumerGroupsAsync(
+                new ListConsumerGroupsOptions { MatchTypes = [ConsumerGroupType.Consumer] }
+            );
+            Assert.Contains(listed.Valid, static group =>
+                group is { GroupId: "kip848-seen", Type: ConsumerGroupType.Consumer, State: ConsumerGroupState.Stable }
+            );
             var described = Assert.Single((await admin.DescribeConsumerGroupsAsync([topic])).ConsumerGroupDescriptions);
             Assert.Equal((ConsumerGroupState.Stable, "uniform"), (described.State, described.PartitionAssignor));
             Assert.Equal(2, Assert.Single(described.Members).Assignment.TopicPartitions.Count);
@@ -191,7 +200,9 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         using var third = Start(topic);
         await GroupLife.UntilShared([first, second, third]);
         await GroupClient.ProduceAsync(Bootstrap, topic, Partitions, 120, 120);
-        await GroupClient.UntilAsync("what came meanwhile is read", () => GroupLife.ReadBy([first, second, third]).Distinct().Count() == 240);
+        await GroupClient.UntilAsync("what came meanwhile is read", () =>
+            GroupLife.ReadBy([first, second, third]).Distinct().Count() == 240
+        );
         Assert.Equal(ConsumerGroupType.Consumer, await TypeOfAsync(topic));
 
         // The classic members are replaced, one by one.
@@ -206,7 +217,9 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         await GroupLife.UntilShared([second]);
         await GroupClient.ProduceAsync(Bootstrap, topic, Partitions, 360, 120);
 
-        await GroupClient.UntilAsync("no record is skipped", () => GroupLife.ReadBy([first, second, third, fourth]).Distinct().Count() == 480);
+        await GroupClient.UntilAsync("no record is skipped", () =>
+            GroupLife.ReadBy([first, second, third, fourth]).Distinct().Count() == 480
+        );
         Assert.Equal(ConsumerGroupType.Classic, await TypeOfAsync(topic));
         Assert.All<GroupClient>([first, second, third, fourth], static member => Assert.Null(member.Failure));
     }
@@ -231,7 +244,9 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         await broker.RestartAsync();
         await GroupClient.ProduceAsync(broker.Bootstrap, "kip848-resumed", 3, 300, 300);
 
-        await GroupClient.UntilAsync("the rest is read", () => member.Read.Select(static row => row.Value).Distinct().Count() == 600);
+        await GroupClient.UntilAsync("the rest is read", () =>
+            member.Read.Select(static row => row.Value).Distinct().Count() == 600
+        );
         Assert.Equal(assignments, member.Assignments);
         Assert.Null(member.Failure);
     }
@@ -245,8 +260,12 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
         return (await admin.ListConsumerGroupsAsync()).Valid.Single(row => row.GroupId == group).Type;
     }
 
-    private GroupClient Start(string topic, Action<ConsumerConfig>? configure = null, string? group = null, string? assignor = null) =>
-        new(Bootstrap, group ?? topic, topic, config =>
+    private GroupClient Start(
+        string topic,
+        Action<ConsumerConfig>? configure = null,
+        string? group = null,
+        string? assignor = null
+    ) => new(Bootstrap, group ?? topic, topic, config =>
         {
             GroupClient.ByConsumerProtocol(config);
             config.GroupRemoteAssignor = assignor;

@@ -25,7 +25,9 @@ public sealed class CoordinatorLifecycleTests
         await broker.RestartAsync();
         await GroupClient.ProduceAsync(broker.Bootstrap, "resumed", 3, 300, 300);
 
-        await GroupClient.UntilAsync("the rest is read", () => member.Read.Select(static row => row.Value).Distinct().Count() == 600);
+        await GroupClient.UntilAsync("the rest is read", () =>
+            member.Read.Select(static row => row.Value).Distinct().Count() == 600
+        );
         Assert.Equal(assignments, member.Assignments);
         Assert.Null(member.Failure);
         foreach (var partition in member.Read.GroupBy(static row => row.At.TopicPartition))
@@ -54,7 +56,8 @@ public sealed class CoordinatorLifecycleTests
         await GroupClient.UntilAsync("the rest is read", () => again.Read.Count >= 50);
         Assert.Equal(
             Enumerable.Range(100, 50).Select(static number => number.ToString(CultureInfo.InvariantCulture)).Order(),
-            again.Read.Select(static row => row.Value).Order());
+            again.Read.Select(static row => row.Value).Order()
+        );
     }
 
     [Fact]
@@ -72,16 +75,22 @@ public sealed class CoordinatorLifecycleTests
         for (var round = 1; round <= Rounds; round++)
         {
             // One group only commits once: its records are the first in line to go.
-            foreach (var group in round == 1 ? groups : groups[1..]) await CommitAsync(admin, group, round);
+            foreach (var group in round == 1 ? groups : groups[1..])
+                await CommitAsync(admin, group, round);
         }
 
         List<OffsetRecord> records = [];
-        await GroupClient.UntilAsync("half of the records go", () => (records = OffsetRecords(broker.Bootstrap)).Count < 8 * Rounds);
+        await GroupClient.UntilAsync("half of the records go", () =>
+            (records = OffsetRecords(broker.Bootstrap)).Count < 8 * Rounds
+        );
         var found = new Dictionary<(string, int), long>();
-        foreach (var offset in records) found[(offset.GroupId, offset.Partition)] = offset.Committed!.Position; // nothing was deleted
+        // nothing was deleted
+        foreach (var offset in records)
+            found[(offset.GroupId, offset.Partition)] = offset.Committed!.Position;
         foreach (var group in groups)
         {
-            for (var partition = 0; partition < 8; partition++) Assert.Equal(group == "a" ? 1 : Rounds, found[(group, partition)]);
+            for (var partition = 0; partition < 8; partition++)
+                Assert.Equal(group == "a" ? 1 : Rounds, found[(group, partition)]);
         }
 
         await broker.RestartAsync();
@@ -92,24 +101,30 @@ public sealed class CoordinatorLifecycleTests
 
     private static async Task CommitAsync(IAdminClient admin, string group, long offset)
     {
-        var positions = Enumerable.Range(0, 8).Select(partition => new TopicPartitionOffset("small", partition, offset));
+        var positions = Enumerable
+            .Range(0, 8)
+            .Select(partition => new TopicPartitionOffset("small", partition, offset));
         try
         {
             await admin.AlterConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitionOffsets(group, [.. positions])]);
         }
         catch (AlterConsumerGroupOffsetsException e)
         {
-            Assert.Fail($"Commit {offset} of group {group}: {string.Join(", ", e.Results[0].Partitions.Select(static row => row.Error.Code).Distinct())}");
+            Assert.Fail(
+                $"Commit {offset} of group {group}: {string.Join(", ", e.Results[0].Partitions.Select(static row => row.Error.Code).Distinct())}"
+            );
         }
     }
 
     private static List<OffsetRecord> OffsetRecords(string bootstrap) =>
-    [
-        .. Enumerable.Range(0, OffsetsPartitions)
-            .SelectMany(partition => Client.ReadToEnd(bootstrap, "__consumer_offsets", partition))
-            .Select(static record => GroupRecordCodec.Read(record.Message.Key!, record.Message.Value)) // all have keys
-            .OfType<OffsetRecord>(),
-    ];
+        [
+            .. Enumerable
+                .Range(0, OffsetsPartitions)
+                .SelectMany(partition => Client.ReadToEnd(bootstrap, "__consumer_offsets", partition))
+                // all have keys
+                .Select(static record => GroupRecordCodec.Read(record.Message.Key!, record.Message.Value))
+                .OfType<OffsetRecord>(),
+        ];
 
     private static void UseLongTimeouts(ConsumerConfig config)
     {
@@ -118,10 +133,11 @@ public sealed class CoordinatorLifecycleTests
         config.ReconnectBackoffMaxMs = 100;
     }
 
-    private static Task<HostedBroker> StartAsync(Action<Server.Configuration.BrokerOptions>? configure = null) => HostedBroker.StartAsync(o =>
-    {
-        o.Groups["group.initial.rebalance.delay.ms"] = "0";
-        o.Groups["offsets.topic.num.partitions"] = OffsetsPartitions.ToString(CultureInfo.InvariantCulture);
-        configure?.Invoke(o);
-    });
+    private static Task<HostedBroker> StartAsync(Action<Server.Configuration.BrokerOptions>? configure = null) =>
+        HostedBroker.StartAsync(o =>
+        {
+            o.Groups["group.initial.rebalance.delay.ms"] = "0";
+            o.Groups["offsets.topic.num.partitions"] = OffsetsPartitions.ToString(CultureInfo.InvariantCulture);
+            configure?.Invoke(o);
+        });
 }

@@ -11,13 +11,22 @@ public sealed class FirstProgramTests(HostedBroker broker) : IClassFixture<Hoste
     public async Task A_consumer_that_was_there_before_its_topic_reads_it(GroupProtocol protocol)
     {
         var topic = $"later-{Guid.NewGuid():N}";
-        var config = new ConsumerConfig { BootstrapServers = broker.Bootstrap, GroupId = topic, AutoOffsetReset = AutoOffsetReset.Earliest, GroupProtocol = protocol };
+        var config = new ConsumerConfig
+        {
+            BootstrapServers = broker.Bootstrap,
+            GroupId = topic,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            GroupProtocol = protocol,
+        };
         using var consumer = new ConsumerBuilder<Ignore, string>(config).SetLogHandler(static (_, _) => { }).Build();
         consumer.Subscribe(topic);
 
-        // A classic client says that it has looked in vain; one of the consumer protocol is a member without partitions.
+        // A classic client says that it has looked in vain; one of the consumer protocol is a member without
+        // partitions.
         var hasLooked = false;
-        await GroupClient.UntilAsync("the consumer has looked for its topic", () => Consume() is null && (hasLooked || consumer.MemberId is { Length: > 0 }));
+        await GroupClient.UntilAsync("the consumer has looked for its topic", () =>
+            Consume() is null && (hasLooked || consumer.MemberId is { Length: > 0 })
+        );
         await GroupClient.ProduceAsync(broker.Bootstrap, topic, partitions: 1, from: 7, count: 1);
 
         string? read = null;

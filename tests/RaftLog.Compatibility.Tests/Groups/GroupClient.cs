@@ -6,7 +6,9 @@ using Confluent.Kafka;
 
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>A member of a group: consumes on a thread of its own, commits what it has read, and writes down what happens.</summary>
+/// <summary>
+/// A member of a group: consumes on a thread of its own, commits what it has read, and writes down what happens.
+/// </summary>
 internal sealed class GroupClient : IDisposable
 {
     private readonly IConsumer<byte[]?, byte[]?> _consumer;
@@ -33,12 +35,15 @@ internal sealed class GroupClient : IDisposable
         _consumer = new ConsumerBuilder<byte[]?, byte[]?>(config)
             .SetLogHandler((_, _) => { })
             .SetErrorHandler((_, error) => Errors.Enqueue(error))
-            .SetPartitionsAssignedHandler((_, added) =>
-            {
-                // Counted first: tests wait for the partitions, and then take the count.
-                Interlocked.Increment(ref _assignments);
-                foreach (var partition in added) _assigned[partition] = true;
-            })
+            .SetPartitionsAssignedHandler(
+                (_, added) =>
+                {
+                    // Counted first: tests wait for the partitions, and then take the count.
+                    Interlocked.Increment(ref _assignments);
+                    foreach (var partition in added)
+                        _assigned[partition] = true;
+                }
+            )
             .SetPartitionsRevokedHandler((_, gone) => Forget(gone.Select(static row => row.TopicPartition)))
             .SetPartitionsLostHandler((_, gone) => Forget(gone.Select(static row => row.TopicPartition)))
             .Build();
@@ -71,7 +76,9 @@ internal sealed class GroupClient : IDisposable
     /// <summary>What made the thread end, if anything did.</summary>
     internal Exception? Failure => Volatile.Read(ref _failure);
 
-    /// <summary>Makes a client of the consumer protocol (KIP-848) of one of the classic one: the broker has the timeouts.</summary>
+    /// <summary>
+    /// Makes a client of the consumer protocol (KIP-848) of one of the classic one: the broker has the timeouts.
+    /// </summary>
     internal static void ByConsumerProtocol(ConsumerConfig config)
     {
         config.GroupProtocol = GroupProtocol.Consumer;
@@ -83,7 +90,8 @@ internal sealed class GroupClient : IDisposable
 
     public void Dispose()
     {
-        if (!_leaves) return;
+        if (!_leaves)
+            return;
         Kill(static consumer => consumer.Close());
     }
 
@@ -99,7 +107,8 @@ internal sealed class GroupClient : IDisposable
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (!holds())
         {
-            if (clock.Elapsed > TimeSpan.FromSeconds(seconds)) Assert.Fail($"In {seconds} s: {what}. {instead?.Invoke()}");
+            if (clock.Elapsed > TimeSpan.FromSeconds(seconds))
+                Assert.Fail($"In {seconds} s: {what}. {instead?.Invoke()}");
             await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
         }
     }
@@ -108,9 +117,17 @@ internal sealed class GroupClient : IDisposable
     internal static async Task ProduceAsync(string bootstrap, string topic, int partitions, int from, int count)
     {
         using var producer = Client.Producer(bootstrap);
-        var sent = Enumerable.Range(from, count).Select(number => producer.ProduceAsync(
-            new TopicPartition(topic, number % partitions),
-            new Message<byte[]?, byte[]?> { Value = Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture)) }));
+        var sent = Enumerable
+            .Range(from, count)
+            .Select(number =>
+                producer.ProduceAsync(
+                    new TopicPartition(topic, number % partitions),
+                    new Message<byte[]?, byte[]?>
+                    {
+                        Value = Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture)),
+                    }
+                )
+            );
         await Task.WhenAll(sent);
     }
 
@@ -133,7 +150,8 @@ internal sealed class GroupClient : IDisposable
 
     private void Forget(IEnumerable<TopicPartition> gone)
     {
-        foreach (var partition in gone) _assigned.TryRemove(partition, out _);
+        foreach (var partition in gone)
+            _assigned.TryRemove(partition, out _);
     }
 
     private void Run()
@@ -142,7 +160,8 @@ internal sealed class GroupClient : IDisposable
         {
             while (!_isStopping)
             {
-                if (Next() is not { } result) continue;
+                if (Next() is not { } result)
+                    continue;
                 Read.Enqueue((result.TopicPartitionOffset, Encoding.ASCII.GetString(result.Message.Value!)));
                 Commit(result);
             }
@@ -161,7 +180,8 @@ internal sealed class GroupClient : IDisposable
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
         {
-            // Such as a topic that was deleted a moment ago: only who goes on consuming is told that its partitions are gone.
+            // Such as a topic that was deleted a moment ago: only who goes on consuming is told that its partitions are
+            // gone.
             Errors.Enqueue(e.Error);
             return null;
         }
@@ -179,8 +199,19 @@ internal sealed class GroupClient : IDisposable
         }
     }
 
-    /// <summary>Whether a commit was refused for what the group or its coordinator is going through. A connection that ends is the library's own error.</summary>
-    private static bool IsOfItsTime(ErrorCode code) => code is ErrorCode.RebalanceInProgress or ErrorCode.IllegalGeneration or ErrorCode.UnknownMemberId
-        or ErrorCode.StaleMemberEpoch or ErrorCode.FencedMemberEpoch
-        or ErrorCode.NotCoordinatorForGroup or ErrorCode.GroupCoordinatorNotAvailable or ErrorCode.GroupLoadInProgress or ErrorCode.RequestTimedOut;
+    /// <summary>
+    /// Whether a commit was refused for what the group or its coordinator is going through. A connection that ends is
+    /// the library's own error.
+    /// </summary>
+    private static bool IsOfItsTime(ErrorCode code) =>
+        code
+            is ErrorCode.RebalanceInProgress
+                or ErrorCode.IllegalGeneration
+                or ErrorCode.UnknownMemberId
+                or ErrorCode.StaleMemberEpoch
+                or ErrorCode.FencedMemberEpoch
+                or ErrorCode.NotCoordinatorForGroup
+                or ErrorCode.GroupCoordinatorNotAvailable
+                or ErrorCode.GroupLoadInProgress
+                or ErrorCode.RequestTimedOut;
 }

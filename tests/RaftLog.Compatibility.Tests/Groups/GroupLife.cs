@@ -11,11 +11,14 @@ internal static class GroupLife
         members.SelectMany(static member => member.Read).Select(static row => row.Value);
 
     /// <summary>Waits until each partition has one member and all have equally many.</summary>
-    internal static Task UntilShared(IReadOnlyCollection<GroupClient> members) => GroupClient.UntilAsync(
-        "each partition has one member and all have equally many",
-        () => members.All(member => member.Assigned.Count == Partitions / members.Count)
-            && members.SelectMany(static member => member.Assigned).Distinct().Count() == Partitions,
-        instead: () => string.Join('\n', members.Select(static member => member.Report)));
+    internal static Task UntilShared(IReadOnlyCollection<GroupClient> members) =>
+        GroupClient.UntilAsync(
+            "each partition has one member and all have equally many",
+            () =>
+                members.All(member => member.Assigned.Count == Partitions / members.Count)
+                && members.SelectMany(static member => member.Assigned).Distinct().Count() == Partitions,
+            instead: () => string.Join('\n', members.Select(static member => member.Report))
+        );
 
     /// <summary>One reads alone, two join, one leaves, and records are written all the while: each is read.</summary>
     internal static async Task MembersComeAndGoAsync(string bootstrap, string topic, Func<GroupClient> start)

@@ -23,7 +23,11 @@ public sealed class SubscribeTests(QuickGroupsBroker quick) : IClassFixture<Quic
     private string Bootstrap => quick.Broker.Bootstrap;
 
     public static TheoryData<PartitionAssignmentStrategy> Strategies =>
-        [PartitionAssignmentStrategy.Range, PartitionAssignmentStrategy.RoundRobin, PartitionAssignmentStrategy.CooperativeSticky];
+        [
+            PartitionAssignmentStrategy.Range,
+            PartitionAssignmentStrategy.RoundRobin,
+            PartitionAssignmentStrategy.CooperativeSticky,
+        ];
 
     [Theory]
     [MemberData(nameof(Strategies))]
@@ -80,8 +84,9 @@ public sealed class SubscribeTests(QuickGroupsBroker quick) : IClassFixture<Quic
         using var second = StartStatic("fenced", "same");
 
         await GroupClient.UntilAsync("the second has it", () => second.Assigned.Count == 1);
-        await GroupClient.UntilAsync("the first is fenced", () => first.Errors.Any(static error => error.IsFatal)
-            || first.Failure is KafkaException { Error.IsFatal: true });
+        await GroupClient.UntilAsync("the first is fenced", () =>
+            first.Errors.Any(static error => error.IsFatal) || first.Failure is KafkaException { Error.IsFatal: true }
+        );
     }
 
     [Fact]
@@ -91,10 +96,14 @@ public sealed class SubscribeTests(QuickGroupsBroker quick) : IClassFixture<Quic
         using var first = Start("odd");
         await GroupClient.UntilAsync("the first has it", () => first.Assigned.Count == 1);
 
-        using var odd = new GroupClient(Bootstrap, "odd-group", "odd", static c => c.PartitionAssignmentStrategy = PartitionAssignmentStrategy.RoundRobin);
+        using var odd = new GroupClient(Bootstrap, "odd-group", "odd", static c =>
+            c.PartitionAssignmentStrategy = PartitionAssignmentStrategy.RoundRobin
+        );
 
-        await GroupClient.UntilAsync("it is told why", () => odd.Errors.Any(static error => error.Code == ErrorCode.InconsistentGroupProtocol)
-            || odd.Failure is ConsumeException { Error.Code: ErrorCode.InconsistentGroupProtocol });
+        await GroupClient.UntilAsync("it is told why", () =>
+            odd.Errors.Any(static error => error.Code == ErrorCode.InconsistentGroupProtocol)
+            || odd.Failure is ConsumeException { Error.Code: ErrorCode.InconsistentGroupProtocol }
+        );
         Assert.Single(first.Assigned);
     }
 

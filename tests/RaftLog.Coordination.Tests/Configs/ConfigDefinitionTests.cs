@@ -6,14 +6,42 @@ public class ConfigDefinitionTests
 {
     private static readonly string[] KafkaTopicConfigs =
     [
-        "cleanup.policy", "compression.type", "compression.gzip.level", "compression.lz4.level", "compression.zstd.level",
-        "delete.retention.ms", "file.delete.delay.ms", "flush.messages", "flush.ms", "index.interval.bytes", "local.retention.bytes",
-        "local.retention.ms", "max.compaction.lag.ms", "max.message.bytes", "message.downconversion.enable", "message.format.version",
-        "message.timestamp.type", "message.timestamp.before.max.ms", "message.timestamp.after.max.ms",
-        "message.timestamp.difference.max.ms", "min.cleanable.dirty.ratio", "min.compaction.lag.ms", "min.insync.replicas",
-        "preallocate", "remote.storage.enable", "remote.log.copy.disable", "remote.log.delete.on.disable", "retention.bytes",
-        "retention.ms", "segment.bytes", "segment.index.bytes", "segment.jitter.ms", "segment.ms", "unclean.leader.election.enable",
-        "leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
+        "cleanup.policy",
+        "compression.type",
+        "compression.gzip.level",
+        "compression.lz4.level",
+        "compression.zstd.level",
+        "delete.retention.ms",
+        "file.delete.delay.ms",
+        "flush.messages",
+        "flush.ms",
+        "index.interval.bytes",
+        "local.retention.bytes",
+        "local.retention.ms",
+        "max.compaction.lag.ms",
+        "max.message.bytes",
+        "message.downconversion.enable",
+        "message.format.version",
+        "message.timestamp.type",
+        "message.timestamp.before.max.ms",
+        "message.timestamp.after.max.ms",
+        "message.timestamp.difference.max.ms",
+        "min.cleanable.dirty.ratio",
+        "min.compaction.lag.ms",
+        "min.insync.replicas",
+        "preallocate",
+        "remote.storage.enable",
+        "remote.log.copy.disable",
+        "remote.log.delete.on.disable",
+        "retention.bytes",
+        "retention.ms",
+        "segment.bytes",
+        "segment.index.bytes",
+        "segment.jitter.ms",
+        "segment.ms",
+        "unclean.leader.election.enable",
+        "leader.replication.throttled.replicas",
+        "follower.replication.throttled.replicas",
     ];
 
     [Fact]
@@ -29,8 +57,12 @@ public class ConfigDefinitionTests
     {
         foreach (var definition in TopicConfigs.Registry.Definitions.Concat(BrokerConfigs.Registry.Definitions))
         {
-            if (definition.Default is not null) Assert.Null(definition.Check(definition.Default));
-            Assert.True(definition.Documentation.Length > 20 && definition.Documentation.EndsWith('.'), definition.Name);
+            if (definition.Default is not null)
+                Assert.Null(definition.Check(definition.Default));
+            Assert.True(
+                definition.Documentation.Length > 20 && definition.Documentation.EndsWith('.'),
+                definition.Name
+            );
         }
     }
 
@@ -84,14 +116,29 @@ public class ConfigDefinitionTests
     [InlineData("raftlog.durability", "maybe", "String must be one of: quorum-fsync, quorum-memory")]
     public void A_wrong_value_is_refused_in_kafkas_words(string name, string value, string why)
     {
-        Assert.Equal($"Invalid value {value} for configuration {name}: {why}", TopicConfigs.Registry.Find(name)!.Check(value));
+        Assert.Equal(
+            $"Invalid value {value} for configuration {name}: {why}",
+            TopicConfigs.Registry.Find(name)!.Check(value)
+        );
     }
 
     [Theory]
-    [InlineData("min.cleanable.dirty.ratio", "2", "Invalid value 2.0 for configuration min.cleanable.dirty.ratio: Value must be no more than 1")]
+    [InlineData(
+        "min.cleanable.dirty.ratio",
+        "2",
+        "Invalid value 2.0 for configuration min.cleanable.dirty.ratio: Value must be no more than 1"
+    )]
     [InlineData("cleanup.policy", "compact,", "Configuration 'cleanup.policy' values must not be empty.")]
-    [InlineData("cleanup.policy", "delete,nope", "Invalid value nope for configuration cleanup.policy: String must be one of: compact, delete")]
-    [InlineData("leader.replication.throttled.replicas", "x", "Invalid value [x] for configuration leader.replication.throttled.replicas: leader.replication.throttled.replicas must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...")]
+    [InlineData(
+        "cleanup.policy",
+        "delete,nope",
+        "Invalid value nope for configuration cleanup.policy: String must be one of: compact, delete"
+    )]
+    [InlineData(
+        "leader.replication.throttled.replicas",
+        "x",
+        "Invalid value [x] for configuration leader.replication.throttled.replicas: leader.replication.throttled.replicas must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],..."
+    )]
     public void Wrong_lists_and_fractions_are_refused_in_kafkas_words(string name, string value, string text)
     {
         Assert.Equal(text, TopicConfigs.Registry.Find(name)!.Check(value));

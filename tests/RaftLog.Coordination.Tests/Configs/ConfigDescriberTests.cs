@@ -17,8 +17,13 @@ public class ConfigDescriberTests
     {
         var description = Describe(WithTopic(), Topic, empty ? [] : null);
 
-        Assert.Equal(TopicConfigs.Registry.Definitions.Select(static d => d.Name), description.Configs.Select(static c => c.Name));
-        Assert.All(description.Configs, static c => Assert.Equal((ConfigSource.Default, false), (c.Source, c.IsReadOnly)));
+        Assert.Equal(
+            TopicConfigs.Registry.Definitions.Select(static d => d.Name),
+            description.Configs.Select(static c => c.Name)
+        );
+        Assert.All(description.Configs, static c =>
+            Assert.Equal((ConfigSource.Default, false), (c.Source, c.IsReadOnly))
+        );
         Assert.All(description.Configs, static c => Assert.Empty(c.Synonyms));
         Assert.All(description.Configs, static c => Assert.Null(c.Documentation));
     }
@@ -52,7 +57,8 @@ public class ConfigDescriberTests
                 new("log.retention.ms", "4000", ConfigSource.StaticBroker),
                 new("log.retention.ms", "604800000", ConfigSource.Default),
             ],
-            config.Synonyms);
+            config.Synonyms
+        );
         Assert.Equal((config.Synonyms[0].Value, config.Synonyms[0].Source), (config.Value, config.Source));
     }
 
@@ -70,7 +76,10 @@ public class ConfigDescriberTests
         Assert.Equal((1024, ConfigSource.TopicOverride), Now());
 
         (int, ConfigSource) Now() =>
-            (controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).SegmentBytes, One(controller, Topic, "segment.bytes").Source);
+            (
+                controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).SegmentBytes,
+                One(controller, Topic, "segment.bytes").Source
+            );
     }
 
     [Fact]
@@ -114,7 +123,10 @@ public class ConfigDescriberTests
         var retention = One(controller, Broker, "log.retention.ms");
 
         Assert.Equal(("1", ConfigSource.StaticBroker, true), (node.Value, node.Source, node.IsReadOnly));
-        Assert.Equal(("604800000", ConfigSource.Default, false), (retention.Value, retention.Source, retention.IsReadOnly));
+        Assert.Equal(
+            ("604800000", ConfigSource.Default, false),
+            (retention.Value, retention.Source, retention.IsReadOnly)
+        );
         Assert.Equal("4.2-IV1", One(controller, Broker, "inter.broker.protocol.version").Value);
         Assert.True(Describe(controller, Broker, null).Configs.Length > 80);
     }
@@ -128,14 +140,32 @@ public class ConfigDescriberTests
 
         var config = Assert.Single(Describe(controller, ConfigResource.DefaultBroker, null).Configs);
 
-        Assert.Equal(("message.max.bytes", "5000", ConfigSource.DynamicDefaultBroker), (config.Name, config.Value, config.Source));
+        Assert.Equal(
+            ("message.max.bytes", "5000", ConfigSource.DynamicDefaultBroker),
+            (config.Name, config.Value, config.Source)
+        );
     }
 
     [Theory]
-    [InlineData(ConfigResourceType.Topic, "none", ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition.")]
-    [InlineData(ConfigResourceType.Topic, "..", ErrorCode.InvalidTopicException, "Topic name is invalid: '..' is not allowed")]
+    [InlineData(
+        ConfigResourceType.Topic,
+        "none",
+        ErrorCode.UnknownTopicOrPartition,
+        "This server does not host this topic-partition."
+    )]
+    [InlineData(
+        ConfigResourceType.Topic,
+        "..",
+        ErrorCode.InvalidTopicException,
+        "Topic name is invalid: '..' is not allowed"
+    )]
     [InlineData(ConfigResourceType.Broker, "x", ErrorCode.InvalidRequest, "Broker id must be an integer, but it is: x")]
-    [InlineData(ConfigResourceType.Broker, "2", ErrorCode.InvalidRequest, "Unexpected broker id, expected 1 or empty string, but received 2")]
+    [InlineData(
+        ConfigResourceType.Broker,
+        "2",
+        ErrorCode.InvalidRequest,
+        "Unexpected broker id, expected 1 or empty string, but received 2"
+    )]
     [InlineData((ConfigResourceType)99, "x", ErrorCode.InvalidRequest, "Unsupported resource type: 99")]
     public void A_failed_describe_reports_the_reason(ConfigResourceType type, string name, ErrorCode error, string text)
     {
@@ -160,7 +190,13 @@ public class ConfigDescriberTests
     {
         var controller = WithTopic();
 
-        var description = new ConfigDescriber(controller.Lookup).Describe(controller.Image, Topic, ["retention.ms"], false, true);
+        var description = new ConfigDescriber(controller.Lookup).Describe(
+            controller.Image,
+            Topic,
+            ["retention.ms"],
+            false,
+            true
+        );
 
         Assert.Contains("-1 for no limit", description.Configs[0].Documentation, StringComparison.Ordinal);
     }
@@ -186,16 +222,27 @@ public class ConfigDescriberTests
         controller.Create("both", 1, 1, ("cleanup.policy", "compact,delete"));
         controller.Create("none", 1, 1, ("cleanup.policy", ""));
 
-        Assert.Equal([true, false, false], new[] { "both", "c", "none" }
-            .Select(name => controller.Lookup.TopicSettings(controller.Image, controller.Topic(name)).DropsSegmentsByRetention));
+        Assert.Equal(
+            [true, false, false],
+            new[] { "both", "c", "none" }.Select(name =>
+                controller.Lookup.TopicSettings(controller.Image, controller.Topic(name)).DropsSegmentsByRetention
+            )
+        );
     }
 
     [Fact]
     public void Static_configs_with_problems_are_named()
     {
         var statics = StaticConfigs.Create(
-            [new("retention.msec", "1"), new("segment.bytes", "x"), new("retention.ms", "5"), new("log.retention.ms", "6"), new("num.partitions", "3")],
-            out var problems);
+            [
+                new("retention.msec", "1"),
+                new("segment.bytes", "x"),
+                new("retention.ms", "5"),
+                new("log.retention.ms", "6"),
+                new("num.partitions", "3"),
+            ],
+            out var problems
+        );
 
         Assert.Equal(
             [
@@ -203,7 +250,8 @@ public class ConfigDescriberTests
                 new("segment.bytes", "Invalid value x for configuration segment.bytes: Not a number of type INT"),
                 new("log.retention.ms", "log.retention.ms is given twice (as log.retention.ms)"),
             ],
-            problems);
+            problems
+        );
         Assert.Equal(("5", "3"), (statics.Find("log.retention.ms"), statics.Find("num.partitions")));
     }
 
@@ -218,5 +266,7 @@ public class ConfigDescriberTests
         new ConfigDescriber(controller.Lookup).Describe(controller.Image, resource, names, false, false);
 
     private static DescribedConfig One(Controller controller, ConfigResource resource, string name) =>
-        Assert.Single(new ConfigDescriber(controller.Lookup).Describe(controller.Image, resource, [name], true, false).Configs);
+        Assert.Single(
+            new ConfigDescriber(controller.Lookup).Describe(controller.Image, resource, [name], true, false).Configs
+        );
 }

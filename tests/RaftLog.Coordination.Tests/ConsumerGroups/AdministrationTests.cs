@@ -15,7 +15,10 @@ public sealed class AdministrationTests
 
         var described = bench.Describe();
 
-        Assert.Equal(("Stable", "consumer", "range"), (described.GroupState, described.ProtocolType, described.ProtocolData));
+        Assert.Equal(
+            ("Stable", "consumer", "range"),
+            (described.GroupState, described.ProtocolType, described.ProtocolData)
+        );
         Assert.Equal(members, described.Members.Select(static member => member.MemberId));
         Assert.Equal(("client", "/10.0.0.7"), (described.Members[0].ClientId, described.Members[0].ClientHost));
         Assert.Equal(GroupHarness.Subscription("orders"), described.Members[1].MemberMetadata.ToArray());
@@ -32,7 +35,9 @@ public sealed class AdministrationTests
         var described = bench.Describe();
 
         Assert.Equal(("PreparingRebalance", ""), (described.GroupState, described.ProtocolData));
-        Assert.All(described.Members, static member => Assert.Equal((0, 0), (member.MemberMetadata.Length, member.MemberAssignment.Length)));
+        Assert.All(described.Members, static member =>
+            Assert.Equal((0, 0), (member.MemberMetadata.Length, member.MemberAssignment.Length))
+        );
     }
 
     [Fact]
@@ -41,7 +46,10 @@ public sealed class AdministrationTests
         var bench = new GroupHarness();
 
         var described = bench.Describe();
-        Assert.Equal(("Dead", ErrorCode.GroupIdNotFound, "Group g not found."), (described.GroupState, described.ErrorCode, described.ErrorMessage));
+        Assert.Equal(
+            ("Dead", ErrorCode.GroupIdNotFound, "Group g not found."),
+            (described.GroupState, described.ErrorCode, described.ErrorMessage)
+        );
     }
 
     [Fact]
@@ -55,7 +63,9 @@ public sealed class AdministrationTests
 
         Assert.Equal(
             [("g", "consumer", "Stable", "classic"), ("other", "", "Empty", "classic")],
-            rows.OrderBy(static row => row.GroupId).Select(static row => (row.GroupId, row.ProtocolType, row.GroupState, row.GroupType)));
+            rows.OrderBy(static row => row.GroupId)
+                .Select(static row => (row.GroupId, row.ProtocolType, row.GroupState, row.GroupType))
+        );
     }
 
     [Fact]
@@ -93,7 +103,8 @@ public sealed class AdministrationTests
     {
         var bench = new GroupHarness();
         var members = bench.StableGroup(2);
-        for (var i = 0; i < 100; i++) bench.Commit(i, members[0], 1, partition: i % 3);
+        for (var i = 0; i < 100; i++)
+            bench.Commit(i, members[0], 1, partition: i % 3);
         var before = GroupHarness.StoredBytes(bench.Machine);
 
         var compacted = bench.Load(compactedEnd: bench.Log.Count);

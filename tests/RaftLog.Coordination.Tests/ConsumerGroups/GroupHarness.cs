@@ -29,8 +29,8 @@ internal sealed class RecordedRequest : IRequestHandle
 }
 
 /// <summary>
-/// A machine with a log of bytes and a clock that stands still: what is decided is appended and replayed at once, as a shell whose appends
-/// commit immediately would.
+/// A machine with a log of bytes and a clock that stands still: what is decided is appended and replayed at once, as a
+/// shell whose appends commit immediately would.
 /// </summary>
 internal sealed class GroupHarness : IGroupObserver
 {
@@ -82,12 +82,16 @@ internal sealed class GroupHarness : IGroupObserver
         Told.Add($"rebalance: {reason}");
     }
 
-    public void RebalanceCompleted(string groupId, int generation, int members) => Told.Add($"generation {generation} of {members}");
+    public void RebalanceCompleted(string groupId, int generation, int members) =>
+        Told.Add($"generation {generation} of {members}");
 
-    public void MemberJoined(in MemberIdentity member, int members) => Told.Add($"{member.ClientId}{member.ClientHost} joined: {members}");
+    public void MemberJoined(in MemberIdentity member, int members) =>
+        Told.Add($"{member.ClientId}{member.ClientHost} joined: {members}");
 
     public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members) =>
-        Told.Add($"{member.ClientId}{member.ClientHost} left, {departure.Reason} after {departure.WaitedMs}{departure.ClientReason}: {members}");
+        Told.Add(
+            $"{member.ClientId}{member.ClientHost} left, {departure.Reason} after {departure.WaitedMs}{departure.ClientReason}: {members}"
+        );
 
     public void OffsetsCommitted(string groupId, int partitions)
     {
@@ -101,11 +105,14 @@ internal sealed class GroupHarness : IGroupObserver
 
     internal static byte[] Subscription(params string[] topics) => Subscription(0, topics, []);
 
-    /// <summary>A subscription of a version; since version 1 with the partitions of the first topic that the member holds.</summary>
+    /// <summary>
+    /// A subscription of a version; since version 1 with the partitions of the first topic that the member holds.
+    /// </summary>
     internal static byte[] Subscription(short version, string[] topics, IEnumerable<int> held)
     {
         var subscription = new ConsumerProtocolSubscription { Topics = [.. topics] };
-        if (version >= 1) subscription.OwnedPartitions = [new() { Topic = topics[0], Partitions = [.. held] }];
+        if (version >= 1)
+            subscription.OwnedPartitions = [new() { Topic = topics[0], Partitions = [.. held] }];
         var output = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(output);
         writer.WriteInt16(version);
@@ -123,7 +130,9 @@ internal sealed class GroupHarness : IGroupObserver
         int sessionMs = 10_000,
         int rebalanceMs = 60_000,
         string type = "consumer",
-        string group = Group) => new()
+        string group = Group
+    ) =>
+        new()
         {
             GroupId = group,
             MemberId = memberId,
@@ -131,7 +140,14 @@ internal sealed class GroupHarness : IGroupObserver
             SessionTimeoutMs = sessionMs,
             RebalanceTimeoutMs = rebalanceMs,
             ProtocolType = type,
-            Protocols = [.. (protocols ?? ["range"]).Select(name => new JoinGroupRequest.Protocol { Name = name, Metadata = Subscription(topic) })],
+            Protocols =
+            [
+                .. (protocols ?? ["range"]).Select(name => new JoinGroupRequest.Protocol
+                {
+                    Name = name,
+                    Metadata = Subscription(topic),
+                }),
+            ],
         };
 
     internal RecordedRequest Join(
@@ -143,20 +159,36 @@ internal sealed class GroupHarness : IGroupObserver
         int rebalanceMs = 60_000,
         string type = "consumer",
         short version = 9,
-        string group = Group) => Join(JoinRequest(memberId, instanceId, protocols, topic, sessionMs, rebalanceMs, type, group), version);
+        string group = Group
+    ) => Join(JoinRequest(memberId, instanceId, protocols, topic, sessionMs, rebalanceMs, type, group), version);
 
-    internal RecordedRequest Join(JoinGroupRequest request, short version = 9) => Ask(caller => Machine.DecideJoin(caller, request, Now), version);
+    internal RecordedRequest Join(JoinGroupRequest request, short version = 9) =>
+        Ask(caller => Machine.DecideJoin(caller, request, Now), version);
 
     /// <summary>Joins as a client of version 4 and above does: with an id that was handed out for it.</summary>
-    internal (string MemberId, RecordedRequest Join) JoinTwice(string[]? protocols = null, string topic = "t", int sessionMs = 10_000, int rebalanceMs = 60_000)
+    internal (string MemberId, RecordedRequest Join) JoinTwice(
+        string[]? protocols = null,
+        string topic = "t",
+        int sessionMs = 10_000,
+        int rebalanceMs = 60_000
+    )
     {
         var first = Join(protocols: protocols, topic: topic, sessionMs: sessionMs, rebalanceMs: rebalanceMs);
         Assert.Equal(ErrorCode.MemberIdRequired, first.Join.ErrorCode);
         var memberId = first.Join.MemberId;
-        return (memberId, Join(memberId, protocols: protocols, topic: topic, sessionMs: sessionMs, rebalanceMs: rebalanceMs));
+        return (
+            memberId,
+            Join(memberId, protocols: protocols, topic: topic, sessionMs: sessionMs, rebalanceMs: rebalanceMs)
+        );
     }
 
-    internal RecordedRequest Sync(string memberId, int generation, string? instanceId = null, short version = 5, params (string Member, string Assignment)[] assignments)
+    internal RecordedRequest Sync(
+        string memberId,
+        int generation,
+        string? instanceId = null,
+        short version = 5,
+        params (string Member, string Assignment)[] assignments
+    )
     {
         var request = new SyncGroupRequest
         {
@@ -178,23 +210,56 @@ internal sealed class GroupHarness : IGroupObserver
         return Ask(caller => Machine.DecideSync(caller, request, Now), version);
     }
 
-    internal ErrorCode Heartbeat(string memberId, int generation, string? instanceId = null) => Ask(caller => Machine.DecideHeartbeat(
-        caller,
-        new HeartbeatRequest { GroupId = Group, MemberId = memberId, GenerationId = generation, GroupInstanceId = instanceId },
-        Now)).Is<HeartbeatResponse>().ErrorCode;
+    internal ErrorCode Heartbeat(string memberId, int generation, string? instanceId = null) =>
+        Ask(caller =>
+                Machine.DecideHeartbeat(
+                    caller,
+                    new HeartbeatRequest
+                    {
+                        GroupId = Group,
+                        MemberId = memberId,
+                        GenerationId = generation,
+                        GroupInstanceId = instanceId,
+                    },
+                    Now
+                )
+            )
+            .Is<HeartbeatResponse>()
+            .ErrorCode;
 
-    internal LeaveGroupResponse Leave(params (string MemberId, string? InstanceId)[] members) => Ask(caller => Machine.DecideLeave(
-        caller,
-        new LeaveGroupRequest
-        {
-            GroupId = Group,
-            Members = [.. members.Select(static row => new LeaveGroupRequest.MemberIdentity { MemberId = row.MemberId, GroupInstanceId = row.InstanceId })],
-        },
-        Now)).Is<LeaveGroupResponse>();
+    internal LeaveGroupResponse Leave(params (string MemberId, string? InstanceId)[] members) =>
+        Ask(caller =>
+                Machine.DecideLeave(
+                    caller,
+                    new LeaveGroupRequest
+                    {
+                        GroupId = Group,
+                        Members =
+                        [
+                            .. members.Select(static row => new LeaveGroupRequest.MemberIdentity
+                            {
+                                MemberId = row.MemberId,
+                                GroupInstanceId = row.InstanceId,
+                            }),
+                        ],
+                    },
+                    Now
+                )
+            )
+            .Is<LeaveGroupResponse>();
 
     internal ErrorCode Commit(
-        long offset, string memberId = "", int generation = -1, string? instanceId = null, short version = 8, string metadata = "",
-        string topic = "t", int partition = 0, long retentionMs = -1, long? producerId = null)
+        long offset,
+        string memberId = "",
+        int generation = -1,
+        string? instanceId = null,
+        short version = 8,
+        string metadata = "",
+        string topic = "t",
+        int partition = 0,
+        long retentionMs = -1,
+        long? producerId = null
+    )
     {
         var request = new OffsetCommitRequest
         {
@@ -209,14 +274,28 @@ internal sealed class GroupHarness : IGroupObserver
                 {
                     Name = topic,
                     TopicId = Topics.TryGet(topic, out var known) ? known.Id : Guid.Empty,
-                    Partitions = [new() { PartitionIndex = partition, CommittedOffset = offset, CommittedLeaderEpoch = 7, CommittedMetadata = metadata }],
+                    Partitions =
+                    [
+                        new()
+                        {
+                            PartitionIndex = partition,
+                            CommittedOffset = offset,
+                            CommittedLeaderEpoch = 7,
+                            CommittedMetadata = metadata,
+                        },
+                    ],
                 },
             ],
         };
         var response = Ask(
-            caller => producerId is null ? Machine.DecideOffsetCommit(caller, request, Now) : Machine.DecideTransactionalCommit(caller, request, Now),
-            version,
-            producerId).Is<OffsetCommitResponse>();
+                caller =>
+                    producerId is null
+                        ? Machine.DecideOffsetCommit(caller, request, Now)
+                        : Machine.DecideTransactionalCommit(caller, request, Now),
+                version,
+                producerId
+            )
+            .Is<OffsetCommitResponse>();
         return Assert.Single(Assert.Single(response.Topics).Partitions).ErrorCode;
     }
 
@@ -226,17 +305,43 @@ internal sealed class GroupHarness : IGroupObserver
         Machine.ReplayTransactionEnd(producerId, commits);
     }
 
-    internal OffsetFetchResponse.Group Fetch(List<OffsetFetchRequest.TopicsRow>? topics, bool requireStable = false, string group = Group) =>
-        Ask(caller => Machine.DecideOffsetFetch(caller, new OffsetFetchRequest.Group { GroupId = group, Topics = topics }, requireStable))
+    internal OffsetFetchResponse.Group Fetch(
+        List<OffsetFetchRequest.TopicsRow>? topics,
+        bool requireStable = false,
+        string group = Group
+    ) =>
+        Ask(caller =>
+                Machine.DecideOffsetFetch(
+                    caller,
+                    new OffsetFetchRequest.Group { GroupId = group, Topics = topics },
+                    requireStable
+                )
+            )
             .Is<OffsetFetchResponse.Group>();
 
-    internal OffsetFetchResponse.Partitions FetchOne(string topic = "t", int partition = 0, bool requireStable = false) =>
-        Assert.Single(Assert.Single(Fetch([new() { Name = topic, PartitionIndexes = [partition] }], requireStable).Topics).Partitions);
+    internal OffsetFetchResponse.Partitions FetchOne(
+        string topic = "t",
+        int partition = 0,
+        bool requireStable = false
+    ) =>
+        Assert.Single(
+            Assert
+                .Single(Fetch([new() { Name = topic, PartitionIndexes = [partition] }], requireStable).Topics)
+                .Partitions
+        );
 
-    internal OffsetDeleteResponse DeleteOffset(string topic, int partition = 0) => Ask(caller => Machine.DecideOffsetDelete(
-        caller,
-        new OffsetDeleteRequest { GroupId = Group, Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition }] }] }))
-        .Is<OffsetDeleteResponse>();
+    internal OffsetDeleteResponse DeleteOffset(string topic, int partition = 0) =>
+        Ask(caller =>
+                Machine.DecideOffsetDelete(
+                    caller,
+                    new OffsetDeleteRequest
+                    {
+                        GroupId = Group,
+                        Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition }] }],
+                    }
+                )
+            )
+            .Is<OffsetDeleteResponse>();
 
     internal ErrorCode Delete() =>
         Ask(caller => Machine.DecideDelete(caller, Group)).Is<DeleteGroupsResponse.DeletableGroupResult>().ErrorCode;
@@ -259,11 +364,14 @@ internal sealed class GroupHarness : IGroupObserver
         {
             var (key, value) = GroupRecordCodec.Write(record);
             _log.Add(key, value, producerId);
-            if (producerId is { } id) Machine.ReplayInTransaction(record, id);
-            else Machine.Replay(record);
+            if (producerId is { } id)
+                Machine.ReplayInTransaction(record, id);
+            else
+                Machine.Replay(record);
         }
 
-        foreach (var response in decision.Responses.ToArray()) ((RecordedRequest)response.Handle).Answer(response.Response);
+        foreach (var response in decision.Responses.ToArray())
+            ((RecordedRequest)response.Handle).Answer(response.Response);
     }
 
     /// <summary>Takes over a record another broker wrote.</summary>
@@ -286,7 +394,9 @@ internal sealed class GroupHarness : IGroupObserver
         UptimeMs = end;
     }
 
-    /// <summary>Another broker leads: it has the log, however far compacted, and nothing else. Who waited is told nothing.</summary>
+    /// <summary>
+    /// Another broker leads: it has the log, however far compacted, and nothing else. Who waited is told nothing.
+    /// </summary>
     internal void Failover()
     {
         var before = StoredBytes(Machine);
@@ -314,33 +424,38 @@ internal sealed class GroupHarness : IGroupObserver
 
     /// <summary>The durable state in bytes: equal for equal states.</summary>
     internal static List<string> StoredBytes(GroupMachine machine) =>
-    [
-        .. machine.StoredRecords()
-            .Select(GroupRecordCodec.Write)
-            .Select(static pair => $"{Convert.ToHexString(pair.Key)}={Convert.ToHexString(pair.Value ?? [])}")
-            .Order(StringComparer.Ordinal),
-    ];
+        [
+            .. machine
+                .StoredRecords()
+                .Select(GroupRecordCodec.Write)
+                .Select(static pair => $"{Convert.ToHexString(pair.Key)}={Convert.ToHexString(pair.Value ?? [])}")
+                .Order(StringComparer.Ordinal),
+        ];
 
     /// <summary>A group with this many dynamic members, all with an assignment; the first one leads.</summary>
     internal string[] StableGroup(int members = 1, string topic = "t")
     {
         var joins = new List<(string MemberId, RecordedRequest Join)>();
-        for (var i = 0; i < members; i++) joins.Add(JoinTwice(topic: topic));
+        for (var i = 0; i < members; i++)
+            joins.Add(JoinTwice(topic: topic));
         Advance(Settings.InitialRebalanceDelayMs * 3L);
         var ids = joins.Select(static join => join.MemberId).ToArray();
         var generation = joins[0].Join.Join.GenerationId;
         Assert.All(joins, join => Assert.Equal(generation, join.Join.Join.GenerationId));
         var assignments = ids.Select(static (id, i) => (id, $"part-{i}")).ToArray();
-        foreach (var id in ids[1..]) Sync(id, generation);
+        foreach (var id in ids[1..])
+            Sync(id, generation);
         Assert.Equal(ErrorCode.None, Sync(ids[0], generation, assignments: assignments).Sync.ErrorCode);
-        foreach (var id in ids[1..]) Sync(id, generation);
+        foreach (var id in ids[1..])
+            Sync(id, generation);
         Assert.Equal(ClassicGroupState.Stable, State);
         return ids;
     }
 
     private void RunDueTimers()
     {
-        while (Machine.NextTimerMs is { } next && next <= UptimeMs) Apply(Machine.DecideNextTimer(Now));
+        while (Machine.NextTimerMs is { } next && next <= UptimeMs)
+            Apply(Machine.DecideNextTimer(Now));
     }
 
     private Guid NewId()

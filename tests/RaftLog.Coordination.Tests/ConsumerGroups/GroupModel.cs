@@ -15,8 +15,9 @@ internal sealed class Expected
 }
 
 /// <summary>
-/// A classic group written down as the protocol describes it: who is in, who waits, until when. It has no timers, only times it looks at, and
-/// keeps what survives a failover as one copy. Written without a look at the machine's structure, to disagree with it where it is wrong.
+/// A classic group written down as the protocol describes it: who is in, who waits, until when. It has no timers, only
+/// times it looks at, and keeps what survives a failover as one copy. Written without a look at the machine's
+/// structure, to disagree with it where it is wrong.
 /// </summary>
 internal sealed class GroupModel
 {
@@ -66,12 +67,22 @@ internal sealed class GroupModel
     {
         Create();
         Pending.Remove(id);
-        var member = new Member { Id = id, Instance = instance, Topic = topic, IsNew = true, Deadline = now + NewMemberMs, Join = new Expected() };
+        var member = new Member
+        {
+            Id = id,
+            Instance = instance,
+            Topic = topic,
+            IsNew = true,
+            Deadline = now + NewMemberMs,
+            Join = new Expected(),
+        };
         Members.Add(member);
         Leader ??= id;
         var join = member.Join;
-        if (State == Phase.Joining) CompleteIfReady(now);
-        else Rebalance(now);
+        if (State == Phase.Joining)
+            CompleteIfReady(now);
+        else
+            Rebalance(now);
         return join;
     }
 
@@ -79,8 +90,17 @@ internal sealed class GroupModel
     {
         End(ref old.Join, "FencedInstanceId");
         End(ref old.Sync, "FencedInstanceId");
-        if (Leader == old.Id) Leader = id;
-        var member = new Member { Id = id, Instance = old.Instance, Topic = topic, Deadline = now + SessionMs, HasSynced = true, Assignment = old.Assignment };
+        if (Leader == old.Id)
+            Leader = id;
+        var member = new Member
+        {
+            Id = id,
+            Instance = old.Instance,
+            Topic = topic,
+            Deadline = now + SessionMs,
+            HasSynced = true,
+            Assignment = old.Assignment,
+        };
         Members[Members.IndexOf(old)] = member;
         var join = new Expected();
         if (State == Phase.Stable)
@@ -91,8 +111,10 @@ internal sealed class GroupModel
         }
 
         member.Join = join;
-        if (State == Phase.Joining) CompleteIfReady(now);
-        else Rebalance(now);
+        if (State == Phase.Joining)
+            CompleteIfReady(now);
+        else
+            Rebalance(now);
         return join;
     }
 
@@ -117,8 +139,10 @@ internal sealed class GroupModel
         End(ref member.Join, "RebalanceInProgress");
         member.Topic = topic;
         member.Join = join;
-        if (State == Phase.Joining) CompleteIfReady(now);
-        else Rebalance(now);
+        if (State == Phase.Joining)
+            CompleteIfReady(now);
+        else
+            Rebalance(now);
         return join;
     }
 
@@ -126,7 +150,8 @@ internal sealed class GroupModel
     {
         var sync = new Expected();
         var error = Check(id, generation);
-        if (error == ErrorCode.None && State == Phase.Joining) error = ErrorCode.RebalanceInProgress;
+        if (error == ErrorCode.None && State == Phase.Joining)
+            error = ErrorCode.RebalanceInProgress;
         if (error != ErrorCode.None)
         {
             sync.Be(error.ToString());
@@ -135,7 +160,8 @@ internal sealed class GroupModel
 
         var member = Find(id)!; // checked
         member.HasSynced = true;
-        if (Members.All(static other => other.HasSynced)) PhaseEnds = Never;
+        if (Members.All(static other => other.HasSynced))
+            PhaseEnds = Never;
         if (State == Phase.Stable)
         {
             member.Deadline = now + SessionMs;
@@ -145,9 +171,11 @@ internal sealed class GroupModel
 
         End(ref member.Sync, "RebalanceInProgress");
         member.Sync = sync;
-        if (Leader != id) return sync;
+        if (Leader != id)
+            return sync;
         State = Phase.Stable;
-        foreach (var other in Members) other.Assignment = assignments.GetValueOrDefault(other.Id, "");
+        foreach (var other in Members)
+            other.Assignment = assignments.GetValueOrDefault(other.Id, "");
         Save();
         foreach (var other in Members.Where(static other => other.Sync is not null))
         {
@@ -161,7 +189,8 @@ internal sealed class GroupModel
     internal ErrorCode Heartbeat(string id, int generation, long now)
     {
         var error = Check(id, generation);
-        if (error != ErrorCode.None) return error;
+        if (error != ErrorCode.None)
+            return error;
         Find(id)!.Deadline = now + SessionMs; // checked
         return State == Phase.Joining ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
@@ -169,13 +198,17 @@ internal sealed class GroupModel
     internal ErrorCode Commit(string id, int generation, int partition, long offset, long now)
     {
         var isAnybody = id.Length == 0;
-        if (!Exists && !isAnybody) return ErrorCode.GroupIdNotFound;
-        if (isAnybody && State != Phase.Empty) return ErrorCode.UnknownMemberId;
+        if (!Exists && !isAnybody)
+            return ErrorCode.GroupIdNotFound;
+        if (isAnybody && State != Phase.Empty)
+            return ErrorCode.UnknownMemberId;
         if (!isAnybody)
         {
             var error = Check(id, generation);
-            if (error != ErrorCode.None) return error;
-            if (State == Phase.Syncing) return ErrorCode.RebalanceInProgress;
+            if (error != ErrorCode.None)
+                return error;
+            if (State == Phase.Syncing)
+                return ErrorCode.RebalanceInProgress;
             Find(id)!.Deadline = now + SessionMs; // checked
         }
 
@@ -187,11 +220,13 @@ internal sealed class GroupModel
     {
         if (Pending.Remove(id))
         {
-            if (State == Phase.Joining) CompleteIfReady(now);
+            if (State == Phase.Joining)
+                CompleteIfReady(now);
             return ErrorCode.None;
         }
 
-        if (Find(id) is not { } member) return ErrorCode.UnknownMemberId;
+        if (Find(id) is not { } member)
+            return ErrorCode.UnknownMemberId;
         Remove(member);
         Gone(now);
         return ErrorCode.None;
@@ -203,11 +238,13 @@ internal sealed class GroupModel
         while (true)
         {
             var now = Members.Select(static member => member.Deadline).Concat(Pending.Values).Append(PhaseEnds).Min();
-            if (now > end) return;
+            if (now > end)
+                return;
             if (Pending.FirstOrDefault(row => row.Value == now) is { Key: { } id })
             {
                 Pending.Remove(id);
-                if (State == Phase.Joining) CompleteIfReady(now);
+                if (State == Phase.Joining)
+                    CompleteIfReady(now);
             }
             else if (Members.Find(member => member.Deadline == now) is { } member)
             {
@@ -238,15 +275,21 @@ internal sealed class GroupModel
 
     private void Create()
     {
-        if (_durable is null) Save();
+        if (_durable is null)
+            Save();
     }
 
-    private void Save() => _durable = new Copy(
-        Generation, Members.Count == 0 ? null : Leader, [.. Members.Select(static member => member.Again(Never))]);
+    private void Save() =>
+        _durable = new Copy(
+            Generation,
+            Members.Count == 0 ? null : Leader,
+            [.. Members.Select(static member => member.Again(Never))]
+        );
 
     private ErrorCode Check(string id, int generation)
     {
-        if (Find(id) is null) return ErrorCode.UnknownMemberId;
+        if (Find(id) is null)
+            return ErrorCode.UnknownMemberId;
         return generation == Generation ? ErrorCode.None : ErrorCode.IllegalGeneration;
     }
 
@@ -263,7 +306,8 @@ internal sealed class GroupModel
             foreach (var member in Members)
             {
                 member.Assignment = "";
-                if (member.Sync is null) continue;
+                if (member.Sync is null)
+                    continue;
                 End(ref member.Sync, "RebalanceInProgress");
                 member.Deadline = now + SessionMs;
             }
@@ -272,18 +316,22 @@ internal sealed class GroupModel
         var isFirst = State == Phase.Empty;
         State = Phase.Joining;
         PhaseEnds = now + (Members.Count == 0 ? 0 : RebalanceMs);
-        if (isFirst || Members.Count == 0) Complete(now);
-        else CompleteIfReady(now);
+        if (isFirst || Members.Count == 0)
+            Complete(now);
+        else
+            CompleteIfReady(now);
     }
 
     private void CompleteIfReady(long now)
     {
-        if (Pending.Count == 0 && Members.All(static member => member.Join is not null)) Complete(now);
+        if (Pending.Count == 0 && Members.All(static member => member.Join is not null))
+            Complete(now);
     }
 
     private void Complete(long now)
     {
-        foreach (var missing in Members.Where(static member => member.Join is null && member.Instance is null).ToList()) Remove(missing);
+        foreach (var missing in Members.Where(static member => member.Join is null && member.Instance is null).ToList())
+            Remove(missing);
         if (Members.Count > 0 && Members.All(static member => member.Join is null))
         {
             PhaseEnds = now + RebalanceMs;
@@ -299,7 +347,9 @@ internal sealed class GroupModel
             return;
         }
 
-        if (Find(Leader!)?.Join is null) Leader = Members.First(static member => member.Join is not null).Id; // there are members
+        // there are members
+        if (Find(Leader!)?.Join is null)
+            Leader = Members.First(static member => member.Join is not null).Id;
         State = Phase.Syncing;
         PhaseEnds = now + RebalanceMs;
         foreach (var member in Members)
@@ -319,8 +369,10 @@ internal sealed class GroupModel
         }
 
         var missing = Members.Where(static member => !member.HasSynced).ToList();
-        if (missing.Count == 0) return;
-        foreach (var member in missing) Remove(member);
+        if (missing.Count == 0)
+            return;
+        foreach (var member in missing)
+            Remove(member);
         Rebalance(now);
     }
 
@@ -328,15 +380,18 @@ internal sealed class GroupModel
     {
         member.Deadline = Never;
         var isWaiting = member.Join is not null || member.Sync is not null;
-        if (isWaiting && !member.IsNew) return;
+        if (isWaiting && !member.IsNew)
+            return;
         Remove(member);
         Gone(now);
     }
 
     private void Gone(long now)
     {
-        if (State is Phase.Syncing or Phase.Stable) Rebalance(now);
-        else if (State == Phase.Joining) CompleteIfReady(now);
+        if (State is Phase.Syncing or Phase.Stable)
+            Rebalance(now);
+        else if (State == Phase.Joining)
+            CompleteIfReady(now);
     }
 
     private void Remove(Member member)
@@ -344,7 +399,8 @@ internal sealed class GroupModel
         End(ref member.Join, "UnknownMemberId");
         End(ref member.Sync, "UnknownMemberId");
         Members.Remove(member);
-        if (Leader == member.Id) Leader = Members.FirstOrDefault()?.Id;
+        if (Leader == member.Id)
+            Leader = Members.FirstOrDefault()?.Id;
     }
 
     internal sealed class Member
@@ -367,7 +423,15 @@ internal sealed class GroupModel
         public string Assignment { get; set; } = "";
 
         internal Member Again(long deadline) =>
-            new() { Id = Id, Instance = Instance, Topic = Topic, Deadline = deadline, HasSynced = true, Assignment = Assignment };
+            new()
+            {
+                Id = Id,
+                Instance = Instance,
+                Topic = Topic,
+                Deadline = deadline,
+                HasSynced = true,
+                Assignment = Assignment,
+            };
     }
 
     private sealed record Copy(int Generation, string? Leader, List<Member> Members);

@@ -8,9 +8,9 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
 /// <summary>
-/// The machine against <see cref="GroupModel"/> over random lives of a group: members join, rejoin, restart under their static names, sync,
-/// fall silent, commit, leave, and coordinators fail. After each step both say the same, and at each failover the records give the durable
-/// state again.
+/// The machine against <see cref="GroupModel"/> over random lives of a group: members join, rejoin, restart under their
+/// static names, sync, fall silent, commit, leave, and coordinators fail. After each step both say the same, and at
+/// each failover the records give the durable state again.
 /// </summary>
 public sealed class GroupModelTests
 {
@@ -18,12 +18,18 @@ public sealed class GroupModelTests
 
     [Fact]
     public void The_machine_and_the_model_agree_on_every_life_of_a_group() =>
-        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9], Gen.Int[1, 97]).Array[1, Steps].ForAll(static steps =>
-        {
-            var life = new GroupModelRun();
-            foreach (var (kind, which, jitterMs) in steps) life.Step(kind, which, jitterMs);
-            life.Failover();
-        }, runs: 200);
+        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9], Gen.Int[1, 97])
+            .Array[1, Steps]
+            .ForAll(
+                static steps =>
+                {
+                    var life = new GroupModelRun();
+                    foreach (var (kind, which, jitterMs) in steps)
+                        life.Step(kind, which, jitterMs);
+                    life.Failover();
+                },
+                runs: 200
+            );
 
     /// <summary>One life, in both worlds.</summary>
     private sealed class GroupModelRun
@@ -39,19 +45,53 @@ public sealed class GroupModelTests
             Pass(jitterMs);
             switch (kind)
             {
-                case < 7: HandOut(); break;
-                case < 15: JoinPending(which); break;
-                case < 19: JoinAtOnce(which); break;
-                case < 30: JoinStatic(which); break;
-                case < 40: Rejoin(which); break;
-                case < 50: Sync(which); break;
-                case < 60: Heartbeat(which); break;
-                case < 70: Commit(which); break;
-                case < 73: Leave(which); break;
-                case < 83: Settle(which); break;
-                case < 91: LiveOn(which); break;
-                case < 97: Pass(which switch { < 3 => 1000, < 6 => 5000, < 9 => 11_000, _ => 40_000 }); break;
-                default: Failover(); break;
+                case < 7:
+                    HandOut();
+                    break;
+                case < 15:
+                    JoinPending(which);
+                    break;
+                case < 19:
+                    JoinAtOnce(which);
+                    break;
+                case < 30:
+                    JoinStatic(which);
+                    break;
+                case < 40:
+                    Rejoin(which);
+                    break;
+                case < 50:
+                    Sync(which);
+                    break;
+                case < 60:
+                    Heartbeat(which);
+                    break;
+                case < 70:
+                    Commit(which);
+                    break;
+                case < 73:
+                    Leave(which);
+                    break;
+                case < 83:
+                    Settle(which);
+                    break;
+                case < 91:
+                    LiveOn(which);
+                    break;
+                case < 97:
+                    Pass(
+                        which switch
+                        {
+                            < 3 => 1000,
+                            < 6 => 5000,
+                            < 9 => 11_000,
+                            _ => 40_000,
+                        }
+                    );
+                    break;
+                default:
+                    Failover();
+                    break;
             }
 
             Compare();
@@ -67,14 +107,17 @@ public sealed class GroupModelTests
 
         private static string TopicOf(int which) => which % 4 == 3 ? "changed" : "t";
 
-        private static string OutcomeOf(object response) => response switch
-        {
-            JoinGroupResponse { ErrorCode: ErrorCode.None } join => $"None/{join.GenerationId}/{join.Leader}/{join.Members.Count}",
-            JoinGroupResponse join => join.ErrorCode.ToString(),
-            SyncGroupResponse { ErrorCode: ErrorCode.None } sync => "None/" + Encoding.ASCII.GetString(sync.Assignment.Span),
-            SyncGroupResponse sync => sync.ErrorCode.ToString(),
-            _ => throw new InvalidOperationException(response.GetType().Name),
-        };
+        private static string OutcomeOf(object response) =>
+            response switch
+            {
+                JoinGroupResponse { ErrorCode: ErrorCode.None } join =>
+                    $"None/{join.GenerationId}/{join.Leader}/{join.Members.Count}",
+                JoinGroupResponse join => join.ErrorCode.ToString(),
+                SyncGroupResponse { ErrorCode: ErrorCode.None } sync => "None/"
+                    + Encoding.ASCII.GetString(sync.Assignment.Span),
+                SyncGroupResponse sync => sync.ErrorCode.ToString(),
+                _ => throw new InvalidOperationException(response.GetType().Name),
+            };
 
         private void Pass(long ms)
         {
@@ -83,9 +126,10 @@ public sealed class GroupModelTests
         }
 
         /// <summary>Picks a member id: usually a current member, sometimes a former one.</summary>
-        private string Pick(int which) => which < 8 && _model.Members.Count > 0
-            ? _model.Members[which % _model.Members.Count].Id
-            : _everSeen[which * 7 % _everSeen.Count];
+        private string Pick(int which) =>
+            which < 8 && _model.Members.Count > 0
+                ? _model.Members[which % _model.Members.Count].Id
+                : _everSeen[which * 7 % _everSeen.Count];
 
         private void HandOut()
         {
@@ -97,7 +141,8 @@ public sealed class GroupModelTests
 
         private void JoinPending(int which)
         {
-            if (_model.Pending.Count == 0) return;
+            if (_model.Pending.Count == 0)
+                return;
             var id = _model.Pending.Keys.ElementAt(which % _model.Pending.Count);
             var asked = _bench.Join(Request(id, null, TopicOf(which)));
             _waiting.Add((asked, _model.JoinNew(id, null, TopicOf(which), _bench.UptimeMs)));
@@ -106,7 +151,10 @@ public sealed class GroupModelTests
         private void JoinAtOnce(int which)
         {
             var asked = _bench.Join(Request("", null, TopicOf(which)), version: 3);
-            var id = _bench.Live.Members.Select(static member => member.Id).Except(_model.Members.Select(static member => member.Id)).Single();
+            var id = _bench
+                .Live.Members.Select(static member => member.Id)
+                .Except(_model.Members.Select(static member => member.Id))
+                .Single();
             _everSeen.Add(id);
             _waiting.Add((asked, _model.JoinNew(id, null, TopicOf(which), _bench.UptimeMs)));
         }
@@ -118,15 +166,21 @@ public sealed class GroupModelTests
             var id = _bench.Live.FindStatic(instance);
             Assert.NotNull(id);
             _everSeen.Add(id);
-            _waiting.Add((asked, _model.FindInstance(instance) is { } old
-                ? _model.Restart(old, id, TopicOf(which), _bench.UptimeMs)
-                : _model.JoinNew(id, instance, TopicOf(which), _bench.UptimeMs)));
+            _waiting.Add(
+                (
+                    asked,
+                    _model.FindInstance(instance) is { } old
+                        ? _model.Restart(old, id, TopicOf(which), _bench.UptimeMs)
+                        : _model.JoinNew(id, instance, TopicOf(which), _bench.UptimeMs)
+                )
+            );
         }
 
         private void Rejoin(int which)
         {
             var id = Pick(which);
-            if (_model.Pending.ContainsKey(id)) return;
+            if (_model.Pending.ContainsKey(id))
+                return;
             Rejoin(id, _model.Find(id)?.Instance, TopicOf(which));
         }
 
@@ -140,8 +194,12 @@ public sealed class GroupModelTests
 
         private void Sync(int which)
         {
-            if (_bench.Machine.Find(GroupHarness.Group) is not ClassicGroup) return;
-            Sync(which < 4 && _model.Leader is { } leader ? leader : Pick(which), _model.Generation - (which == 9 ? 1 : 0));
+            if (_bench.Machine.Find(GroupHarness.Group) is not ClassicGroup)
+                return;
+            Sync(
+                which < 4 && _model.Leader is { } leader ? leader : Pick(which),
+                _model.Generation - (which == 9 ? 1 : 0)
+            );
         }
 
         private void Sync(string id, int generation)
@@ -155,20 +213,38 @@ public sealed class GroupModelTests
                 return;
             }
 
-            _waiting.Add((asked, _model.Sync(id, generation, assignments.ToDictionary(static row => row.Id, static row => row.Item2), _bench.UptimeMs)));
+            _waiting.Add(
+                (
+                    asked,
+                    _model.Sync(
+                        id,
+                        generation,
+                        assignments.ToDictionary(static row => row.Id, static row => row.Item2),
+                        _bench.UptimeMs
+                    )
+                )
+            );
         }
 
         /// <summary>Everybody comes back and the leader assigns; perhaps not everybody fetches what it got.</summary>
         private void Settle(int which)
         {
-            foreach (var id in _model.Members.Where(static member => member.Join is null).Select(static member => member.Id).ToList())
+            foreach (
+                var id in _model
+                    .Members.Where(static member => member.Join is null)
+                    .Select(static member => member.Id)
+                    .ToList()
+            )
             {
-                if (_model.State == GroupModel.Phase.Joining && _model.Find(id) is { } member) Rejoin(member, member.Topic);
+                if (_model.State == GroupModel.Phase.Joining && _model.Find(id) is { } member)
+                    Rejoin(member, member.Topic);
             }
 
-            if (_model.State != GroupModel.Phase.Syncing) return;
+            if (_model.State != GroupModel.Phase.Syncing)
+                return;
             Sync(_model.Leader!, _model.Generation); // a leader there is
-            foreach (var member in _model.Members.Skip(which % 3).ToList()) Sync(member.Id, _model.Generation);
+            foreach (var member in _model.Members.Skip(which % 3).ToList())
+                Sync(member.Id, _model.Generation);
         }
 
         /// <summary>A while passes in which nobody is silent.</summary>
@@ -177,7 +253,8 @@ public sealed class GroupModelTests
             for (var i = 0; i <= which; i++)
             {
                 Pass(6000);
-                foreach (var member in _model.Members.ToList()) Heartbeat(member.Id, _model.Generation);
+                foreach (var member in _model.Members.ToList())
+                    Heartbeat(member.Id, _model.Generation);
             }
         }
 
@@ -185,17 +262,24 @@ public sealed class GroupModelTests
 
         private void Heartbeat(string id, int generation)
         {
-            Assert.Equal(_model.Heartbeat(id, generation, _bench.UptimeMs), _bench.Heartbeat(id, generation, _model.Find(id)?.Instance));
+            Assert.Equal(
+                _model.Heartbeat(id, generation, _bench.UptimeMs),
+                _bench.Heartbeat(id, generation, _model.Find(id)?.Instance)
+            );
         }
 
         private void Commit(int which)
         {
             var id = which == 0 ? "" : Pick(which);
             var generation = id.Length == 0 ? -1 : _model.Generation - (which == 7 ? 1 : 0);
-            if (generation < 0) id = "";
+            if (generation < 0)
+                id = "";
             var offset = ++_committed;
             var expected = _model.Commit(id, generation, which % 3, offset, _bench.UptimeMs);
-            Assert.Equal(expected, _bench.Commit(offset, id, generation, _model.Find(id)?.Instance, partition: which % 3));
+            Assert.Equal(
+                expected,
+                _bench.Commit(offset, id, generation, _model.Find(id)?.Instance, partition: which % 3)
+            );
         }
 
         private void Leave(int which)
@@ -208,29 +292,46 @@ public sealed class GroupModelTests
 
         private void Compare()
         {
-            foreach (var (asked, expected) in _waiting) Assert.Equal(expected.Outcome, asked.IsAnswered ? OutcomeOf(asked.Response!) : null); // answered
+            // answered
+            foreach (var (asked, expected) in _waiting)
+                Assert.Equal(expected.Outcome, asked.IsAnswered ? OutcomeOf(asked.Response!) : null);
             _waiting.RemoveAll(static pair => pair.Asked.IsAnswered);
             foreach (var partition in Enumerable.Range(0, 3))
-                Assert.Equal(_model.Offsets.GetValueOrDefault(partition, -1), _bench.FetchOne(partition: partition).CommittedOffset);
+                Assert.Equal(
+                    _model.Offsets.GetValueOrDefault(partition, -1),
+                    _bench.FetchOne(partition: partition).CommittedOffset
+                );
             if (_bench.Machine.Find(GroupHarness.Group) is not ClassicGroup group)
             {
                 Assert.False(_model.Exists);
                 return;
             }
 
-            Assert.Equal(_model.State, group.State switch
-            {
-                ClassicGroupState.Empty => GroupModel.Phase.Empty,
-                ClassicGroupState.PreparingRebalance => GroupModel.Phase.Joining,
-                ClassicGroupState.CompletingRebalance => GroupModel.Phase.Syncing,
-                _ => GroupModel.Phase.Stable,
-            });
+            Assert.Equal(
+                _model.State,
+                group.State switch
+                {
+                    ClassicGroupState.Empty => GroupModel.Phase.Empty,
+                    ClassicGroupState.PreparingRebalance => GroupModel.Phase.Joining,
+                    ClassicGroupState.CompletingRebalance => GroupModel.Phase.Syncing,
+                    _ => GroupModel.Phase.Stable,
+                }
+            );
             Assert.Equal((_model.Generation, _model.Leader), (group.Generation, group.LeaderId));
-            Assert.Equal(_model.Members.Select(static member => member.Id), group.Members.Select(static member => member.Id));
+            Assert.Equal(
+                _model.Members.Select(static member => member.Id),
+                group.Members.Select(static member => member.Id)
+            );
             Assert.Equal(_model.Pending.Keys, group.PendingMembers.Order(StringComparer.Ordinal));
         }
 
-        private static JoinGroupRequest Request(string id, string? instance, string topic) => GroupHarness.JoinRequest(
-            id, instance, topic: topic, sessionMs: (int)GroupModel.SessionMs, rebalanceMs: (int)GroupModel.RebalanceMs);
+        private static JoinGroupRequest Request(string id, string? instance, string topic) =>
+            GroupHarness.JoinRequest(
+                id,
+                instance,
+                topic: topic,
+                sessionMs: (int)GroupModel.SessionMs,
+                rebalanceMs: (int)GroupModel.RebalanceMs
+            );
     }
 }

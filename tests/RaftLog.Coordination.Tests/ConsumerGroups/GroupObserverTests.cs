@@ -24,7 +24,10 @@ public sealed class GroupObserverTests
 
         _bench.Advance(10_000);
 
-        Assert.Equal(["client/10.0.0.7 left, MemberExpired after 10000: 0", "rebalance: MemberExpired", "generation 2 of 0"], _bench.Told);
+        Assert.Equal(
+            ["client/10.0.0.7 left, MemberExpired after 10000: 0", "rebalance: MemberExpired", "generation 2 of 0"],
+            _bench.Told
+        );
     }
 
     [Fact]
@@ -40,7 +43,10 @@ public sealed class GroupObserverTests
 
         _bench.Ask(caller => _bench.Machine.DecideLeave(caller, request, _bench.Now));
 
-        Assert.Equal(["client/10.0.0.7 left, MemberLeft after 0, poll timeout: 1", "rebalance: MemberLeft"], _bench.Told);
+        Assert.Equal(
+            ["client/10.0.0.7 left, MemberLeft after 0, poll timeout: 1", "rebalance: MemberLeft"],
+            _bench.Told
+        );
     }
 
     [Fact]
@@ -55,7 +61,8 @@ public sealed class GroupObserverTests
         {
             // It says that it lives, and does not come.
             _bench.Advance(6000);
-            if (_bench.Live.Find(ids[1]) is not null) _bench.Heartbeat(ids[1], 1);
+            if (_bench.Live.Find(ids[1]) is not null)
+                _bench.Heartbeat(ids[1], 1);
         }
 
         Assert.Equal(["client/10.0.0.7 left, RejoinTimedOut after 60000: 1"], _bench.Told);
@@ -67,10 +74,15 @@ public sealed class GroupObserverTests
         var (_, second) = _bench.TwoShare();
         Assert.Equal(
             [
-                "client/10.0.0.7 joined: 1", "rebalance: MemberJoined", "generation 1 of 1",
-                "client/10.0.0.7 joined: 2", "rebalance: MemberJoined", "generation 2 of 2",
+                "client/10.0.0.7 joined: 1",
+                "rebalance: MemberJoined",
+                "generation 1 of 1",
+                "client/10.0.0.7 joined: 2",
+                "rebalance: MemberJoined",
+                "generation 2 of 2",
             ],
-            _bench.Told);
+            _bench.Told
+        );
         _bench.Told.Clear();
 
         _bench.Beat("a", -1);
@@ -79,9 +91,14 @@ public sealed class GroupObserverTests
 
         Assert.Equal(
             [
-                "client/10.0.0.7 left, MemberLeft after 0: 1", "rebalance: MemberLeft", "generation 3 of 1",
-                "client/10.0.0.7 left, MemberExpired after 45000: 0", "rebalance: MemberExpired", "generation 4 of 0",
+                "client/10.0.0.7 left, MemberLeft after 0: 1",
+                "rebalance: MemberLeft",
+                "generation 3 of 1",
+                "client/10.0.0.7 left, MemberExpired after 45000: 0",
+                "rebalance: MemberExpired",
+                "generation 4 of 0",
             ],
-            _bench.Told);
+            _bench.Told
+        );
     }
 }

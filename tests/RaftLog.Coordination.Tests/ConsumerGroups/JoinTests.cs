@@ -24,7 +24,10 @@ public sealed class JoinTests
         var second = bench.Join(first.Join.MemberId);
         bench.Advance(3000);
 
-        Assert.Equal((ErrorCode.None, 1, "range", "consumer"), (second.Join.ErrorCode, second.Join.GenerationId, second.Join.ProtocolName, second.Join.ProtocolType));
+        Assert.Equal(
+            (ErrorCode.None, 1, "range", "consumer"),
+            (second.Join.ErrorCode, second.Join.GenerationId, second.Join.ProtocolName, second.Join.ProtocolType)
+        );
         Assert.Equal(first.Join.MemberId, second.Join.Leader);
         Assert.Equal(first.Join.MemberId, Assert.Single(second.Join.Members).MemberId);
     }
@@ -35,7 +38,11 @@ public sealed class JoinTests
         var bench = new GroupHarness(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
         var memberId = bench.Join().Join.MemberId;
 
-        var decision = bench.Machine.DecideJoin(new GroupCaller(new RecordedRequest(), 9, "client", "/10.0.0.7"), GroupHarness.JoinRequest(memberId), bench.Now);
+        var decision = bench.Machine.DecideJoin(
+            new GroupCaller(new RecordedRequest(), 9, "client", "/10.0.0.7"),
+            GroupHarness.JoinRequest(memberId),
+            bench.Now
+        );
 
         Assert.Equal(1, Assert.IsType<JoinGroupResponse>(Assert.Single(decision.Responses).Response).GenerationId);
     }
@@ -238,7 +245,10 @@ public sealed class JoinTests
 
         var again = bench.Join(members[1]);
 
-        Assert.Equal((ErrorCode.None, 1, members[0]), (again.Join.ErrorCode, again.Join.GenerationId, again.Join.Leader));
+        Assert.Equal(
+            (ErrorCode.None, 1, members[0]),
+            (again.Join.ErrorCode, again.Join.GenerationId, again.Join.Leader)
+        );
         Assert.Empty(again.Join.Members);
         Assert.Equal(ClassicGroupState.Stable, bench.State);
     }
@@ -333,7 +343,8 @@ public sealed class JoinTests
         var bench = new GroupHarness();
         var members = bench.StableGroup(3);
         var small = new GroupHarness(new CoordinatorSettings { MembersMax = 2 });
-        foreach (var (key, value) in bench.Log) small.Take(key, value);
+        foreach (var (key, value) in bench.Log)
+            small.Take(key, value);
 
         small.Failover();
         Assert.Equal(ClassicGroupState.PreparingRebalance, small.State);
@@ -361,7 +372,8 @@ public sealed class JoinTests
         for (var left = ms; left > 0; left -= 3000)
         {
             bench.Advance(Math.Min(left, 3000));
-            foreach (var member in members) bench.Heartbeat(member, 1);
+            foreach (var member in members)
+                bench.Heartbeat(member, 1);
         }
     }
 }

@@ -153,7 +153,10 @@ public sealed class MemberTests
 
         Assert.Equal(ClassicGroupState.Empty, bench.State);
         bench.Failover();
-        Assert.Equal(("Empty", 2, "consumer"), (bench.Describe().GroupState, bench.Live.Generation, bench.Describe().ProtocolType));
+        Assert.Equal(
+            ("Empty", 2, "consumer"),
+            (bench.Describe().GroupState, bench.Live.Generation, bench.Describe().ProtocolType)
+        );
     }
 
     [Fact]
@@ -214,7 +217,8 @@ public sealed class MemberTests
         Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal(
             [ErrorCode.None, ErrorCode.UnknownMemberId, ErrorCode.UnknownMemberId],
-            response.Members.Select(static row => row.ErrorCode));
+            response.Members.Select(static row => row.ErrorCode)
+        );
         Assert.Equal(rebalances + 1, bench.Rebalances.Count);
         Assert.Equal(GroupRebalanceReason.MemberLeft, bench.Rebalances[^1]);
     }
@@ -256,15 +260,35 @@ public sealed class MemberTests
     }
 
     private static ErrorCode Sync(GroupHarness bench, string memberId, string? type, string? name, short version = 5) =>
-        bench.Ask(
-            caller => bench.Machine.DecideSync(
-                caller,
-                new SyncGroupRequest { GroupId = GroupHarness.Group, MemberId = memberId, GenerationId = 1, ProtocolType = type, ProtocolName = name },
-                bench.Now),
-            version).Sync.ErrorCode;
+        bench
+            .Ask(
+                caller =>
+                    bench.Machine.DecideSync(
+                        caller,
+                        new SyncGroupRequest
+                        {
+                            GroupId = GroupHarness.Group,
+                            MemberId = memberId,
+                            GenerationId = 1,
+                            ProtocolType = type,
+                            ProtocolName = name,
+                        },
+                        bench.Now
+                    ),
+                version
+            )
+            .Sync.ErrorCode;
 
     private static LeaveGroupResponse LeaveOld(GroupHarness bench, string memberId) =>
-        bench.Ask(
-            caller => bench.Machine.DecideLeave(caller, new LeaveGroupRequest { GroupId = GroupHarness.Group, MemberId = memberId }, bench.Now),
-            version: 2).Is<LeaveGroupResponse>();
+        bench
+            .Ask(
+                caller =>
+                    bench.Machine.DecideLeave(
+                        caller,
+                        new LeaveGroupRequest { GroupId = GroupHarness.Group, MemberId = memberId },
+                        bench.Now
+                    ),
+                version: 2
+            )
+            .Is<LeaveGroupResponse>();
 }

@@ -18,7 +18,10 @@ public sealed class OffsetTests
         bench.Failover();
 
         var row = bench.FetchOne();
-        Assert.Equal((42L, 7, "mine", ErrorCode.None), (row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata, row.ErrorCode));
+        Assert.Equal(
+            (42L, 7, "mine", ErrorCode.None),
+            (row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata, row.ErrorCode)
+        );
         Assert.Equal(("Empty", ""), (bench.Describe().GroupState, bench.Describe().ProtocolType));
     }
 
@@ -98,7 +101,10 @@ public sealed class OffsetTests
 
         var row = bench.FetchOne("nothing", 3);
 
-        Assert.Equal((-1L, -1, "", ErrorCode.None), (row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata, row.ErrorCode));
+        Assert.Equal(
+            (-1L, -1, "", ErrorCode.None),
+            (row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata, row.ErrorCode)
+        );
     }
 
     [Fact]
@@ -218,8 +224,14 @@ public sealed class OffsetTests
         bench.Commit(1, members[0], 1, topic: "read");
         bench.Commit(2, members[0], 1, topic: "left");
 
-        Assert.Equal(ErrorCode.GroupSubscribedToTopic, Assert.Single(Assert.Single(bench.DeleteOffset("read").Topics).Partitions).ErrorCode);
-        Assert.Equal(ErrorCode.None, Assert.Single(Assert.Single(bench.DeleteOffset("left").Topics).Partitions).ErrorCode);
+        Assert.Equal(
+            ErrorCode.GroupSubscribedToTopic,
+            Assert.Single(Assert.Single(bench.DeleteOffset("read").Topics).Partitions).ErrorCode
+        );
+        Assert.Equal(
+            ErrorCode.None,
+            Assert.Single(Assert.Single(bench.DeleteOffset("left").Topics).Partitions).ErrorCode
+        );
 
         Assert.Equal(1, bench.FetchOne("read").CommittedOffset);
         Assert.Equal(-1, bench.FetchOne("left").CommittedOffset);
@@ -248,10 +260,24 @@ public sealed class OffsetTests
         bench.Topics = TopicsOf(("again", 1), ("kept", 0));
         bench.Commit(4, topic: "again");
 
-        bench.Apply(bench.Machine.DecideTopicsDeleted(
-            new Dictionary<Guid, string> { [TestTopics.IdOf("gone")] = "gone", [TestTopics.IdOf("again")] = "again" }));
+        bench.Apply(
+            bench.Machine.DecideTopicsDeleted(
+                new Dictionary<Guid, string>
+                {
+                    [TestTopics.IdOf("gone")] = "gone",
+                    [TestTopics.IdOf("again")] = "again",
+                }
+            )
+        );
 
-        Assert.Equal((-1L, 4L, 3L), (bench.FetchOne("gone").CommittedOffset, bench.FetchOne("again").CommittedOffset, bench.FetchOne("kept").CommittedOffset));
+        Assert.Equal(
+            (-1L, 4L, 3L),
+            (
+                bench.FetchOne("gone").CommittedOffset,
+                bench.FetchOne("again").CommittedOffset,
+                bench.FetchOne("kept").CommittedOffset
+            )
+        );
     }
 
     [Fact]
@@ -261,12 +287,16 @@ public sealed class OffsetTests
         bench.Commit(1, topic: "gone");
         bench.Commit(2, topic: "kept");
 
-        bench.Apply(bench.Machine.DecideTopicsDeleted(new Dictionary<Guid, string> { [TestTopics.IdOf("gone")] = "gone" }));
+        bench.Apply(
+            bench.Machine.DecideTopicsDeleted(new Dictionary<Guid, string> { [TestTopics.IdOf("gone")] = "gone" })
+        );
 
         Assert.Equal((-1L, 2L), (bench.FetchOne("gone").CommittedOffset, bench.FetchOne("kept").CommittedOffset));
     }
 
-    /// <summary>The coordinator did not hear of the deletion: nobody led the partition, or it was just being loaded.</summary>
+    /// <summary>
+    /// The coordinator did not hear of the deletion: nobody led the partition, or it was just being loaded.
+    /// </summary>
     [Fact]
     public void An_offset_of_a_former_topic_of_the_name_counts_for_nobody_and_is_forgotten_soon()
     {
@@ -277,7 +307,10 @@ public sealed class OffsetTests
         bench.Topics = TopicsOf(("t", 1), ("u", 0));
         bench.Failover();
 
-        Assert.Equal((-1L, "", ErrorCode.None), (bench.FetchOne().CommittedOffset, bench.FetchOne().Metadata, bench.FetchOne().ErrorCode));
+        Assert.Equal(
+            (-1L, "", ErrorCode.None),
+            (bench.FetchOne().CommittedOffset, bench.FetchOne().Metadata, bench.FetchOne().ErrorCode)
+        );
         Assert.Equal("u", Assert.Single(bench.Fetch(null).Topics).Name);
 
         bench.Advance(bench.Settings.RetentionCheckMs);
@@ -299,5 +332,9 @@ public sealed class OffsetTests
     }
 
     private static TopicView TopicsOf(params (string Name, int Life)[] topics) =>
-        TopicView.Empty.Next(TestTopics.Image(topics.Select(static topic => (topic.Name, 1, TestTopics.IdOf(topic.Name, topic.Life), false))));
+        TopicView.Empty.Next(
+            TestTopics.Image(
+                topics.Select(static topic => (topic.Name, 1, TestTopics.IdOf(topic.Name, topic.Life), false))
+            )
+        );
 }

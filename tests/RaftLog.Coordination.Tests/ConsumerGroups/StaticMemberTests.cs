@@ -150,11 +150,17 @@ public sealed class StaticMemberTests
 
         var response = bench.Leave(("", "i2"), ("", "i9"), ("", null));
 
-        Assert.Equal([ErrorCode.None, ErrorCode.UnknownMemberId, ErrorCode.UnknownMemberId], response.Members.Select(static row => row.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.UnknownMemberId, ErrorCode.UnknownMemberId],
+            response.Members.Select(static row => row.ErrorCode)
+        );
         Assert.Null(bench.Live.FindStatic("i2"));
     }
 
-    private static (GroupHarness Bench, string Leader, string Follower) TwoStatic(int sessionMs = 10_000, int rebalanceMs = 60_000)
+    private static (GroupHarness Bench, string Leader, string Follower) TwoStatic(
+        int sessionMs = 10_000,
+        int rebalanceMs = 60_000
+    )
     {
         var bench = new GroupHarness();
         var first = bench.Join(instanceId: "i1", sessionMs: sessionMs, rebalanceMs: rebalanceMs);

@@ -10,34 +10,37 @@ public sealed class TimerTests
     public void Timers_fire_at_their_last_setting_and_only_then()
     {
         var operation = Gen.Select(Gen.Int[0, 3], Gen.Int[0, 5], Gen.Int[0, 100]);
-        operation.Array[1, 60].ForAll(static operations =>
-        {
-            var timers = new Timers<GroupTimer>();
-            var model = new Dictionary<GroupTimer, long>();
-            var now = 0L;
-            foreach (var (kind, which, amount) in operations)
+        operation
+            .Array[1, 60]
+            .ForAll(static operations =>
             {
-                var timer = new GroupTimer("g", GroupTimerKind.ClassicSession, $"m{which}");
-                if (kind <= 1)
+                var timers = new Timers<GroupTimer>();
+                var model = new Dictionary<GroupTimer, long>();
+                var now = 0L;
+                foreach (var (kind, which, amount) in operations)
                 {
-                    timers.Set(timer, now + amount);
-                    model[timer] = now + amount;
-                }
-                else if (kind == 2)
-                {
-                    timers.Cancel(timer);
-                    model.Remove(timer);
-                }
-                else
-                {
-                    now += amount;
-                    Fire(timers, model, now);
-                }
+                    var timer = new GroupTimer("g", GroupTimerKind.ClassicSession, $"m{which}");
+                    if (kind <= 1)
+                    {
+                        timers.Set(timer, now + amount);
+                        model[timer] = now + amount;
+                    }
+                    else if (kind == 2)
+                    {
+                        timers.Cancel(timer);
+                        model.Remove(timer);
+                    }
+                    else
+                    {
+                        now += amount;
+                        Fire(timers, model, now);
+                    }
 
-                Assert.Equal(model.Count, timers.Count);
-                if (model.Count > 0) Assert.True(timers.NextMs <= model.Values.Min());
-            }
-        });
+                    Assert.Equal(model.Count, timers.Count);
+                    if (model.Count > 0)
+                        Assert.True(timers.NextMs <= model.Values.Min());
+                }
+            });
     }
 
     private static void Fire(Timers<GroupTimer> timers, Dictionary<GroupTimer, long> model, long now)

@@ -23,7 +23,10 @@ public sealed class TransactionalOffsetTests
         _bench.Failover();
 
         Assert.Equal((-1L, ErrorCode.UnstableOffsetCommit), Stable());
-        Assert.Equal(ErrorCode.UnstableOffsetCommit, _bench.Fetch(null, requireStable: true).Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnstableOffsetCommit,
+            _bench.Fetch(null, requireStable: true).Topics[0].Partitions[0].ErrorCode
+        );
         Assert.Equal(ErrorCode.None, _bench.FetchOne(partition: 1, requireStable: true).ErrorCode);
         Assert.Equal(1, _bench.FetchOne().CommittedOffset);
 
@@ -33,39 +36,48 @@ public sealed class TransactionalOffsetTests
 
     /// <summary>Two producers, plain commits and deletions on one key, against a list of what was sent.</summary>
     [Fact]
-    public void The_last_record_that_counts_wins_in_whatever_order_markers_come() => Gen.Select(Gen.Int[0, 6], Gen.Int[1, 2]).Array[1, 30].ForAll(static steps =>
-    {
-        var bench = new GroupHarness();
-        List<(long Position, int OpenIn)> sent = [(-1, 0)];
-        foreach (var (position, (step, producer)) in steps.Index())
-        {
-            switch (step)
+    public void The_last_record_that_counts_wins_in_whatever_order_markers_come() =>
+        Gen.Select(Gen.Int[0, 6], Gen.Int[1, 2])
+            .Array[1, 30]
+            .ForAll(static steps =>
             {
-                case <= 2:
-                    bench.Commit(position, producerId: step == 0 ? null : producer);
-                    sent.Add((position, step == 0 ? 0 : producer));
-                    break;
-                case 3:
-                    bench.EndTransaction(producer, commits: true);
-                    sent = sent.ConvertAll(row => row.OpenIn == producer ? (row.Position, 0) : row);
-                    break;
-                case 4:
-                    bench.EndTransaction(producer, commits: false);
-                    sent.RemoveAll(row => row.OpenIn == producer);
-                    break;
-                case 5:
-                    bench.DeleteOffset("t");
-                    sent = [(-1, 0)];
-                    break;
-                default:
-                    bench.Failover();
-                    break;
-            }
+                var bench = new GroupHarness();
+                List<(long Position, int OpenIn)> sent = [(-1, 0)];
+                foreach (var (position, (step, producer)) in steps.Index())
+                {
+                    switch (step)
+                    {
+                        case <= 2:
+                            bench.Commit(position, producerId: step == 0 ? null : producer);
+                            sent.Add((position, step == 0 ? 0 : producer));
+                            break;
+                        case 3:
+                            bench.EndTransaction(producer, commits: true);
+                            sent = sent.ConvertAll(row => row.OpenIn == producer ? (row.Position, 0) : row);
+                            break;
+                        case 4:
+                            bench.EndTransaction(producer, commits: false);
+                            sent.RemoveAll(row => row.OpenIn == producer);
+                            break;
+                        case 5:
+                            bench.DeleteOffset("t");
+                            sent = [(-1, 0)];
+                            break;
+                        default:
+                            bench.Failover();
+                            break;
+                    }
 
-            Assert.Equal(sent.FindLast(static row => row.OpenIn == 0).Position, bench.FetchOne().CommittedOffset);
-            Assert.Equal(sent.Exists(static row => row.OpenIn != 0), bench.FetchOne(requireStable: true).ErrorCode == ErrorCode.UnstableOffsetCommit);
-        }
-    });
+                    Assert.Equal(
+                        sent.FindLast(static row => row.OpenIn == 0).Position,
+                        bench.FetchOne().CommittedOffset
+                    );
+                    Assert.Equal(
+                        sent.Exists(static row => row.OpenIn != 0),
+                        bench.FetchOne(requireStable: true).ErrorCode == ErrorCode.UnstableOffsetCommit
+                    );
+                }
+            });
 
     [Fact]
     public void A_classic_group_fences_the_producer_of_a_consumer_that_it_has_left_behind()
@@ -89,7 +101,11 @@ public sealed class TransactionalOffsetTests
     [InlineData("a", 3, ErrorCode.IllegalGeneration)]
     [InlineData("x", 2, ErrorCode.UnknownMemberId)]
     [InlineData("", -1, ErrorCode.None)]
-    public void A_consumer_group_fences_by_member_epochs_with_the_errors_that_producers_know(string memberId, int epoch, ErrorCode expected)
+    public void A_consumer_group_fences_by_member_epochs_with_the_errors_that_producers_know(
+        string memberId,
+        int epoch,
+        ErrorCode expected
+    )
     {
         _bench.TwoShare();
 

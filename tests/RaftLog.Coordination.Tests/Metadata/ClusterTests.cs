@@ -24,7 +24,9 @@ public class ClusterTests
     {
         var controller = new Controller();
         Assert.Empty(controller.Image.MetadataVoters);
-        var formed = new MetadataMachine(new ConfigLookup(new NodeId(1), StaticConfigs.Create(new Dictionary<string, string>(), out _)));
+        var formed = new MetadataMachine(
+            new ConfigLookup(new NodeId(1), StaticConfigs.Create(new Dictionary<string, string>(), out _))
+        );
         formed.Replay(formed.DecideForm([1, 2, 3]).Records);
         Assert.Equal([1, 2, 3], formed.Image.MetadataVoters);
 
@@ -50,7 +52,10 @@ public class ClusterTests
         var controller = new Controller();
         var outsider = Controller.Broker(1, uuid: 9);
 
-        Assert.Equal(ErrorCode.DuplicateBrokerRegistration, controller.Machine.DecideRegisterBroker(outsider).Result.Error);
+        Assert.Equal(
+            ErrorCode.DuplicateBrokerRegistration,
+            controller.Machine.DecideRegisterBroker(outsider).Result.Error
+        );
 
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
         Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(outsider)).Succeeded);
@@ -73,10 +78,16 @@ public class ClusterTests
     {
         var controller = new Controller();
 
-        var result = controller.Machine.DecideRegisterBroker(Controller.Broker(2) with { FormatLevelMin = 2, FormatLevelMax = 3 }).Result;
+        var result = controller
+            .Machine.DecideRegisterBroker(Controller.Broker(2) with { FormatLevelMin = 2, FormatLevelMax = 3 })
+            .Result;
 
         Controller.AssertRefused(
-            ErrorCode.UnsupportedVersion, "Broker 2 supports format levels 2 to 3; this cluster is at 1. Start it with the release that the other brokers run.", result.Error, result.Message);
+            ErrorCode.UnsupportedVersion,
+            "Broker 2 supports format levels 2 to 3; this cluster is at 1. Start it with the release that the other brokers run.",
+            result.Error,
+            result.Message
+        );
     }
 
     [Fact]
@@ -84,7 +95,10 @@ public class ClusterTests
     {
         var controller = new Controller();
 
-        Assert.Equal(ErrorCode.BrokerIdNotRegistered, controller.Machine.DecideFenceBroker(new NodeId(5), true).Result.Error);
+        Assert.Equal(
+            ErrorCode.BrokerIdNotRegistered,
+            controller.Machine.DecideFenceBroker(new NodeId(5), true).Result.Error
+        );
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(1), true));
         Assert.True(controller.Image.Brokers[1].IsFenced);
         Assert.Empty(controller.Machine.DecideFenceBroker(new NodeId(1), true).Records);
@@ -104,11 +118,17 @@ public class ClusterTests
     {
         var controller = new Controller(2);
 
-        var blocks = Enumerable.Range(0, 4).Select(i => controller.Run(controller.Machine.DecideAllocateProducerIds(new NodeId(1 + (i % 2))))).ToList();
+        var blocks = Enumerable
+            .Range(0, 4)
+            .Select(i => controller.Run(controller.Machine.DecideAllocateProducerIds(new NodeId(1 + (i % 2)))))
+            .ToList();
 
         Assert.Equal([0, 1000, 2000, 3000], blocks.Select(static b => b.FirstId));
         Assert.All(blocks, static b => Assert.Equal((ErrorCode.None, 1000), (b.Error, b.Count)));
-        Assert.Equal(ErrorCode.BrokerIdNotRegistered, controller.Machine.DecideAllocateProducerIds(new NodeId(9)).Result.Error);
+        Assert.Equal(
+            ErrorCode.BrokerIdNotRegistered,
+            controller.Machine.DecideAllocateProducerIds(new NodeId(9)).Result.Error
+        );
     }
 
     [Fact]
@@ -116,18 +136,25 @@ public class ClusterTests
     {
         var machine = new Controller().Machine;
 
-        Assert.Equal(ErrorCode.None, machine.DecideUpdateFeatures([new("metadata.version", 29)], false).Result[0].Error);
+        Assert.Equal(
+            ErrorCode.None,
+            machine.DecideUpdateFeatures([new("metadata.version", 29)], false).Result[0].Error
+        );
         var newer = machine.DecideUpdateFeatures([new("metadata.version", 30), new("metadata.version", 29)], false);
         Controller.AssertRefused(
             ErrorCode.InvalidUpdateVersion,
             "Invalid update version 30 for feature metadata.version: this cluster only supports versions 29-29.",
             newer.Result[0].Error,
-            newer.Result[0].Message);
+            newer.Result[0].Message
+        );
         Assert.Empty(newer.Records);
         var unknown = machine.DecideUpdateFeatures([new("share.version", 1)], false).Result[0];
         Assert.Equal(ErrorCode.InvalidUpdateVersion, unknown.Error);
         Assert.Single(machine.DecideUpdateFeatures([new("group.version", 0)], false).Records);
-        Assert.Equal(ErrorCode.InvalidUpdateVersion, machine.DecideUpdateFeatures([new("group.version", 2)], false).Result[0].Error);
+        Assert.Equal(
+            ErrorCode.InvalidUpdateVersion,
+            machine.DecideUpdateFeatures([new("group.version", 2)], false).Result[0].Error
+        );
     }
 
     [Fact]
@@ -137,11 +164,25 @@ public class ClusterTests
         for (var id = 1; id <= 3; id++)
         {
             Assert.Equal(1, controller.Image.FormatLevel);
-            Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = id == 2 ? 2 : 3 })).Succeeded);
+            Assert.True(
+                controller
+                    .Run(
+                        controller.Machine.DecideRegisterBroker(
+                            Controller.Broker(id) with
+                            {
+                                FormatLevelMax = id == 2 ? 2 : 3,
+                            }
+                        )
+                    )
+                    .Succeeded
+            );
         }
 
         Assert.Equal(2, controller.Image.FormatLevel);
-        Assert.Equal(ErrorCode.UnsupportedVersion, controller.Machine.DecideRegisterBroker(Controller.Broker(1)).Result.Error);
+        Assert.Equal(
+            ErrorCode.UnsupportedVersion,
+            controller.Machine.DecideRegisterBroker(Controller.Broker(1)).Result.Error
+        );
         controller.Run(controller.Machine.DecideUnregisterBroker(new NodeId(2)));
         Assert.Equal(3, controller.Image.FormatLevel);
     }
@@ -161,7 +202,9 @@ public class ClusterTests
     {
         var controller = new Controller();
         var committed = controller.Image;
-        controller.Machine.Replay(controller.Machine.DecideCreateTopics([controller.New("speculative")], false).Records);
+        controller.Machine.Replay(
+            controller.Machine.DecideCreateTopics([controller.New("speculative")], false).Records
+        );
         Assert.True(controller.Image.TryGetTopic("speculative", out _));
 
         controller.Machine.ResetTo(committed);
@@ -186,7 +229,9 @@ public class ClusterTests
     {
         Assert.False(TopicNames.IsUsableId(Guid.Empty));
         Assert.False(TopicNames.IsUsableId(RaftGroupId.ClusterMetadata.TopicId));
-        Assert.False(TopicNames.IsUsableId(new Guid([0xFB, 0xFF, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1], bigEndian: true)));
+        Assert.False(
+            TopicNames.IsUsableId(new Guid([0xFB, 0xFF, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1], bigEndian: true))
+        );
         Assert.True(TopicNames.IsUsableId(Controller.Id(1)));
     }
 
@@ -194,7 +239,8 @@ public class ClusterTests
     public void Topics_come_in_ordinal_order()
     {
         var controller = new Controller();
-        foreach (var name in new[] { "b", "a", "B", "a-1", "_x" }) controller.Create(name);
+        foreach (var name in new[] { "b", "a", "B", "a-1", "_x" })
+            controller.Create(name);
 
         Assert.Equal(["B", "_x", "a", "a-1", "b"], controller.Image.TopicsByName.Keys);
     }

@@ -9,8 +9,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Tests.Metadata;
 
 /// <summary>
-/// A machine as its driver uses it: every decision is encoded, decoded and replayed here and on a follower, whose state must
-/// stay byte-equal. Its cluster is at format level 1, until every broker is registered again with a higher one.
+/// A machine as its driver uses it: every decision is encoded, decoded and replayed here and on a follower, whose state
+/// must stay byte-equal. Its cluster is at format level 1, until every broker is registered again with a higher one.
 /// </summary>
 internal sealed class Controller
 {
@@ -23,14 +23,18 @@ internal sealed class Controller
 
     public Controller(int brokers = 1, Func<int, string?>? rack = null, params (string Name, string Value)[] statics)
     {
-        var configs = StaticConfigs.Create(statics.Select(static s => KeyValuePair.Create(s.Name, s.Value)), out var problems);
+        var configs = StaticConfigs.Create(
+            statics.Select(static s => KeyValuePair.Create(s.Name, s.Value)),
+            out var problems
+        );
         Assert.Empty(problems);
         Lookup = new ConfigLookup(new NodeId(1), configs);
         Machine = new MetadataMachine(Lookup) { FormatLevelMax = 1 };
         // A follower's own configuration must make no difference.
         _follower = new MetadataMachine(new ConfigLookup(new NodeId(2), StaticConfigs.Empty));
         Run(Machine.DecideForm());
-        for (var id = 1; id <= brokers; id++) Assert.True(Run(Machine.DecideRegisterBroker(Broker(id, rack?.Invoke(id)))).Succeeded);
+        for (var id = 1; id <= brokers; id++)
+            Assert.True(Run(Machine.DecideRegisterBroker(Broker(id, rack?.Invoke(id)))).Succeeded);
     }
 
     public MetadataMachine Machine { get; }
@@ -41,15 +45,20 @@ internal sealed class Controller
 
     public List<byte[]> Log { get; } = [];
 
-    public static BrokerImage Broker(int id, string? rack = null, int uuid = 0) => new()
-    {
-        Id = new NodeId(id),
-        NodeUuid = new Guid(id, (short)uuid, 0, 0, 0, 0, 0, 0, 0, 0, 1),
-        Rack = rack,
-        Endpoints = [new("external", "localhost", 9091 + id, "PLAINTEXT"), new("internal", $"node{id}", 9092, "SSL")],
-        FormatLevelMin = 1,
-        FormatLevelMax = 1,
-    };
+    public static BrokerImage Broker(int id, string? rack = null, int uuid = 0) =>
+        new()
+        {
+            Id = new NodeId(id),
+            NodeUuid = new Guid(id, (short)uuid, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+            Rack = rack,
+            Endpoints =
+            [
+                new("external", "localhost", 9091 + id, "PLAINTEXT"),
+                new("internal", $"node{id}", 9092, "SSL"),
+            ],
+            FormatLevelMin = 1,
+            FormatLevelMax = 1,
+        };
 
     private MetadataMachine Copy(MetadataMachine machine, int formatLevelMax)
     {
@@ -65,7 +74,8 @@ internal sealed class Controller
 
     public TResult Run<TResult>(Decision<TResult> decision)
     {
-        if (decision.Records.IsEmpty) return decision.Result;
+        if (decision.Records.IsEmpty)
+            return decision.Result;
         var payload = new ArrayBufferWriter<byte>();
         MetadataRecordCodec.Write(payload, decision.Records);
         Log.Add(payload.WrittenSpan.ToArray());
@@ -77,38 +87,73 @@ internal sealed class Controller
     }
 
     public CreateTopicResult Create(
-        string name, int partitions = 1, short factor = 1, params (string Name, string? Value)[] configs) =>
-        Run(Machine.DecideCreateTopics([New(name, partitions, factor, configs)], false)).Single();
+        string name,
+        int partitions = 1,
+        short factor = 1,
+        params (string Name, string? Value)[] configs
+    ) => Run(Machine.DecideCreateTopics([New(name, partitions, factor, configs)], false)).Single();
 
-    public NewTopic New(string name, int partitions = 1, short factor = 1, params (string Name, string? Value)[] configs) => new()
-    {
-        Name = name,
-        Id = NextId(),
-        Partitions = partitions,
-        ReplicationFactor = factor,
-        Configs = [.. configs.Select(static c => KeyValuePair.Create(c.Name, c.Value))],
-    };
+    public NewTopic New(
+        string name,
+        int partitions = 1,
+        short factor = 1,
+        params (string Name, string? Value)[] configs
+    ) =>
+        new()
+        {
+            Name = name,
+            Id = NextId(),
+            Partitions = partitions,
+            ReplicationFactor = factor,
+            Configs = [.. configs.Select(static c => KeyValuePair.Create(c.Name, c.Value))],
+        };
 
-    public NewTopic Assigned(string name, params int[][] replicas) => new()
-    {
-        Name = name,
-        Id = NextId(),
-        Assignments = [.. replicas.Select(static (brokers, partition) => new ReplicaAssignment(partition, [.. brokers]))],
-    };
+    public NewTopic Assigned(string name, params int[][] replicas) =>
+        new()
+        {
+            Name = name,
+            Id = NextId(),
+            Assignments =
+            [
+                .. replicas.Select(static (brokers, partition) => new ReplicaAssignment(partition, [.. brokers])),
+            ],
+        };
 
-    public AlterConfigsResult Alter(ConfigResource resource, params (ConfigOperation Operation, string Name, string? Value)[] changes) =>
-        Run(Machine.DecideIncrementalAlterConfigs(
-            [new(resource, [.. changes.Select(static c => new ConfigAlteration(c.Operation, c.Name, c.Value))])], false)).Single();
+    public AlterConfigsResult Alter(
+        ConfigResource resource,
+        params (ConfigOperation Operation, string Name, string? Value)[] changes
+    ) =>
+        Run(
+                Machine.DecideIncrementalAlterConfigs(
+                    [
+                        new(
+                            resource,
+                            [.. changes.Select(static c => new ConfigAlteration(c.Operation, c.Name, c.Value))]
+                        ),
+                    ],
+                    false
+                )
+            )
+            .Single();
 
     public TopicImage Topic(string name) => Image.TopicsByName[name];
 
     public string? Config(string topic, string name) => Topic(topic).Configs.GetValueOrDefault(name);
 
     /// <summary>A credential of the right form, whose bytes follow from <paramref name="seed"/>.</summary>
-    public static ScramCredential Credential(ScramMechanism mechanism, byte seed = 1, int iterations = ScramCredential.IterationsMin)
+    public static ScramCredential Credential(
+        ScramMechanism mechanism,
+        byte seed = 1,
+        int iterations = ScramCredential.IterationsMin
+    )
     {
         var bytes = ScramCredential.HashBytesOf(mechanism);
-        return new(iterations, [seed, 2, 3], [.. Enumerable.Repeat(seed, bytes)], [.. Enumerable.Repeat((byte)(seed + 1), bytes)]);
+        return new(
+            iterations,
+            [seed, 2, 3],
+            [.. Enumerable.Repeat(seed, bytes)],
+            [.. Enumerable.Repeat((byte)(seed + 1), bytes)]
+        );
     }
 
     public static byte[] Snapshot(MetadataImage image)
@@ -118,7 +163,9 @@ internal sealed class Controller
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>All of an image in words, independent of how snapshots are made: what those forget shows here.</summary>
+    /// <summary>
+    /// All of an image in words, independent of how snapshots are made: what those forget shows here.
+    /// </summary>
     public static string Describe(MetadataImage image)
     {
         var lines = new List<string>
@@ -127,18 +174,39 @@ internal sealed class Controller
             $"features {string.Join(' ', image.Features)}",
             $"defaults {string.Join(' ', image.DefaultBrokerConfigs)}",
         };
-        lines.AddRange(image.Brokers.Values.Select(static b =>
-            $"broker {b with { Endpoints = [] }} {string.Join(' ', b.Endpoints)}"));
-        lines.AddRange(image.Users.Values.SelectMany(static u => u.Credentials, static (u, c) =>
-            $"user {u.Name} {c.Mechanism} {c.Credential.Iterations} {string.Join(',', c.Credential.Salt)} {string.Join(',', c.Credential.StoredKey)} {string.Join(',', c.Credential.ServerKey)}"));
+        lines.AddRange(
+            image.Brokers.Values.Select(static b =>
+                $"broker {b with { Endpoints = [] }} {string.Join(' ', b.Endpoints)}"
+            )
+        );
+        lines.AddRange(
+            image.Users.Values.SelectMany(
+                static u => u.Credentials,
+                static (u, c) =>
+                    $"user {u.Name} {c.Mechanism} {c.Credential.Iterations} {string.Join(',', c.Credential.Salt)} {string.Join(',', c.Credential.StoredKey)} {string.Join(',', c.Credential.ServerKey)}"
+            )
+        );
         lines.AddRange(image.Acls.Select(static rule => rule.ToString()));
         lines.AddRange(image.Quotas.Select(static q => $"quotas of {q.Key} {string.Join(' ', q.Value)}"));
         lines.AddRange(image.BrokerConfigs.Select(static c => $"configs of {c.Key} {string.Join(' ', c.Value)}"));
-        lines.AddRange(image.TopicsByName.Values.Select(static t =>
-            $"topic {t.Name} {t.Id} {t.IsInternal} {string.Join(' ', t.Partitions.Select(static p => $"{p.Index}:{Describe(p)}"))} {string.Join(' ', t.Configs)}"));
+        lines.AddRange(
+            image.TopicsByName.Values.Select(static t =>
+                $"topic {t.Name} {t.Id} {t.IsInternal} {string.Join(' ', t.Partitions.Select(static p => $"{p.Index}:{Describe(p)}"))} {string.Join(' ', t.Configs)}"
+            )
+        );
         lines.AddRange(image.TopicsById.Select(static t => $"id {t.Key} {t.Value.Name}").Order(StringComparer.Ordinal));
-        lines.AddRange(image.DeletedTopics.Values.Select(static t => $"deleted {t.Id} {t.Name} {string.Join(',', t.AwaitedBrokers)}").Order(StringComparer.Ordinal));
-        lines.AddRange(image.NamesByNormalizedName.Select(static n => $"unified {n.Key} {string.Join(' ', n.Value)}").Order(StringComparer.Ordinal));
+        lines.AddRange(
+            image
+                .DeletedTopics.Values.Select(static t =>
+                    $"deleted {t.Id} {t.Name} {string.Join(',', t.AwaitedBrokers)}"
+                )
+                .Order(StringComparer.Ordinal)
+        );
+        lines.AddRange(
+            image
+                .NamesByNormalizedName.Select(static n => $"unified {n.Key} {string.Join(' ', n.Value)}")
+                .Order(StringComparer.Ordinal)
+        );
         return string.Join('\n', lines);
     }
 
@@ -149,26 +217,52 @@ internal sealed class Controller
 
     /// <summary>A leader reports; unless numbered otherwise, its report is newer than any before.</summary>
     public MetadataResult Report(
-        int reporter, string topic, int partition, int epoch, int[] voters, int[]? learners = null, int[]? inSync = null, long index = 1, long? number = null) =>
-        Run(Machine.DecideReportPartitions(new NodeId(reporter), [Row(topic, partition, epoch, voters, learners, inSync, index, number)]));
+        int reporter,
+        string topic,
+        int partition,
+        int epoch,
+        int[] voters,
+        int[]? learners = null,
+        int[]? inSync = null,
+        long index = 1,
+        long? number = null
+    ) =>
+        Run(
+            Machine.DecideReportPartitions(
+                new NodeId(reporter),
+                [Row(topic, partition, epoch, voters, learners, inSync, index, number)]
+            )
+        );
 
     public PartitionReportRow Row(
-        string topic, int partition, int epoch, int[] voters, int[]? learners = null, int[]? inSync = null, long index = 1, long? number = null) => new(
-        Topic(topic).GroupOf(partition),
-        new Term(epoch),
-        [.. (inSync ?? voters).Select(static id => new NodeId(id))],
-        [.. voters.Select(Identity)],
-        [.. (learners ?? []).Select(Identity)],
-        new LogIndex(index),
-        number ?? ++_reports);
+        string topic,
+        int partition,
+        int epoch,
+        int[] voters,
+        int[]? learners = null,
+        int[]? inSync = null,
+        long index = 1,
+        long? number = null
+    ) =>
+        new(
+            Topic(topic).GroupOf(partition),
+            new Term(epoch),
+            [.. (inSync ?? voters).Select(static id => new NodeId(id))],
+            [.. voters.Select(Identity)],
+            [.. (learners ?? []).Select(Identity)],
+            new LogIndex(index),
+            number ?? ++_reports
+        );
 
     public ReassignmentResult Reassign(string topic, int partition, int[]? replicas, bool allowFactorChange = true) =>
-        Run(Machine.DecideReassign([new(topic, partition, replicas is null ? null : [.. replicas])], allowFactorChange)).Single();
+        Run(Machine.DecideReassign([new(topic, partition, replicas is null ? null : [.. replicas])], allowFactorChange))
+            .Single();
 
     public PartitionImage Partition(string topic, int partition = 0) => Topic(topic).Partitions[partition];
 
     /// <summary>A broker as it is registered; one that is not, as it would be.</summary>
-    public ReplicaIdentity Identity(int id) => Image.Brokers.TryGetValue(id, out var broker) ? broker.Identity : Broker(id).Identity;
+    public ReplicaIdentity Identity(int id) =>
+        Image.Brokers.TryGetValue(id, out var broker) ? broker.Identity : Broker(id).Identity;
 
     public static void AssertRefused(ErrorCode error, string text, ErrorCode actualError, string? actualText)
     {
@@ -176,7 +270,14 @@ internal sealed class Controller
         Assert.Equal(error, actualError);
     }
 
-    public static string Replicas(TopicImage topic) => string.Join(
-        " ",
-        topic.Partitions.Select(static p => string.Join(",", p.InitialVoters.Select(static v => v.Node.Value.ToString(CultureInfo.InvariantCulture)))));
+    public static string Replicas(TopicImage topic) =>
+        string.Join(
+            " ",
+            topic.Partitions.Select(static p =>
+                string.Join(
+                    ",",
+                    p.InitialVoters.Select(static v => v.Node.Value.ToString(CultureInfo.InvariantCulture))
+                )
+            )
+        );
 }

@@ -34,7 +34,12 @@ public class CreateTopicsTests
 
         var again = controller.Create("orders");
 
-        Controller.AssertRefused(ErrorCode.TopicAlreadyExists, "Topic 'orders' already exists.", again.Error, again.Message);
+        Controller.AssertRefused(
+            ErrorCode.TopicAlreadyExists,
+            "Topic 'orders' already exists.",
+            again.Error,
+            again.Message
+        );
         Assert.Equal((-1, (short)-1, Guid.Empty), (again.Partitions, again.ReplicationFactor, again.TopicId));
     }
 
@@ -42,9 +47,18 @@ public class CreateTopicsTests
     [InlineData("", "Topic name is invalid: the empty string is not allowed")]
     [InlineData(".", "Topic name is invalid: '.' is not allowed")]
     [InlineData("..", "Topic name is invalid: '..' is not allowed")]
-    [InlineData("a b", "Topic name is invalid: 'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")]
-    [InlineData("ä", "Topic name is invalid: 'ä' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")]
-    [InlineData("a/../b", "Topic name is invalid: 'a/../b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")]
+    [InlineData(
+        "a b",
+        "Topic name is invalid: 'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+    )]
+    [InlineData(
+        "ä",
+        "Topic name is invalid: 'ä' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+    )]
+    [InlineData(
+        "a/../b",
+        "Topic name is invalid: 'a/../b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+    )]
     public void An_illegal_name_is_refused(string name, string text)
     {
         var result = new Controller().Create(name);
@@ -60,7 +74,8 @@ public class CreateTopicsTests
         Assert.Equal(ErrorCode.None, controller.Create(new string('x', 249)).Error);
 
         var result = controller.Create(new string('y', 250));
-        var text = $"Topic name is invalid: the length of '{new string('y', 250)}' is longer than the max allowed length 249";
+        var text =
+            $"Topic name is invalid: the length of '{new string('y', 250)}' is longer than the max allowed length 249";
         Controller.AssertRefused(ErrorCode.InvalidTopicException, text, result.Error, result.Message);
     }
 
@@ -72,7 +87,11 @@ public class CreateTopicsTests
 
         var result = controller.Create("a.b_c");
         Controller.AssertRefused(
-            ErrorCode.InvalidTopicException, "Topic 'a.b_c' collides with existing topic: a_b.c", result.Error, result.Message);
+            ErrorCode.InvalidTopicException,
+            "Topic 'a.b_c' collides with existing topic: a_b.c",
+            result.Error,
+            result.Message
+        );
 
         controller.Run(controller.Machine.DecideDeleteTopics([new("a_b.c", Guid.Empty)]));
         Assert.Equal(ErrorCode.None, controller.Create("a.b_c").Error);
@@ -83,7 +102,9 @@ public class CreateTopicsTests
     {
         var controller = new Controller();
 
-        var results = controller.Run(controller.Machine.DecideCreateTopics([controller.New("x.y"), controller.New("x_y")], false));
+        var results = controller.Run(
+            controller.Machine.DecideCreateTopics([controller.New("x.y"), controller.New("x_y")], false)
+        );
 
         Assert.Equal([ErrorCode.None, ErrorCode.InvalidTopicException], results.Select(static r => r.Error));
     }
@@ -94,10 +115,19 @@ public class CreateTopicsTests
         var controller = new Controller();
 
         var results = controller.Run(
-            controller.Machine.DecideCreateTopics([controller.New("twice"), controller.New("once"), controller.New("twice")], false));
+            controller.Machine.DecideCreateTopics(
+                [controller.New("twice"), controller.New("once"), controller.New("twice")],
+                false
+            )
+        );
 
         Assert.Equal(["twice", "once"], results.Select(static r => r.Name));
-        Controller.AssertRefused(ErrorCode.InvalidRequest, "Duplicate topic name.", results[0].Error, results[0].Message);
+        Controller.AssertRefused(
+            ErrorCode.InvalidRequest,
+            "Duplicate topic name.",
+            results[0].Error,
+            results[0].Message
+        );
         Assert.Equal(["once"], controller.Image.TopicsByName.Keys);
     }
 
@@ -122,7 +152,8 @@ public class CreateTopicsTests
             ErrorCode.InvalidPartitions,
             $"Number of partitions was set to an invalid non-positive value. It is {partitions}.",
             result.Error,
-            result.Message);
+            result.Message
+        );
     }
 
     [Theory]
@@ -136,7 +167,8 @@ public class CreateTopicsTests
             ErrorCode.InvalidReplicationFactor,
             $"Replication factor must be larger than 0, or -1 to use the default value. It is {factor}.",
             result.Error,
-            result.Message);
+            result.Message
+        );
     }
 
     [Fact]
@@ -148,7 +180,8 @@ public class CreateTopicsTests
             ErrorCode.InvalidReplicationFactor,
             "Unable to replicate the partition 3 time(s): The target replication factor of 3 cannot be reached because only 1 broker(s) are registered.",
             result.Error,
-            result.Message);
+            result.Message
+        );
     }
 
     [Fact]
@@ -156,12 +189,17 @@ public class CreateTopicsTests
     {
         var controller = new Controller();
 
-        var rejected = controller.Run(controller.Machine.DecideCreateTopics([controller.New("a", 10_000), controller.New("b", 1)], false));
-        Assert.All(rejected, static r => Controller.AssertRefused(
-            ErrorCode.PolicyViolation,
-            "Excessively large number of partitions per request. Requested 10001; the maximum is 10000.",
-            r.Error,
-            r.Message));
+        var rejected = controller.Run(
+            controller.Machine.DecideCreateTopics([controller.New("a", 10_000), controller.New("b", 1)], false)
+        );
+        Assert.All(rejected, static r =>
+            Controller.AssertRefused(
+                ErrorCode.PolicyViolation,
+                "Excessively large number of partitions per request. Requested 10001; the maximum is 10000.",
+                r.Error,
+                r.Message
+            )
+        );
 
         Assert.Equal(ErrorCode.None, controller.Create("c", 10_000).Error);
         Assert.True(controller.Log[^1].Length < 64 * 1024, "a large topic fits one entry comfortably");
@@ -173,7 +211,11 @@ public class CreateTopicsTests
     [InlineData("log.retention.ms", "1", "Unknown topic config name: log.retention.ms. Did you mean retention.ms?")]
     [InlineData("quite.something.else", "1", "Unknown topic config name: quite.something.else")]
     [InlineData("cleanup.policy", null, "Null value not supported for topic configs: cleanup.policy")]
-    [InlineData("remote.storage.enable", "true", "Invalid value true for configuration remote.storage.enable: Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.")]
+    [InlineData(
+        "remote.storage.enable",
+        "true",
+        "Invalid value true for configuration remote.storage.enable: Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
+    )]
     public void A_bad_config_is_refused(string name, string? value, string text)
     {
         var result = new Controller().Create("t", 1, 1, (name, value));
@@ -184,20 +226,33 @@ public class CreateTopicsTests
     [Fact]
     public void Contradicting_configs_are_refused()
     {
-        var result = new Controller().Create("t", 1, 1, ("min.compaction.lag.ms", "10"), ("max.compaction.lag.ms", "5"));
+        var result = new Controller().Create(
+            "t",
+            1,
+            1,
+            ("min.compaction.lag.ms", "10"),
+            ("max.compaction.lag.ms", "5")
+        );
 
         Controller.AssertRefused(
             ErrorCode.InvalidConfig,
             "conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)",
             result.Error,
-            result.Message);
+            result.Message
+        );
     }
 
     [Fact]
     public void Values_may_have_any_white_space_around_them()
     {
         // As pasted from a web page.
-        var result = new Controller().Create("t", 1, 1, ("min.compaction.lag.ms", "\u00A010"), ("max.compaction.lag.ms", "20\u3000"));
+        var result = new Controller().Create(
+            "t",
+            1,
+            1,
+            ("min.compaction.lag.ms", "\u00A010"),
+            ("max.compaction.lag.ms", "20\u3000")
+        );
 
         Assert.Equal(ErrorCode.None, result.Error);
     }
@@ -207,7 +262,9 @@ public class CreateTopicsTests
     {
         var controller = new Controller(3);
 
-        var results = controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [3, 1], [2, 3])], false));
+        var results = controller.Run(
+            controller.Machine.DecideCreateTopics([controller.Assigned("t", [3, 1], [2, 3])], false)
+        );
 
         Assert.Equal((2, (short)2), (results[0].Partitions, results[0].ReplicationFactor));
         Assert.Equal("3,1 2,3", Controller.Replicas(controller.Topic("t")));
@@ -217,22 +274,63 @@ public class CreateTopicsTests
     public void Assignments_that_make_no_sense_are_refused()
     {
         var controller = new Controller(2);
-        Refused(controller.Assigned("t", [9]), ErrorCode.InvalidReplicaAssignment,
-            "The manual partition assignment includes broker 9, but no such broker is registered.");
-        Refused(controller.Assigned("t", [1, 1]), ErrorCode.InvalidReplicaAssignment,
-            "The manual partition assignment includes the broker 1 more than once.");
-        Refused(controller.Assigned("t", [1, 2], [1]), ErrorCode.InvalidReplicaAssignment,
-            "The manual partition assignment includes a partition with 1 replica(s), but this is not consistent with previous partitions, which have 2 replica(s).");
-        Refused(controller.Assigned("t", [[]]), ErrorCode.InvalidReplicaAssignment,
-            "The manual partition assignment includes an empty replica list.");
-        Refused(controller.Assigned("t", [1]) with { Partitions = 1 }, ErrorCode.InvalidRequest,
-            "A manual partition assignment was specified, but numPartitions was not set to -1.");
-        Refused(controller.Assigned("t", [1]) with { ReplicationFactor = 1 }, ErrorCode.InvalidRequest,
-            "A manual partition assignment was specified, but replication factor was not set to -1.");
-        Refused(controller.Assigned("t") with { Assignments = [new(0, [1]), new(0, [2])] }, ErrorCode.InvalidReplicaAssignment,
-            "Found multiple manual partition assignments for partition 0");
-        Refused(controller.Assigned("t") with { Assignments = [new(0, [1]), new(2, [2])] }, ErrorCode.InvalidReplicaAssignment,
-            "partitions should be a consecutive 0-based integer sequence");
+        Refused(
+            controller.Assigned("t", [9]),
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes broker 9, but no such broker is registered."
+        );
+        Refused(
+            controller.Assigned("t", [1, 1]),
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes the broker 1 more than once."
+        );
+        Refused(
+            controller.Assigned("t", [1, 2], [1]),
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes a partition with 1 replica(s), but this is not consistent with previous partitions, which have 2 replica(s)."
+        );
+        Refused(
+            controller.Assigned(
+                "t",
+                [
+                    [],
+                ]
+            ),
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes an empty replica list."
+        );
+        Refused(
+            controller.Assigned("t", [1]) with
+            {
+                Partitions = 1,
+            },
+            ErrorCode.InvalidRequest,
+            "A manual partition assignment was specified, but numPartitions was not set to -1."
+        );
+        Refused(
+            controller.Assigned("t", [1]) with
+            {
+                ReplicationFactor = 1,
+            },
+            ErrorCode.InvalidRequest,
+            "A manual partition assignment was specified, but replication factor was not set to -1."
+        );
+        Refused(
+            controller.Assigned("t") with
+            {
+                Assignments = [new(0, [1]), new(0, [2])],
+            },
+            ErrorCode.InvalidReplicaAssignment,
+            "Found multiple manual partition assignments for partition 0"
+        );
+        Refused(
+            controller.Assigned("t") with
+            {
+                Assignments = [new(0, [1]), new(2, [2])],
+            },
+            ErrorCode.InvalidReplicaAssignment,
+            "partitions should be a consecutive 0-based integer sequence"
+        );
 
         void Refused(NewTopic topic, ErrorCode error, string text)
         {
@@ -247,7 +345,10 @@ public class CreateTopicsTests
     {
         var controller = new Controller();
 
-        var decision = controller.Machine.DecideCreateTopics([controller.New("t", 2), controller.New("")], validateOnly: true);
+        var decision = controller.Machine.DecideCreateTopics(
+            [controller.New("t", 2), controller.New("")],
+            validateOnly: true
+        );
 
         Assert.Empty(decision.Records);
         Assert.Equal([ErrorCode.None, ErrorCode.InvalidTopicException], decision.Result.Select(static r => r.Error));
@@ -271,7 +372,11 @@ public class CreateTopicsTests
         var result = new Controller().Create("__cluster_metadata");
 
         Controller.AssertRefused(
-            ErrorCode.InvalidRequest, "Creation of internal topic __cluster_metadata is prohibited.", result.Error, result.Message);
+            ErrorCode.InvalidRequest,
+            "Creation of internal topic __cluster_metadata is prohibited.",
+            result.Error,
+            result.Message
+        );
     }
 
     [Fact]
@@ -279,7 +384,9 @@ public class CreateTopicsTests
     {
         var controller = new Controller(1, null, ("num.partitions", "3"));
 
-        var results = controller.Run(controller.Machine.DecideAutoCreateTopics([controller.New("asked", 99), controller.New("bad name")], 1));
+        var results = controller.Run(
+            controller.Machine.DecideAutoCreateTopics([controller.New("asked", 99), controller.New("bad name")], 1)
+        );
 
         Assert.Equal([ErrorCode.None, ErrorCode.InvalidTopicException], results.Select(static r => r.Error));
         Assert.Equal(3, controller.Topic("asked").Partitions.Length);
@@ -304,15 +411,27 @@ public class CreateTopicsTests
     {
         var controller = new Controller();
 
-        var early = controller.Machine.DecideCreateInternalTopic(TopicNames.ConsumerOffsets, controller.NextId(), seedBrokers: 3);
+        var early = controller.Machine.DecideCreateInternalTopic(
+            TopicNames.ConsumerOffsets,
+            controller.NextId(),
+            seedBrokers: 3
+        );
         Assert.Equal(ErrorCode.InvalidReplicationFactor, early.Result.Error);
 
-        controller.Run(controller.Machine.DecideCreateInternalTopic(TopicNames.ConsumerOffsets, controller.NextId(), seedBrokers: 1));
+        controller.Run(
+            controller.Machine.DecideCreateInternalTopic(
+                TopicNames.ConsumerOffsets,
+                controller.NextId(),
+                seedBrokers: 1
+            )
+        );
         var topic = controller.Topic(TopicNames.ConsumerOffsets);
         Assert.True(topic.IsInternal);
         Assert.Equal((50, (short)1), (topic.Partitions.Length, topic.ReplicationFactor));
         var settings = controller.Lookup.TopicSettings(controller.Image, topic);
         Assert.Equal((CleanupPolicy.Compact, 104_857_600), (settings.CleanupPolicy, settings.SegmentBytes));
-        Assert.Empty(controller.Machine.DecideCreateInternalTopic(TopicNames.ConsumerOffsets, controller.NextId(), 1).Records);
+        Assert.Empty(
+            controller.Machine.DecideCreateInternalTopic(TopicNames.ConsumerOffsets, controller.NextId(), 1).Records
+        );
     }
 }

@@ -7,7 +7,9 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 public class DeleteAndGrowTests
 {
-    /// <summary>The veto is asked about what is there when the change is decided, and only if it would succeed.</summary>
+    /// <summary>
+    /// The veto is asked about what is there when the change is decided, and only if it would succeed.
+    /// </summary>
     [Fact]
     public void The_caller_can_veto_creating_or_growing_a_topic()
     {
@@ -20,16 +22,51 @@ public class DeleteAndGrowTests
             return (ErrorCode.ThrottlingQuotaExceeded, "later");
         }
 
-        var created = controller.Run(controller.Machine.DecideCreateTopics(
-            [new() { Name = "orders", Id = controller.NextId(), Partitions = 1, ReplicationFactor = 1 }, new() { Name = "new", Id = controller.NextId(), Partitions = 2, ReplicationFactor = 1 }],
-            validateOnly: false,
-            Veto));
-        var grown = controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "orders", Count = 7 }, new() { Topic = "nowhere", Count = 7 }], validateOnly: false, Veto));
-        var deleted = controller.Run(controller.Machine.DecideDeleteTopics([new("orders", Guid.Empty), new("nowhere", Guid.Empty)], Veto));
+        var created = controller.Run(
+            controller.Machine.DecideCreateTopics(
+                [
+                    new()
+                    {
+                        Name = "orders",
+                        Id = controller.NextId(),
+                        Partitions = 1,
+                        ReplicationFactor = 1,
+                    },
+                    new()
+                    {
+                        Name = "new",
+                        Id = controller.NextId(),
+                        Partitions = 2,
+                        ReplicationFactor = 1,
+                    },
+                ],
+                validateOnly: false,
+                Veto
+            )
+        );
+        var grown = controller.Run(
+            controller.Machine.DecideCreatePartitions(
+                [new() { Topic = "orders", Count = 7 }, new() { Topic = "nowhere", Count = 7 }],
+                validateOnly: false,
+                Veto
+            )
+        );
+        var deleted = controller.Run(
+            controller.Machine.DecideDeleteTopics([new("orders", Guid.Empty), new("nowhere", Guid.Empty)], Veto)
+        );
 
-        Assert.Equal([ErrorCode.TopicAlreadyExists, ErrorCode.ThrottlingQuotaExceeded], created.Select(static row => row.Error));
-        Assert.Equal([ErrorCode.ThrottlingQuotaExceeded, ErrorCode.UnknownTopicOrPartition], grown.Select(static row => row.Error));
-        Assert.Equal([ErrorCode.ThrottlingQuotaExceeded, ErrorCode.UnknownTopicOrPartition], deleted.Select(static row => row.Error));
+        Assert.Equal(
+            [ErrorCode.TopicAlreadyExists, ErrorCode.ThrottlingQuotaExceeded],
+            created.Select(static row => row.Error)
+        );
+        Assert.Equal(
+            [ErrorCode.ThrottlingQuotaExceeded, ErrorCode.UnknownTopicOrPartition],
+            grown.Select(static row => row.Error)
+        );
+        Assert.Equal(
+            [ErrorCode.ThrottlingQuotaExceeded, ErrorCode.UnknownTopicOrPartition],
+            deleted.Select(static row => row.Error)
+        );
         Assert.Equal([("new", 2), ("orders", 4), ("orders", 3)], asked);
         Assert.Equal(["orders"], controller.Image.TopicsByName.Keys);
         Assert.Equal(3, controller.Image.TopicsByName["orders"].Partitions.Length);
@@ -76,7 +113,10 @@ public class DeleteAndGrowTests
         var second = controller.Create("t").TopicId;
 
         Assert.NotEqual(first, second);
-        Assert.Equal(ErrorCode.UnknownTopicId, controller.Machine.DecideDeleteTopics([new(null, first)]).Result[0].Error);
+        Assert.Equal(
+            ErrorCode.UnknownTopicId,
+            controller.Machine.DecideDeleteTopics([new(null, first)]).Result[0].Error
+        );
     }
 
     [Fact]
@@ -87,8 +127,14 @@ public class DeleteAndGrowTests
         controller.Create("u");
         var unknown = Controller.Id(999);
 
-        var decision = controller.Machine.DecideDeleteTopics(
-            [new(null, Guid.Empty), new("t", id), new("none", Guid.Empty), new(null, unknown), new("u", Guid.Empty), new("u", Guid.Empty)]);
+        var decision = controller.Machine.DecideDeleteTopics([
+            new(null, Guid.Empty),
+            new("t", id),
+            new("none", Guid.Empty),
+            new(null, unknown),
+            new("u", Guid.Empty),
+            new("u", Guid.Empty),
+        ]);
 
         Assert.Equal(
             [
@@ -98,7 +144,8 @@ public class DeleteAndGrowTests
                 (ErrorCode.UnknownTopicId, "This server does not host this topic ID."),
                 (ErrorCode.InvalidRequest, "Duplicate topic name."),
             ],
-            decision.Result.Select(static r => (r.Error, r.Message!)));
+            decision.Result.Select(static r => (r.Error, r.Message!))
+        );
         Assert.Empty(decision.Records);
     }
 
@@ -112,17 +159,26 @@ public class DeleteAndGrowTests
 
         Assert.Equal(ErrorCode.None, results[0].Error);
         Controller.AssertRefused(
-            ErrorCode.InvalidRequest, "The provided topic name maps to an ID that was already supplied.", results[1].Error, results[1].Message);
+            ErrorCode.InvalidRequest,
+            "The provided topic name maps to an ID that was already supplied.",
+            results[1].Error,
+            results[1].Message
+        );
     }
 
     [Fact]
     public void Internal_topics_are_protected()
     {
         var controller = new Controller();
-        controller.Run(controller.Machine.DecideCreateInternalTopic(TopicNames.TransactionState, controller.NextId(), 1));
+        controller.Run(
+            controller.Machine.DecideCreateInternalTopic(TopicNames.TransactionState, controller.NextId(), 1)
+        );
 
         var deleted = controller.Machine.DecideDeleteTopics([new(TopicNames.TransactionState, Guid.Empty)]);
-        var grown = controller.Machine.DecideCreatePartitions([new() { Topic = TopicNames.TransactionState, Count = 60 }], false);
+        var grown = controller.Machine.DecideCreatePartitions(
+            [new() { Topic = TopicNames.TransactionState, Count = 60 }],
+            false
+        );
 
         Assert.Equal((ErrorCode.InvalidTopicException, 0), (deleted.Result[0].Error, deleted.Records.Length));
         Assert.Equal((ErrorCode.InvalidTopicException, 0), (grown.Result[0].Error, grown.Records.Length));
@@ -134,7 +190,10 @@ public class DeleteAndGrowTests
         var controller = new Controller(1, null, ("delete.topic.enable", "false"));
         controller.Create("t");
 
-        Assert.Equal(ErrorCode.TopicDeletionDisabled, controller.Machine.DecideDeleteTopics([new("t", Guid.Empty)]).Result[0].Error);
+        Assert.Equal(
+            ErrorCode.TopicDeletionDisabled,
+            controller.Machine.DecideDeleteTopics([new("t", Guid.Empty)]).Result[0].Error
+        );
     }
 
     [Fact]
@@ -143,7 +202,9 @@ public class DeleteAndGrowTests
         var controller = new Controller(3);
         controller.Create("t", 2, 2);
 
-        var result = controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 5 }], false)).Single();
+        var result = controller
+            .Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 5 }], false))
+            .Single();
 
         Assert.Equal(ErrorCode.None, result.Error);
         var partitions = controller.Topic("t").Partitions;
@@ -154,9 +215,24 @@ public class DeleteAndGrowTests
 
     [Theory]
     [InlineData("t", 4, ErrorCode.InvalidPartitions, "Topic already has 4 partition(s).")]
-    [InlineData("t", 2, ErrorCode.InvalidPartitions, "The topic t currently has 4 partition(s); 2 would not be an increase.")]
-    [InlineData("t", -1, ErrorCode.InvalidPartitions, "The topic t currently has 4 partition(s); -1 would not be an increase.")]
-    [InlineData("t", 20_000, ErrorCode.PolicyViolation, "Excessively large number of partitions per request. Requested 19996; the maximum is 10000.")]
+    [InlineData(
+        "t",
+        2,
+        ErrorCode.InvalidPartitions,
+        "The topic t currently has 4 partition(s); 2 would not be an increase."
+    )]
+    [InlineData(
+        "t",
+        -1,
+        ErrorCode.InvalidPartitions,
+        "The topic t currently has 4 partition(s); -1 would not be an increase."
+    )]
+    [InlineData(
+        "t",
+        20_000,
+        ErrorCode.PolicyViolation,
+        "Excessively large number of partitions per request. Requested 19996; the maximum is 10000."
+    )]
     [InlineData("u", 5, ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition.")]
     public void A_growth_that_is_none_is_refused(string topic, int count, ErrorCode error, string text)
     {
@@ -174,17 +250,55 @@ public class DeleteAndGrowTests
     {
         var controller = new Controller(2);
         controller.Create("t", 1, 1);
-        Refused(3, [[1]], "Attempted to add 2 additional partition(s), but only 1 assignment(s) were specified.");
-        Refused(2, [[7]], "The manual partition assignment includes broker 7, but no such broker is registered.");
-        Refused(2, [[1, 2]],
-            "The manual partition assignment includes a partition with 2 replica(s), but this is not consistent with previous partitions, which have 1 replica(s).");
+        Refused(
+            3,
+            [
+                [1],
+            ],
+            "Attempted to add 2 additional partition(s), but only 1 assignment(s) were specified."
+        );
+        Refused(
+            2,
+            [
+                [7],
+            ],
+            "The manual partition assignment includes broker 7, but no such broker is registered."
+        );
+        Refused(
+            2,
+            [
+                [1, 2],
+            ],
+            "The manual partition assignment includes a partition with 2 replica(s), but this is not consistent with previous partitions, which have 1 replica(s)."
+        );
 
-        controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 3, Assignments = [[2], [1]] }], false));
+        controller.Run(
+            controller.Machine.DecideCreatePartitions(
+                [
+                    new()
+                    {
+                        Topic = "t",
+                        Count = 3,
+                        Assignments =
+                        [
+                            [2],
+                            [1],
+                        ],
+                    },
+                ],
+                false
+            )
+        );
         Assert.EndsWith(" 2 1", Controller.Replicas(controller.Topic("t")), StringComparison.Ordinal);
 
         void Refused(int count, int[][] assignments, string text)
         {
-            var growth = new NewPartitionsSpec { Topic = "t", Count = count, Assignments = [.. assignments.Select(static a => a.ToImmutableArray())] };
+            var growth = new NewPartitionsSpec
+            {
+                Topic = "t",
+                Count = count,
+                Assignments = [.. assignments.Select(static a => a.ToImmutableArray())],
+            };
             var result = controller.Machine.DecideCreatePartitions([growth], false).Result[0];
             Controller.AssertRefused(ErrorCode.InvalidReplicaAssignment, text, result.Error, result.Message);
         }
@@ -196,9 +310,15 @@ public class DeleteAndGrowTests
         var controller = new Controller();
         controller.Create("t");
 
-        var decision = controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 2 }, new() { Topic = "t", Count = 3 }], false);
+        var decision = controller.Machine.DecideCreatePartitions(
+            [new() { Topic = "t", Count = 2 }, new() { Topic = "t", Count = 3 }],
+            false
+        );
 
-        Assert.Equal((ErrorCode.InvalidRequest, "Duplicate topic name."), (decision.Result.Single().Error, decision.Result[0].Message));
+        Assert.Equal(
+            (ErrorCode.InvalidRequest, "Duplicate topic name."),
+            (decision.Result.Single().Error, decision.Result[0].Message)
+        );
     }
 
     [Fact]
@@ -207,7 +327,10 @@ public class DeleteAndGrowTests
         var controller = new Controller();
         controller.Create("t");
 
-        var decision = controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 2 }], validateOnly: true);
+        var decision = controller.Machine.DecideCreatePartitions(
+            [new() { Topic = "t", Count = 2 }],
+            validateOnly: true
+        );
 
         Assert.Equal((ErrorCode.None, 0), (decision.Result[0].Error, decision.Records.Length));
     }

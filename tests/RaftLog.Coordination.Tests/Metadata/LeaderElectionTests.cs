@@ -14,7 +14,10 @@ public class LeaderElectionTests
         var result = Elect(controller);
 
         Assert.Equal(ErrorCode.None, result.Error);
-        Assert.Equal(new LeadershipTransfer(controller.Topic("t").GroupOf(0), new NodeId(2), new Term(3), new NodeId(1)), result.Transfer);
+        Assert.Equal(
+            new LeadershipTransfer(controller.Topic("t").GroupOf(0), new NodeId(2), new Term(3), new NodeId(1)),
+            result.Transfer
+        );
     }
 
     [Fact]
@@ -22,7 +25,12 @@ public class LeaderElectionTests
     {
         var result = Elect(LedBy(1));
 
-        Controller.AssertRefused(ErrorCode.ElectionNotNeeded, "Leader election not needed for topic partition.", result.Error, result.Message);
+        Controller.AssertRefused(
+            ErrorCode.ElectionNotNeeded,
+            "Leader election not needed for topic partition.",
+            result.Error,
+            result.Message
+        );
     }
 
     [Theory]
@@ -34,16 +42,25 @@ public class LeaderElectionTests
     public void A_preferred_leader_that_cannot_lead_is_not_elected(string why)
     {
         var controller = LedBy(2);
-        if (why == "fenced") controller.Run(controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
-        else if (why == "gone") controller.Run(controller.Machine.DecideUnregisterBroker(new NodeId(1)));
-        else if (why == "behind") controller.Report(2, "t", 0, epoch: 3, [1, 2, 3], inSync: [2, 3], index: 2);
-        else if (why == "learning") controller.Report(2, "t", 0, epoch: 3, [2, 3], learners: [1], index: 2);
-        else controller.Run(controller.Machine.DecideFenceBroker(new NodeId(2), fenced: true));
+        if (why == "fenced")
+            controller.Run(controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
+        else if (why == "gone")
+            controller.Run(controller.Machine.DecideUnregisterBroker(new NodeId(1)));
+        else if (why == "behind")
+            controller.Report(2, "t", 0, epoch: 3, [1, 2, 3], inSync: [2, 3], index: 2);
+        else if (why == "learning")
+            controller.Report(2, "t", 0, epoch: 3, [2, 3], learners: [1], index: 2);
+        else
+            controller.Run(controller.Machine.DecideFenceBroker(new NodeId(2), fenced: true));
 
         var result = Elect(controller);
 
         Controller.AssertRefused(
-            ErrorCode.PreferredLeaderNotAvailable, "The preferred leader was not available.", result.Error, result.Message);
+            ErrorCode.PreferredLeaderNotAvailable,
+            "The preferred leader was not available.",
+            result.Error,
+            result.Message
+        );
     }
 
     [Fact]

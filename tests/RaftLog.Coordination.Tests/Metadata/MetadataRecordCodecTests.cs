@@ -20,14 +20,36 @@ public class MetadataRecordCodecTests
         new RegisterBrokerRecord(Controller.Broker(1, "zone-a") with { IsFenced = true, Peer = new("node1", 9093) }),
         new FenceBrokerRecord(new NodeId(1), true),
         new UnregisterBrokerRecord(new NodeId(4)),
-        new CreateTopicRecord("orders", Topic, true, [[Replica(1), Replica(2)], [Replica(2), Replica(3)], [Replica(3)]]),
-        new AddPartitionsRecord(Topic, 3, [[Replica(7)]]),
+        new CreateTopicRecord(
+            "orders",
+            Topic,
+            true,
+            [
+                [Replica(1), Replica(2)],
+                [Replica(2), Replica(3)],
+                [Replica(3)],
+            ]
+        ),
+        new AddPartitionsRecord(
+            Topic,
+            3,
+            [
+                [Replica(7)],
+            ]
+        ),
         new DeleteTopicRecord("orders", Topic),
         new ConfirmTopicDeletionsRecord(new NodeId(2), [Topic]),
         new SetTopicConfigsRecord(Topic, [new("retention.ms", "1"), new("segment.ms", null)]),
         new SetBrokerConfigsRecord(NodeId.None, [new("log.retention.ms", "1")]),
         new AllocateProducerIdsRecord(new NodeId(1), 1000),
-        new RetainDeletedTopicRecord(new() { Id = Topic, Name = "orders", AwaitedBrokers = [1, 3] }),
+        new RetainDeletedTopicRecord(
+            new()
+            {
+                Id = Topic,
+                Name = "orders",
+                AwaitedBrokers = [1, 3],
+            }
+        ),
         new PartitionStatesRecord([new(new(Topic, 0), State(1, 4)), new(new(Topic, 2), State(2, 9))]),
         new SetTargetsRecord([new(new(Topic, 1), [Replica(2), Replica(1)]), new(new(Topic, 2), [Replica(3)])]),
         new ClearTargetsRecord([new(new(Topic, 1), true), new(new(Topic, 2), false)]),
@@ -35,21 +57,45 @@ public class MetadataRecordCodecTests
         new SurvivorsRecord([new(new(Topic, 1), new(Replica(2), new Term(9), new Offset(10), new Offset(12)))]),
         new SetScramCredentialRecord("alice", ScramMechanism.Sha512, Controller.Credential(ScramMechanism.Sha512)),
         new DeleteScramCredentialRecord("bob", ScramMechanism.Sha256),
-        new AddAclRecord(new("User:alice", AclResource.Topic, AclPattern.Prefixed, "orders.", "10.1.2.3", AclOperation.Read, AclPermission.Allow)),
-        new DeleteAclRecord(new("User:*", AclResource.Cluster, AclPattern.Literal, "kafka-cluster", "*", AclOperation.All, AclPermission.Deny)),
-        new SetQuotasRecord(new(new("alice"), QuotaName.Default, null), [new(QuotaKeys.ProducerByteRate, 1024), new(QuotaKeys.RequestPercentage, null)]),
+        new AddAclRecord(
+            new(
+                "User:alice",
+                AclResource.Topic,
+                AclPattern.Prefixed,
+                "orders.",
+                "10.1.2.3",
+                AclOperation.Read,
+                AclPermission.Allow
+            )
+        ),
+        new DeleteAclRecord(
+            new(
+                "User:*",
+                AclResource.Cluster,
+                AclPattern.Literal,
+                "kafka-cluster",
+                "*",
+                AclOperation.All,
+                AclPermission.Deny
+            )
+        ),
+        new SetQuotasRecord(
+            new(new("alice"), QuotaName.Default, null),
+            [new(QuotaKeys.ProducerByteRate, 1024), new(QuotaKeys.RequestPercentage, null)]
+        ),
     ];
 
-    private static ReportedState State(int leader, int epoch) => new()
-    {
-        Leader = new NodeId(leader),
-        LeaderEpoch = new Term(epoch),
-        ConfigurationIndex = new LogIndex(70_000),
-        ReportNumber = 80_000,
-        Voters = [Replica(1), Replica(2)],
-        Learners = [Replica(3)],
-        InSync = [new NodeId(leader)],
-    };
+    private static ReportedState State(int leader, int epoch) =>
+        new()
+        {
+            Leader = new NodeId(leader),
+            LeaderEpoch = new Term(epoch),
+            ConfigurationIndex = new LogIndex(70_000),
+            ReportNumber = 80_000,
+            Voters = [Replica(1), Replica(2)],
+            Learners = [Replica(3)],
+            InSync = [new NodeId(leader)],
+        };
 
     [Fact]
     public void Every_record_type_comes_back_as_it_was()
@@ -60,7 +106,8 @@ public class MetadataRecordCodecTests
         var read = MetadataRecordCodec.Read(bytes);
 
         Assert.Equal(bytes, Write([.. read]));
-        foreach (var (wrote, got) in OneOfEach.Zip(read)) Assert.Equivalent(wrote, got, strict: true);
+        foreach (var (wrote, got) in OneOfEach.Zip(read))
+            Assert.Equivalent(wrote, got, strict: true);
     }
 
     [Fact]
@@ -69,7 +116,10 @@ public class MetadataRecordCodecTests
         // envelope 1, one record: type 8 (delete topic), version 0, 24 bytes: name, id, no tags; CRC-32C.
         var bytes = Write([new DeleteTopicRecord("orders", Topic)]);
 
-        Assert.Equal("0101080018076F7264657273112233445566778899AABBCCDDEEFF0000", Convert.ToHexString(bytes.AsSpan(..^4)));
+        Assert.Equal(
+            "0101080018076F7264657273112233445566778899AABBCCDDEEFF0000",
+            Convert.ToHexString(bytes.AsSpan(..^4))
+        );
         Assert.Equal(0xE3069283u, Crc("123456789"u8));
         Assert.Equal(Crc(bytes.AsSpan(..^4)), BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(^4..)));
     }
@@ -81,7 +131,9 @@ public class MetadataRecordCodecTests
 
         for (var length = 0; length < bytes.Length; length++)
         {
-            var failure = Assert.Throws<MetadataFormatException>(() => MetadataRecordCodec.Read(bytes.AsMemory(0, length)));
+            var failure = Assert.Throws<MetadataFormatException>(() =>
+                MetadataRecordCodec.Read(bytes.AsMemory(0, length))
+            );
             Assert.Equal(MetadataFormatFailure.Corrupt, failure.Failure);
         }
     }
@@ -105,23 +157,25 @@ public class MetadataRecordCodecTests
     {
         var bytes = Write(OneOfEach);
         var failures = 0;
-        Gen.Select(Gen.Int[0, bytes.Length - 5], Gen.Byte, Gen.Int[0, bytes.Length - 5], Gen.Byte).ForAll(
-            (first, firstValue, second, secondValue) =>
-            {
-                var corrupt = (byte[])bytes.Clone();
-                corrupt[first] = firstValue;
-                corrupt[second] = secondValue;
-                Seal(corrupt);
-                try
+        Gen.Select(Gen.Int[0, bytes.Length - 5], Gen.Byte, Gen.Int[0, bytes.Length - 5], Gen.Byte)
+            .ForAll(
+                (first, firstValue, second, secondValue) =>
                 {
-                    MetadataRecordCodec.Read(corrupt);
-                }
-                catch (MetadataFormatException)
-                {
-                    Interlocked.Increment(ref failures);
-                }
-            },
-            runs: 2000);
+                    var corrupt = (byte[])bytes.Clone();
+                    corrupt[first] = firstValue;
+                    corrupt[second] = secondValue;
+                    Seal(corrupt);
+                    try
+                    {
+                        MetadataRecordCodec.Read(corrupt);
+                    }
+                    catch (MetadataFormatException)
+                    {
+                        Interlocked.Increment(ref failures);
+                    }
+                },
+                runs: 2000
+            );
         Assert.True(failures > 1000, $"only {failures} of the damages were noticed: the test looks past the layouts");
     }
 
@@ -147,8 +201,21 @@ public class MetadataRecordCodecTests
     public void Voters_that_contradict_each_other_are_refused()
     {
         // A topic "t" with one replica, whose only partition names replica 1 of 0..0.
-        var bytes = Sealed("01" + "01" + "06" + "00" + "30" + "0274" + "11223344556677889900AABBCCDDEEFF" + "00"
-            + "0200000001" + "0211223344556677889900AABBCCDDEEFF" + "020001" + "020001" + "00");
+        var bytes = Sealed(
+            "01"
+                + "01"
+                + "06"
+                + "00"
+                + "30"
+                + "0274"
+                + "11223344556677889900AABBCCDDEEFF"
+                + "00"
+                + "0200000001"
+                + "0211223344556677889900AABBCCDDEEFF"
+                + "020001"
+                + "020001"
+                + "00"
+        );
 
         var failure = Assert.Throws<MetadataFormatException>(() => MetadataRecordCodec.Read(bytes));
 
@@ -172,13 +239,15 @@ public class MetadataRecordCodecTests
         return bytes;
     }
 
-    private static void Seal(byte[] bytes) => BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(^4..), Crc(bytes.AsSpan(..^4)));
+    private static void Seal(byte[] bytes) =>
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(^4..), Crc(bytes.AsSpan(..^4)));
 
     /// <summary>Byte by byte, so that it shares nothing with the codec's loop but the instruction.</summary>
     private static uint Crc(ReadOnlySpan<byte> bytes)
     {
         var crc = uint.MaxValue;
-        foreach (var single in bytes) crc = BitOperations.Crc32C(crc, single);
+        foreach (var single in bytes)
+            crc = BitOperations.Crc32C(crc, single);
         return ~crc;
     }
 }

@@ -44,7 +44,10 @@ public class MetadataVotingTests
 
         controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2]));
         Assert.Empty(Seats(controller, 1, 2, 3));
-        Assert.Equal("false", controller.Image.FindBrokerConfig(new NodeId(3), BrokerConfigs.ControllerQuorumAutoJoinEnable));
+        Assert.Equal(
+            "false",
+            controller.Image.FindBrokerConfig(new NodeId(3), BrokerConfigs.ControllerQuorumAutoJoinEnable)
+        );
 
         controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2, 3]));
         Assert.Empty(controller.Image.BrokerConfigs);
@@ -66,7 +69,10 @@ public class MetadataVotingTests
     public void Automatic_votes_can_be_switched_off_for_all()
     {
         var controller = GrownFromOne(brokers: 3);
-        controller.Alter(new ConfigResource(ConfigResourceType.Broker, ""), (ConfigOperation.Set, BrokerConfigs.ControllerQuorumAutoJoinEnable, "FALSE"));
+        controller.Alter(
+            new ConfigResource(ConfigResourceType.Broker, ""),
+            (ConfigOperation.Set, BrokerConfigs.ControllerQuorumAutoJoinEnable, "FALSE")
+        );
 
         Assert.Empty(Seats(controller, 1, 2, 3));
     }
@@ -117,15 +123,20 @@ public class MetadataVotingTests
         return controller;
     }
 
-    private static ImmutableSortedSet<int> Seats(Controller controller, params int[] seeds) => MetadataMachine.FindAutoJoinVoters(controller.Image, [.. seeds]);
+    private static ImmutableSortedSet<int> Seats(Controller controller, params int[] seeds) =>
+        MetadataMachine.FindAutoJoinVoters(controller.Image, [.. seeds]);
 
     private static void Register(Controller controller, params int[] brokers)
     {
-        foreach (var id in brokers) controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(id)));
+        foreach (var id in brokers)
+            controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(id)));
     }
 
     private static void CreateOffsets(Controller controller, int seeds) =>
-        Assert.Equal(ErrorCode.None, controller.Run(controller.Machine.DecideCreateInternalTopic(Offsets, controller.NextId(), seeds)).Error);
+        Assert.Equal(
+            ErrorCode.None,
+            controller.Run(controller.Machine.DecideCreateInternalTopic(Offsets, controller.NextId(), seeds)).Error
+        );
 
     /// <summary>Every move of the topic ends.</summary>
     private static void Arrive(Controller controller)

@@ -48,7 +48,11 @@ public class PartitionStateTests
         var controller = WithTopic();
         controller.Report(1, "t", 0, epoch: 1, [1, 2, 3], number: 1);
 
-        Assert.Empty(controller.Machine.DecideReportPartitions(new NodeId(1), [controller.Row("t", 0, 1, [1, 2, 3], number: 1)]).Records);
+        Assert.Empty(
+            controller
+                .Machine.DecideReportPartitions(new NodeId(1), [controller.Row("t", 0, 1, [1, 2, 3], number: 1)])
+                .Records
+        );
     }
 
     [Fact]
@@ -72,8 +76,13 @@ public class PartitionStateTests
         Assert.Equal(ErrorCode.InvalidRequest, controller.Report(1, "t", 0, epoch: 0, [1]).Error);
         Assert.Equal(ErrorCode.InvalidRequest, controller.Report(1, "t", 0, epoch: 1, [1], number: 0).Error);
         Assert.Equal(ErrorCode.InvalidRequest, controller.Report(1, "t", 0, epoch: 1, []).Error);
-        var tooMany = Enumerable.Repeat(controller.Row("t", 0, 1, [1]), MetadataMachine.ReportRowsMax + 1).ToImmutableArray();
-        Assert.Equal(ErrorCode.InvalidRequest, controller.Machine.DecideReportPartitions(new NodeId(1), tooMany).Result.Error);
+        var tooMany = Enumerable
+            .Repeat(controller.Row("t", 0, 1, [1]), MetadataMachine.ReportRowsMax + 1)
+            .ToImmutableArray();
+        Assert.Equal(
+            ErrorCode.InvalidRequest,
+            controller.Machine.DecideReportPartitions(new NodeId(1), tooMany).Result.Error
+        );
     }
 
     [Fact]

@@ -15,11 +15,23 @@ public class QuotaTests
     [Fact]
     public void An_entity_is_there_as_long_as_it_has_a_quota()
     {
-        Assert.Equal(ErrorCode.None, Alter(Alice, (QuotaKeys.ProducerByteRate, 1000), (QuotaKeys.RequestPercentage, 12.5)));
-        Assert.Equal(ErrorCode.None, Alter(Alice, (QuotaKeys.ProducerByteRate, 2000), (QuotaKeys.ConsumerByteRate, null)));
-        Assert.Equal([new(QuotaKeys.ProducerByteRate, 2000), new(QuotaKeys.RequestPercentage, 12.5)], _controller.Image.Quotas[Alice]);
+        Assert.Equal(
+            ErrorCode.None,
+            Alter(Alice, (QuotaKeys.ProducerByteRate, 1000), (QuotaKeys.RequestPercentage, 12.5))
+        );
+        Assert.Equal(
+            ErrorCode.None,
+            Alter(Alice, (QuotaKeys.ProducerByteRate, 2000), (QuotaKeys.ConsumerByteRate, null))
+        );
+        Assert.Equal(
+            [new(QuotaKeys.ProducerByteRate, 2000), new(QuotaKeys.RequestPercentage, 12.5)],
+            _controller.Image.Quotas[Alice]
+        );
 
-        Assert.Equal(ErrorCode.None, Alter(Alice, (QuotaKeys.ProducerByteRate, null), (QuotaKeys.RequestPercentage, null)));
+        Assert.Equal(
+            ErrorCode.None,
+            Alter(Alice, (QuotaKeys.ProducerByteRate, null), (QuotaKeys.RequestPercentage, null))
+        );
         Assert.Empty(_controller.Image.Quotas);
     }
 
@@ -28,7 +40,10 @@ public class QuotaTests
     {
         Alter(Alice, (QuotaKeys.ProducerByteRate, 1000));
 
-        var same = _controller.Machine.DecideAlterQuotas([Of(Alice, (QuotaKeys.ProducerByteRate, 1000), (QuotaKeys.ConsumerByteRate, null))], false);
+        var same = _controller.Machine.DecideAlterQuotas(
+            [Of(Alice, (QuotaKeys.ProducerByteRate, 1000), (QuotaKeys.ConsumerByteRate, null))],
+            false
+        );
 
         Assert.Empty(same.Records);
         Assert.Equal(ErrorCode.None, same.Result.Single().Error);
@@ -37,7 +52,10 @@ public class QuotaTests
     [Fact]
     public void Validate_only_changes_nothing()
     {
-        var decision = _controller.Machine.DecideAlterQuotas([Of(Alice, (QuotaKeys.ProducerByteRate, 1000))], validateOnly: true);
+        var decision = _controller.Machine.DecideAlterQuotas(
+            [Of(Alice, (QuotaKeys.ProducerByteRate, 1000))],
+            validateOnly: true
+        );
 
         Assert.Empty(decision.Records);
         Assert.Equal([new QuotaAlterationResult(Alice)], decision.Result);
@@ -46,28 +64,59 @@ public class QuotaTests
     [Fact]
     public void Refusals_have_Kafkas_words()
     {
-        AssertRefused("Invalid empty client quota entity", Of(new QuotaEntity(null, null, null), (QuotaKeys.ProducerByteRate, 1)));
+        AssertRefused(
+            "Invalid empty client quota entity",
+            Of(new QuotaEntity(null, null, null), (QuotaKeys.ProducerByteRate, 1))
+        );
         AssertRefused("Quota producer_byte_rate must be greater than 0", Of(Alice, (QuotaKeys.ProducerByteRate, 0)));
-        AssertRefused("Quota request_percentage must be greater than 0", Of(Alice, (QuotaKeys.RequestPercentage, double.NaN)));
+        AssertRefused(
+            "Quota request_percentage must be greater than 0",
+            Of(Alice, (QuotaKeys.RequestPercentage, double.NaN))
+        );
         AssertRefused("consumer_byte_rate cannot be a fractional value.", Of(Alice, (QuotaKeys.ConsumerByteRate, 2.5)));
-        AssertRefused("Proposed value for consumer_byte_rate is too large for a LONG.", Of(Alice, (QuotaKeys.ConsumerByteRate, 1e30)));
-        AssertRefused("Proposed value for connection_creation_rate is too large for an INT.", Of(Address, (QuotaKeys.ConnectionCreationRate, 1e10)));
-        AssertRefused("Invalid configuration key connection_creation_rate", Of(Alice, (QuotaKeys.ConnectionCreationRate, 1)));
+        AssertRefused(
+            "Proposed value for consumer_byte_rate is too large for a LONG.",
+            Of(Alice, (QuotaKeys.ConsumerByteRate, 1e30))
+        );
+        AssertRefused(
+            "Proposed value for connection_creation_rate is too large for an INT.",
+            Of(Address, (QuotaKeys.ConnectionCreationRate, 1e10))
+        );
+        AssertRefused(
+            "Invalid configuration key connection_creation_rate",
+            Of(Alice, (QuotaKeys.ConnectionCreationRate, 1))
+        );
         AssertRefused("Invalid configuration key producer_byte_rate", Of(Address, (QuotaKeys.ProducerByteRate, 1)));
         AssertRefused(
             "Ignoring duplicate entity ClientQuotaEntity(entries={client-id=null, user=alice})",
-            Of(Alice with { ClientId = QuotaName.Default }, (QuotaKeys.ProducerByteRate, 1), (QuotaKeys.ProducerByteRate, 2)));
+            Of(
+                Alice with
+                {
+                    ClientId = QuotaName.Default,
+                },
+                (QuotaKeys.ProducerByteRate, 1),
+                (QuotaKeys.ProducerByteRate, 2)
+            )
+        );
         AssertRefused(
             "Ignoring duplicate entity ClientQuotaEntity(entries={user=alice})",
             Of(Alice, (QuotaKeys.ProducerByteRate, 1)),
-            Of(Alice, (QuotaKeys.ConsumerByteRate, 2)));
+            Of(Alice, (QuotaKeys.ConsumerByteRate, 2))
+        );
     }
 
     [Fact]
     public void A_refused_entity_keeps_all_its_quotas_and_the_others_change()
     {
-        var results = _controller.Run(_controller.Machine.DecideAlterQuotas(
-            [Of(Alice, (QuotaKeys.ProducerByteRate, 1), ("bytes", 1)), Of(Address, (QuotaKeys.ConnectionCreationRate, 3))], false));
+        var results = _controller.Run(
+            _controller.Machine.DecideAlterQuotas(
+                [
+                    Of(Alice, (QuotaKeys.ProducerByteRate, 1), ("bytes", 1)),
+                    Of(Address, (QuotaKeys.ConnectionCreationRate, 3)),
+                ],
+                false
+            )
+        );
 
         Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.None], results.Select(static r => r.Error));
         Assert.Equal([Address], _controller.Image.Quotas.Keys);
@@ -77,7 +126,14 @@ public class QuotaTests
     public void No_quota_is_written_while_a_broker_of_the_last_release_would_stop_at_it()
     {
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
-        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.FormatLevelMax }));
+        controller.Run(
+            controller.Machine.DecideRegisterBroker(
+                Controller.Broker(1) with
+                {
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
 
         var decision = controller.Machine.DecideAlterQuotas([Of(Alice, (QuotaKeys.ProducerByteRate, 1000))], false);
 
@@ -88,7 +144,14 @@ public class QuotaTests
     private static Controller NewController()
     {
         var controller = new Controller(1, ClusterFeatures.FormatLevelMax);
-        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.FormatLevelMax }));
+        controller.Run(
+            controller.Machine.DecideRegisterBroker(
+                Controller.Broker(1) with
+                {
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
         return controller;
     }
 

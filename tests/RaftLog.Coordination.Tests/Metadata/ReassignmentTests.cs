@@ -46,7 +46,10 @@ public class ReassignmentTests
     public void A_broker_that_is_wiped_while_the_only_replica_moves_to_it_is_still_the_target()
     {
         var controller = WithTopic();
-        Assert.Equal(ErrorCode.None, controller.Run(controller.Machine.DecideReassign([new("t", 0, [4])], true)).Single().Error);
+        Assert.Equal(
+            ErrorCode.None,
+            controller.Run(controller.Machine.DecideReassign([new("t", 0, [4])], true)).Single().Error
+        );
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(4), fenced: true));
 
         controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(4, uuid: 9)));
@@ -134,7 +137,12 @@ public class ReassignmentTests
         var controller = WithTopic();
 
         var rejected = controller.Reassign("t", 0, [1, 2], allowFactorChange: false);
-        Controller.AssertRefused(ErrorCode.InvalidReplicationFactor, "The replication factor is changed from 3 to 2", rejected.Error, rejected.Message);
+        Controller.AssertRefused(
+            ErrorCode.InvalidReplicationFactor,
+            "The replication factor is changed from 3 to 2",
+            rejected.Error,
+            rejected.Message
+        );
 
         controller.Reassign("t", 0, [1, 2]);
         controller.Report(1, "t", 0, epoch: 1, [1, 2], index: 2);
@@ -148,10 +156,34 @@ public class ReassignmentTests
         Refused(ErrorCode.NoReassignmentInProgress, "No partition reassignment is in progress.", "t", 0, null);
         Refused(ErrorCode.UnknownTopicOrPartition, "Unable to find a topic named u.", "u", 0, [1]);
         Refused(ErrorCode.UnknownTopicOrPartition, "Unable to find partition t:1.", "t", 1, [1]);
-        Refused(ErrorCode.InvalidReplicaAssignment, "The manual partition assignment includes an empty replica list.", "t", 0, []);
-        Refused(ErrorCode.InvalidReplicaAssignment, "The manual partition assignment includes an invalid broker ID: -2.", "t", 0, [1, -2]);
-        Refused(ErrorCode.InvalidReplicaAssignment, "The manual partition assignment includes broker 9, but no such broker is registered.", "t", 0, [1, 9]);
-        Refused(ErrorCode.InvalidReplicaAssignment, "The manual partition assignment includes the broker 1 more than once.", "t", 0, [1, 2, 1]);
+        Refused(
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes an empty replica list.",
+            "t",
+            0,
+            []
+        );
+        Refused(
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes an invalid broker ID: -2.",
+            "t",
+            0,
+            [1, -2]
+        );
+        Refused(
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes broker 9, but no such broker is registered.",
+            "t",
+            0,
+            [1, 9]
+        );
+        Refused(
+            ErrorCode.InvalidReplicaAssignment,
+            "The manual partition assignment includes the broker 1 more than once.",
+            "t",
+            0,
+            [1, 2, 1]
+        );
 
         void Refused(ErrorCode error, string text, string topic, int partition, int[]? replicas)
         {
@@ -167,9 +199,14 @@ public class ReassignmentTests
     {
         var controller = WithTopic();
 
-        var results = controller.Run(controller.Machine.DecideReassign([new("t", 0, [4, 2, 3]), new("t", 0, null), new("t", 0, null)], false));
+        var results = controller.Run(
+            controller.Machine.DecideReassign([new("t", 0, [4, 2, 3]), new("t", 0, null), new("t", 0, null)], false)
+        );
 
-        Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.NoReassignmentInProgress], results.Select(static r => r.Error));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.None, ErrorCode.NoReassignmentInProgress],
+            results.Select(static r => r.Error)
+        );
         Assert.False(controller.Partition("t").HasTarget);
     }
 

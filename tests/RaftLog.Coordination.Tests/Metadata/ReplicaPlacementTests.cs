@@ -13,9 +13,12 @@ public class ReplicaPlacementTests
         controller.Create("t", 100, 3);
 
         var partitions = controller.Topic("t").Partitions;
-        Assert.All(partitions.GroupBy(static p => p.InitialVoters[0].Node), static leaders => Assert.Equal(20, leaders.Count()));
-        Assert.All(
-            partitions.SelectMany(static p => p.InitialVoters).GroupBy(static v => v.Node), static replicas => Assert.InRange(replicas.Count(), 58, 62));
+        Assert.All(partitions.GroupBy(static p => p.InitialVoters[0].Node), static leaders =>
+            Assert.Equal(20, leaders.Count())
+        );
+        Assert.All(partitions.SelectMany(static p => p.InitialVoters).GroupBy(static v => v.Node), static replicas =>
+            Assert.InRange(replicas.Count(), 58, 62)
+        );
     }
 
     [Fact]
@@ -34,7 +37,9 @@ public class ReplicaPlacementTests
     [Fact]
     public void Each_rack_has_a_replica_when_there_are_as_many_racks()
     {
-        var controller = new Controller(7, static id => id <= 4 ? "a" : id <= 6 ? "b" : "c");
+        var controller = new Controller(7, static id => id <= 4 ? "a"
+            : id <= 6 ? "b"
+            : "c");
 
         controller.Create("t", 60, 3);
 
@@ -50,9 +55,16 @@ public class ReplicaPlacementTests
     {
         var controller = new Controller(3);
 
-        for (var i = 0; i < 9; i++) controller.Create($"t{i}");
+        for (var i = 0; i < 9; i++)
+            controller.Create($"t{i}");
 
-        Assert.Equal(3, controller.Image.TopicsByName.Values.Select(static t => t.Partitions[0].InitialVoters[0].Node).Distinct().Count());
+        Assert.Equal(
+            3,
+            controller
+                .Image.TopicsByName.Values.Select(static t => t.Partitions[0].InitialVoters[0].Node)
+                .Distinct()
+                .Count()
+        );
     }
 
     [Fact]
@@ -76,7 +88,9 @@ public class ReplicaPlacementTests
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(2), fenced: true));
 
         controller.Create("two", 12, 2);
-        Assert.DoesNotContain(controller.Topic("two").Partitions, static p => p.InitialVoters.Any(static v => v.Node.Value == 2));
+        Assert.DoesNotContain(controller.Topic("two").Partitions, static p =>
+            p.InitialVoters.Any(static v => v.Node.Value == 2)
+        );
 
         controller.Create("three", 12, 3);
         Assert.All(controller.Topic("three").Partitions, static p => Assert.Equal(2, p.InitialVoters[^1].Node.Value));
@@ -85,23 +99,34 @@ public class ReplicaPlacementTests
     [Fact]
     public void Wherever_it_is_placed_a_partition_is_balanced_spread_over_racks_and_led_by_a_live_broker()
     {
-        Gen.Select(Gen.Int[1, 9], Gen.Int[1, 4], Gen.Int[1, 5], Gen.Int[1, 60], Gen.Int[0, (1 << 9) - 1], Gen.Int[0, 1 << 20]).ForAll(
-            static (brokers, racks, factor, partitions, fenced, topic) =>
-            {
-                factor = Math.Min(factor, brokers);
-                var controller = new Controller(brokers, id => racks == 1 ? null : $"rack{id % racks}");
-                var live = Enumerable.Range(1, brokers).Where(id => (fenced >> (id - 1) & 1) == 0).ToHashSet();
-                for (var id = 1; id <= brokers; id++)
+        Gen.Select(
+                Gen.Int[1, 9],
+                Gen.Int[1, 4],
+                Gen.Int[1, 5],
+                Gen.Int[1, 60],
+                Gen.Int[0, (1 << 9) - 1],
+                Gen.Int[0, 1 << 20]
+            )
+            .ForAll(
+                static (brokers, racks, factor, partitions, fenced, topic) =>
                 {
-                    if (!live.Contains(id)) controller.Run(controller.Machine.DecideFenceBroker(new NodeId(id), fenced: true));
-                }
+                    factor = Math.Min(factor, brokers);
+                    var controller = new Controller(brokers, id => racks == 1 ? null : $"rack{id % racks}");
+                    var live = Enumerable.Range(1, brokers).Where(id => (fenced >> (id - 1) & 1) == 0).ToHashSet();
+                    for (var id = 1; id <= brokers; id++)
+                    {
+                        if (!live.Contains(id))
+                            controller.Run(controller.Machine.DecideFenceBroker(new NodeId(id), fenced: true));
+                    }
 
-                var request = controller.New("t", partitions, (short)factor) with { Id = Controller.Id(topic) };
-                var created = controller.Run(controller.Machine.DecideCreateTopics([request], false)).Single();
-                Assert.Equal(live.Count > 0, created.Error == Protocol.ErrorCode.None);
-                if (live.Count > 0) AssertWellPlaced(controller, live, factor);
-            },
-            runs: 100);
+                    var request = controller.New("t", partitions, (short)factor) with { Id = Controller.Id(topic) };
+                    var created = controller.Run(controller.Machine.DecideCreateTopics([request], false)).Single();
+                    Assert.Equal(live.Count > 0, created.Error == Protocol.ErrorCode.None);
+                    if (live.Count > 0)
+                        AssertWellPlaced(controller, live, factor);
+                },
+                runs: 100
+            );
     }
 
     private static void AssertWellPlaced(Controller controller, HashSet<int> live, int factor)

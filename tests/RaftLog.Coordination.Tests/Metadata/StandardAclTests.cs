@@ -7,10 +7,25 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 public class StandardAclTests
 {
-    private static readonly StandardAcl Rule =
-        new("User:alice", AclResource.Topic, AclPattern.Literal, "orders", StandardAcl.AnyHost, AclOperation.Read, AclPermission.Allow);
+    private static readonly StandardAcl Rule = new(
+        "User:alice",
+        AclResource.Topic,
+        AclPattern.Literal,
+        "orders",
+        StandardAcl.AnyHost,
+        AclOperation.Read,
+        AclPermission.Allow
+    );
 
-    private static readonly StandardAclFilter All = new(AclResource.Any, AclPattern.Any, null, null, null, AclOperation.Any, AclPermission.Any);
+    private static readonly StandardAclFilter All = new(
+        AclResource.Any,
+        AclPattern.Any,
+        null,
+        null,
+        null,
+        AclOperation.Any,
+        AclPermission.Any
+    );
 
     private readonly Controller _controller = NewController();
 
@@ -29,15 +44,40 @@ public class StandardAclTests
     public void Refusals_have_Kafkas_words_and_leave_the_other_rules_alone()
     {
         var results = Create(
-            Rule with { Resource = AclResource.Cluster },
-            Rule with { Name = "" },
-            Rule with { Resource = AclResource.Any },
-            Rule with { Resource = (AclResource)9 },
-            Rule with { Pattern = AclPattern.Match },
-            Rule with { Operation = AclOperation.Any },
-            Rule with { Permission = AclPermission.Unknown },
-            Rule with { Principal = "alice" },
-            Rule);
+            Rule with
+            {
+                Resource = AclResource.Cluster,
+            },
+            Rule with
+            {
+                Name = "",
+            },
+            Rule with
+            {
+                Resource = AclResource.Any,
+            },
+            Rule with
+            {
+                Resource = (AclResource)9,
+            },
+            Rule with
+            {
+                Pattern = AclPattern.Match,
+            },
+            Rule with
+            {
+                Operation = AclOperation.Any,
+            },
+            Rule with
+            {
+                Permission = AclPermission.Unknown,
+            },
+            Rule with
+            {
+                Principal = "alice",
+            },
+            Rule
+        );
 
         Assert.Equal(
             [
@@ -51,7 +91,8 @@ public class StandardAclTests
                 "Could not parse principal from `alice` (no colon is present separating the principal type from the principal name)",
                 null,
             ],
-            results.Select(static result => result.Message));
+            results.Select(static result => result.Message)
+        );
         Assert.All(results[..^1], static result => Assert.Equal(ErrorCode.InvalidRequest, result.Error));
         Assert.Equal([Rule], _controller.Image.Acls);
     }
@@ -64,8 +105,24 @@ public class StandardAclTests
         var other = Rule with { Name = "bills" };
         Create(Rule, prefixed, wildcard, other);
 
-        var results = _controller.Run(_controller.Machine.DecideDeleteAcls(
-            [All with { Pattern = AclPattern.Match, Name = "orders", Resource = AclResource.Topic }, All with { Permission = AclPermission.Deny }, All with { Pattern = AclPattern.Unknown }]));
+        var results = _controller.Run(
+            _controller.Machine.DecideDeleteAcls([
+                All with
+                {
+                    Pattern = AclPattern.Match,
+                    Name = "orders",
+                    Resource = AclResource.Topic,
+                },
+                All with
+                {
+                    Permission = AclPermission.Deny,
+                },
+                All with
+                {
+                    Pattern = AclPattern.Unknown,
+                },
+            ])
+        );
 
         Assert.Equal([wildcard, Rule, prefixed], results[0].Deleted);
         Assert.Equal([wildcard], results[1].Deleted);
@@ -83,14 +140,37 @@ public class StandardAclTests
     {
         Create(
             Rule,
-            Rule with { Name = "*" },
-            Rule with { Pattern = AclPattern.Prefixed },
-            Rule with { Pattern = AclPattern.Prefixed, Name = "ord" },
-            Rule with { Pattern = AclPattern.Prefixed, Name = "orders.eu" });
+            Rule with
+            {
+                Name = "*",
+            },
+            Rule with
+            {
+                Pattern = AclPattern.Prefixed,
+            },
+            Rule with
+            {
+                Pattern = AclPattern.Prefixed,
+                Name = "ord",
+            },
+            Rule with
+            {
+                Pattern = AclPattern.Prefixed,
+                Name = "orders.eu",
+            }
+        );
 
         var meant = _controller.Image.Acls.Where((All with { Pattern = pattern, Name = name }).Includes);
 
-        Assert.Equal(expected, string.Join(' ', meant.Select(static rule => $"{rule.Name},{(rule.Pattern == AclPattern.Literal ? "literal" : "prefixed")}")));
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ',
+                meant.Select(static rule =>
+                    $"{rule.Name},{(rule.Pattern == AclPattern.Literal ? "literal" : "prefixed")}"
+                )
+            )
+        );
     }
 
     [Fact]
@@ -105,7 +185,10 @@ public class StandardAclTests
         var deletion = _controller.Machine.DecideDeleteAcls([All]);
 
         Assert.Empty(deletion.Records);
-        Assert.Equal("Cannot remove more than 10000 acls in a single delete operation.", deletion.Result.Single().Message);
+        Assert.Equal(
+            "Cannot remove more than 10000 acls in a single delete operation.",
+            deletion.Result.Single().Message
+        );
     }
 
     [Theory]
@@ -116,7 +199,9 @@ public class StandardAclTests
         var names = Enumerable.Range(0, 4000).Select(static i => $"t{i}").ToList();
         Create([.. names.Select(static name => Rule with { Name = name })]);
 
-        var deletion = _controller.Machine.DecideDeleteAcls([.. names.Select(name => All with { Pattern = pattern, Name = name })]);
+        var deletion = _controller.Machine.DecideDeleteAcls([
+            .. names.Select(name => All with { Pattern = pattern, Name = name }),
+        ]);
 
         Assert.All(deletion.Result, result => Assert.Equal(expected, result.Error));
     }
@@ -136,7 +221,14 @@ public class StandardAclTests
     public void No_rule_is_written_while_a_broker_of_the_last_release_would_stop_at_it()
     {
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
-        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.FormatLevelMax }));
+        controller.Run(
+            controller.Machine.DecideRegisterBroker(
+                Controller.Broker(1) with
+                {
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
 
         var decision = controller.Machine.DecideCreateAcls([Rule]);
 
@@ -156,9 +248,17 @@ public class StandardAclTests
     private static Controller NewController()
     {
         var controller = new Controller(1, ClusterFeatures.FormatLevelMax);
-        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.FormatLevelMax }));
+        controller.Run(
+            controller.Machine.DecideRegisterBroker(
+                Controller.Broker(1) with
+                {
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
         return controller;
     }
 
-    private AclCreateResult[] Create(params StandardAcl[] rules) => [.. _controller.Run(_controller.Machine.DecideCreateAcls([.. rules]))];
+    private AclCreateResult[] Create(params StandardAcl[] rules) =>
+        [.. _controller.Run(_controller.Machine.DecideCreateAcls([.. rules]))];
 }

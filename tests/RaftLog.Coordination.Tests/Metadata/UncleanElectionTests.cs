@@ -13,7 +13,9 @@ public class UncleanElectionTests
     [Fact]
     public void The_log_with_the_highest_last_term_goes_on_alone_and_the_others_come_back_as_new_replicas()
     {
-        var result = _controller.Run(Decide(Log(4, lastTerm: 3, lastIndex: 90, end: 80), Log(5, lastTerm: 4, lastIndex: 50, end: 45))).Single();
+        var result = _controller
+            .Run(Decide(Log(4, lastTerm: 3, lastIndex: 90, end: 80), Log(5, lastTerm: 4, lastIndex: 50, end: 45)))
+            .Single();
 
         Assert.Equal((ErrorCode.None, new NodeId(5)), (result.Error, result.Survivor!.Replica.Node));
         Assert.Equal((45, 80), (result.Survivor.End.Value, result.Survivor.KnownEnd.Value));
@@ -48,7 +50,18 @@ public class UncleanElectionTests
     {
         var first = _controller.Run(Decide(Log(5))).Single().Survivor!;
 
-        var second = _controller.Run(Decide([Log(5) with { IsCorrupt = true }, .. Enumerable.Range(1, 4).Select(id => Log(id) with { IsClosed = true, Voters = [] })])).Single().Survivor!;
+        var second = _controller
+            .Run(
+                Decide([
+                    Log(5) with
+                    {
+                        IsCorrupt = true,
+                    },
+                    .. Enumerable.Range(1, 4).Select(id => Log(id) with { IsClosed = true, Voters = [] }),
+                ])
+            )
+            .Single()
+            .Survivor!;
 
         Assert.Equal(1, second.Replica.Node.Value);
         Assert.True(second.Epoch > first.Epoch);
@@ -68,7 +81,10 @@ public class UncleanElectionTests
     [Theory]
     [InlineData(50, ErrorCode.EligibleLeadersNotAvailable)]
     [InlineData(51, ErrorCode.None)]
-    public void A_witness_that_knows_of_later_entries_makes_no_majority_with_a_log_without_them(long known, ErrorCode expected)
+    public void A_witness_that_knows_of_later_entries_makes_no_majority_with_a_log_without_them(
+        long known,
+        ErrorCode expected
+    )
     {
         var (lost, witness) = (_controller.Identity(3), _controller.Identity(4).AsWitness());
         ReplicaLog[] logs = [Log(5, lastIndex: 50), Log(4, lastIndex: known) with { Replica = witness }];
@@ -95,7 +111,11 @@ public class UncleanElectionTests
         var named = _controller.Machine.DecideUncleanElection([("t", 0)], survey);
 
         Controller.AssertRefused(
-            ErrorCode.ElectionNotNeeded, "Leader election not needed for topic partition.", named.Result[0].Error, named.Result[0].Message);
+            ErrorCode.ElectionNotNeeded,
+            "Leader election not needed for topic partition.",
+            named.Result[0].Error,
+            named.Result[0].Message
+        );
         Assert.Empty(named.Records);
         Assert.Empty(_controller.Machine.DecideUncleanElection(null, survey).Result);
     }
@@ -104,7 +124,10 @@ public class UncleanElectionTests
     public void A_group_that_can_elect_a_leader_without_loss_is_left_to_do_so()
     {
         AssertRefused("A majority of the partition's voters is available", Log(1), Log(4), Log(5));
-        AssertRefused("A majority of the partition's voters is available", [.. Enumerable.Range(1, 5).Select(id => Log(id) with { IsSuspect = true })]);
+        AssertRefused(
+            "A majority of the partition's voters is available",
+            [.. Enumerable.Range(1, 5).Select(id => Log(id) with { IsSuspect = true })]
+        );
 
         var suspects = Enumerable.Range(1, 4).Select(id => Log(id) with { IsSuspect = true }).ToArray();
         Assert.Equal(ErrorCode.None, Elect(suspects).Error);
@@ -122,11 +145,15 @@ public class UncleanElectionTests
     [Fact]
     public void Both_sets_of_voters_of_a_joint_phase_count()
     {
-        var joint = Enumerable.Range(1, 3).Select(id => Log(id) with
-        {
-            Voters = [.. new[] { 1, 2, 3 }.Select(_controller.Identity)],
-            OutgoingVoters = [.. new[] { 3, 4, 5 }.Select(_controller.Identity)],
-        });
+        var joint = Enumerable
+            .Range(1, 3)
+            .Select(id =>
+                Log(id) with
+                {
+                    Voters = [.. new[] { 1, 2, 3 }.Select(_controller.Identity)],
+                    OutgoingVoters = [.. new[] { 3, 4, 5 }.Select(_controller.Identity)],
+                }
+            );
 
         Assert.Equal(ErrorCode.None, Elect([.. joint]).Error);
     }
@@ -134,10 +161,16 @@ public class UncleanElectionTests
     [Fact]
     public void Nothing_is_given_up_while_a_live_broker_has_not_said_what_it_holds()
     {
-        var result = Assert.Single(_controller.Machine.DecideUncleanElection([("t", 0)], new([Log(5)], [4, 77])).Result);
+        var result = Assert.Single(
+            _controller.Machine.DecideUncleanElection([("t", 0)], new([Log(5)], [4, 77])).Result
+        );
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.StartsWith("Brokers 4 are alive but have not reported their log positions", result.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Brokers 4 are alive but have not reported their log positions",
+            result.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -169,13 +202,24 @@ public class UncleanElectionTests
     {
         var old = new MetadataMachine(_controller.Lookup) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
         old.Replay(old.DecideForm().Records);
-        old.Replay(old.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 }).Records);
+        old.Replay(
+            old.DecideRegisterBroker(
+                Controller.Broker(1) with
+                {
+                    FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1,
+                }
+            ).Records
+        );
         old.Replay(old.DecideCreateTopics([_controller.Assigned("t", [1])], false).Records);
 
         var result = Assert.Single(old.DecideUncleanElection([("t", 0)], ReplicaSurvey.None).Result);
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.StartsWith("Brokers 1 are registered with a release that does not support unclean election", result.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Brokers 1 are registered with a release that does not support unclean election",
+            result.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -184,21 +228,38 @@ public class UncleanElectionTests
         _controller.Run(_controller.Machine.DecideCreateTopics([_controller.Assigned("single", [1])], false));
         _controller.Report(1, "single", 0, epoch: 1, [1]);
         _controller.Run(_controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
-        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(1, uuid: 9) with { FormatLevelMax = ClusterFeatures.UncleanElectionLevel }));
+        _controller.Run(
+            _controller.Machine.DecideRegisterBroker(
+                Controller.Broker(1, uuid: 9) with
+                {
+                    FormatLevelMax = ClusterFeatures.UncleanElectionLevel,
+                }
+            )
+        );
 
         var result = _controller.Machine.DecideUncleanElection([("single", 0)], ReplicaSurvey.None).Result.Single();
 
         Assert.False(_controller.Partition("single").IsPlacedOn(_controller.Identity(1)));
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.EndsWith("no live broker has an intact log for the partition.", result.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "no live broker has an intact log for the partition.",
+            result.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Unknown_partitions_are_named_and_a_partition_named_twice_has_one_survivor()
     {
-        var decision = _controller.Machine.DecideUncleanElection([("u", 0), ("t", 5), ("t", 0), ("t", 0)], new([Log(5)], []));
+        var decision = _controller.Machine.DecideUncleanElection(
+            [("u", 0), ("t", 5), ("t", 0), ("t", 0)],
+            new([Log(5)], [])
+        );
 
-        Assert.Equal(["No such topic as u", "No such partition as t-5", null, null], decision.Result.Select(static r => r.Message));
+        Assert.Equal(
+            ["No such topic as u", "No such partition as t-5", null, null],
+            decision.Result.Select(static r => r.Message)
+        );
         Assert.Same(decision.Result[2].Survivor, decision.Result[3].Survivor);
         _controller.Run(decision);
     }
@@ -229,7 +290,10 @@ public class UncleanElectionTests
     {
         const int Level = ClusterFeatures.UncleanElectionLevel;
         var controller = new Controller(0, Level);
-        for (var id = 1; id <= 5; id++) controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = Level }));
+        for (var id = 1; id <= 5; id++)
+            controller.Run(
+                controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = Level })
+            );
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1, 2, 3, 4, 5])], false));
         controller.Report(leader, "t", 0, epoch: 3, [1, 2, 3, 4, 5]);
         return controller;

@@ -16,7 +16,10 @@ public class UserTests
         var second = Controller.Credential(ScramMechanism.Sha256, seed: 9);
 
         Assert.Equal(ErrorCode.None, Alter(new ScramAlteration("alice", ScramMechanism.Sha256, first)));
-        Assert.Equal(ErrorCode.None, Alter(new ScramAlteration("alice", ScramMechanism.Sha512, Controller.Credential(ScramMechanism.Sha512))));
+        Assert.Equal(
+            ErrorCode.None,
+            Alter(new ScramAlteration("alice", ScramMechanism.Sha512, Controller.Credential(ScramMechanism.Sha512)))
+        );
         Assert.Equal(ErrorCode.None, Alter(new ScramAlteration("alice", ScramMechanism.Sha256, second)));
         Assert.Same(second, _controller.Image.Users["alice"].Sha256);
 
@@ -30,8 +33,13 @@ public class UserTests
     [Fact]
     public void One_request_may_give_a_user_both_mechanisms()
     {
-        var results = _controller.Run(_controller.Machine.DecideAlterScramCredentials(
-            [Given("alice", ScramMechanism.Sha256), Given("bob", ScramMechanism.Sha256), Given("alice", ScramMechanism.Sha512)]));
+        var results = _controller.Run(
+            _controller.Machine.DecideAlterScramCredentials([
+                Given("alice", ScramMechanism.Sha256),
+                Given("bob", ScramMechanism.Sha256),
+                Given("alice", ScramMechanism.Sha512),
+            ])
+        );
 
         Assert.Equal([new("alice"), new("bob")], results);
         Assert.Equal(2, _controller.Image.Users["alice"].Credentials.Count());
@@ -42,15 +50,27 @@ public class UserTests
     {
         AssertRefused(ErrorCode.UnacceptableCredential, "Username must not be empty", Given("", ScramMechanism.Sha256));
         AssertRefused(ErrorCode.UnsupportedSaslMechanism, "Unknown SCRAM mechanism", Given("alice", (ScramMechanism)3));
-        AssertRefused(ErrorCode.UnacceptableCredential, "Too few iterations", Given("alice", ScramMechanism.Sha256, 4095));
-        AssertRefused(ErrorCode.UnacceptableCredential, "Too many iterations", Given("alice", ScramMechanism.Sha256, 16385));
         AssertRefused(
-            ErrorCode.ResourceNotFound, "Attempt to delete a user credential that does not exist", new ScramAlteration("alice", ScramMechanism.Sha256, null));
+            ErrorCode.UnacceptableCredential,
+            "Too few iterations",
+            Given("alice", ScramMechanism.Sha256, 4095)
+        );
+        AssertRefused(
+            ErrorCode.UnacceptableCredential,
+            "Too many iterations",
+            Given("alice", ScramMechanism.Sha256, 16385)
+        );
+        AssertRefused(
+            ErrorCode.ResourceNotFound,
+            "Attempt to delete a user credential that does not exist",
+            new ScramAlteration("alice", ScramMechanism.Sha256, null)
+        );
         AssertRefused(
             ErrorCode.DuplicateResource,
             "A user credential cannot be altered twice in the same request",
             Given("alice", ScramMechanism.Sha256),
-            new ScramAlteration("alice", ScramMechanism.Sha256, null));
+            new ScramAlteration("alice", ScramMechanism.Sha256, null)
+        );
     }
 
     [Fact]
@@ -58,15 +78,26 @@ public class UserTests
     {
         var shortKey = Controller.Credential(ScramMechanism.Sha256);
 
-        Assert.Equal(ErrorCode.UnacceptableCredential, Alter(new ScramAlteration("alice", ScramMechanism.Sha512, shortKey)));
-        Assert.Equal(ErrorCode.UnacceptableCredential, Alter(new ScramAlteration("alice", ScramMechanism.Sha256, shortKey with { Salt = [] })));
+        Assert.Equal(
+            ErrorCode.UnacceptableCredential,
+            Alter(new ScramAlteration("alice", ScramMechanism.Sha512, shortKey))
+        );
+        Assert.Equal(
+            ErrorCode.UnacceptableCredential,
+            Alter(new ScramAlteration("alice", ScramMechanism.Sha256, shortKey with { Salt = [] }))
+        );
     }
 
     [Fact]
     public void A_refused_row_leaves_its_user_alone_and_the_others_not()
     {
-        var results = _controller.Run(_controller.Machine.DecideAlterScramCredentials(
-            [Given("alice", ScramMechanism.Sha256), Given("alice", ScramMechanism.Sha512, 1), Given("bob", ScramMechanism.Sha256)]));
+        var results = _controller.Run(
+            _controller.Machine.DecideAlterScramCredentials([
+                Given("alice", ScramMechanism.Sha256),
+                Given("alice", ScramMechanism.Sha512, 1),
+                Given("bob", ScramMechanism.Sha256),
+            ])
+        );
 
         Assert.Equal([ErrorCode.UnacceptableCredential, ErrorCode.None], results.Select(static r => r.Error));
         Assert.Equal(["bob"], _controller.Image.Users.Keys);
@@ -76,7 +107,14 @@ public class UserTests
     public void No_user_is_written_while_a_broker_of_the_last_release_would_stop_at_it()
     {
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
-        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.FormatLevelMax }));
+        controller.Run(
+            controller.Machine.DecideRegisterBroker(
+                Controller.Broker(1) with
+                {
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
 
         var decision = controller.Machine.DecideAlterScramCredentials([Given("alice", ScramMechanism.Sha256)]);
 
@@ -87,23 +125,42 @@ public class UserTests
     [Fact]
     public void The_text_of_a_credential_shows_none_of_its_bytes()
     {
-        var record = new SetScramCredentialRecord("alice", ScramMechanism.Sha256, Controller.Credential(ScramMechanism.Sha256, seed: 0xAB));
+        var record = new SetScramCredentialRecord(
+            "alice",
+            ScramMechanism.Sha256,
+            Controller.Credential(ScramMechanism.Sha256, seed: 0xAB)
+        );
 
         Assert.Equal("ScramCredential of 4096 iterations", record.Credential.ToString());
-        Assert.EndsWith("Credential = ScramCredential of 4096 iterations }", record.ToString(), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "Credential = ScramCredential of 4096 iterations }",
+            record.ToString(),
+            StringComparison.Ordinal
+        );
     }
 
     private static Controller NewController()
     {
         var controller = new Controller(1, ClusterFeatures.FormatLevelMax);
-        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.FormatLevelMax }));
+        controller.Run(
+            controller.Machine.DecideRegisterBroker(
+                Controller.Broker(1) with
+                {
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
         return controller;
     }
 
-    private static ScramAlteration Given(string user, ScramMechanism mechanism, int iterations = ScramCredential.IterationsMin) =>
-        new(user, mechanism, Controller.Credential(mechanism, iterations: iterations));
+    private static ScramAlteration Given(
+        string user,
+        ScramMechanism mechanism,
+        int iterations = ScramCredential.IterationsMin
+    ) => new(user, mechanism, Controller.Credential(mechanism, iterations: iterations));
 
-    private ErrorCode Alter(ScramAlteration row) => _controller.Run(_controller.Machine.DecideAlterScramCredentials([row])).Single().Error;
+    private ErrorCode Alter(ScramAlteration row) =>
+        _controller.Run(_controller.Machine.DecideAlterScramCredentials([row])).Single().Error;
 
     private void AssertRefused(ErrorCode error, string text, params ScramAlteration[] rows)
     {

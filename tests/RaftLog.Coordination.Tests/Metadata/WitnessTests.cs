@@ -36,7 +36,9 @@ public class WitnessTests
         controller.Create("t", 50, 2);
         controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 100 }], false));
 
-        Assert.All(controller.Topic("t").Partitions.GroupBy(static p => WitnessOf(p)), static held => Assert.InRange(held.Count(), 18, 22));
+        Assert.All(controller.Topic("t").Partitions.GroupBy(static p => WitnessOf(p)), static held =>
+            Assert.InRange(held.Count(), 18, 22)
+        );
     }
 
     [Fact]
@@ -46,9 +48,9 @@ public class WitnessTests
 
         controller.Create("t", 30, 2);
 
-        Assert.All(
-            controller.Topic("t").Partitions,
-            p => Assert.Equal(3, p.Assignment.Select(r => controller.Image.Brokers[r.Node.Value].Rack).Distinct().Count()));
+        Assert.All(controller.Topic("t").Partitions, p =>
+            Assert.Equal(3, p.Assignment.Select(r => controller.Image.Brokers[r.Node.Value].Rack).Distinct().Count())
+        );
     }
 
     [Fact]
@@ -57,7 +59,22 @@ public class WitnessTests
         var controller = Brokers(3);
 
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1, 3])], false));
-        controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 2, Assignments = [[2, 1]] }], false));
+        controller.Run(
+            controller.Machine.DecideCreatePartitions(
+                [
+                    new()
+                    {
+                        Topic = "t",
+                        Count = 2,
+                        Assignments =
+                        [
+                            [2, 1],
+                        ],
+                    },
+                ],
+                false
+            )
+        );
         controller.Run(controller.Machine.DecideAutoCreateTopics([controller.New("one")], 3));
 
         Assert.Equal([2, 3], controller.Topic("t").Partitions.Select(WitnessOf));
@@ -74,10 +91,13 @@ public class WitnessTests
         Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
 
         Register(controller, 3);
-        for (var i = 0; i < 3; i++) Lead(controller, i);
+        for (var i = 0; i < 3; i++)
+            Lead(controller, i);
         ReconcileWitnesses(controller);
 
-        Assert.All(controller.Topic("t").Partitions, static p => Assert.Equal((true, false, 3), (p.HasTarget, p.IsReassigning, p.Target.Length)));
+        Assert.All(controller.Topic("t").Partitions, static p =>
+            Assert.Equal((true, false, 3), (p.HasTarget, p.IsReassigning, p.Target.Length))
+        );
     }
 
     [Fact]
@@ -106,7 +126,12 @@ public class WitnessTests
     {
         var controller = Brokers(3);
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(3), fenced: true));
-        controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("new", [1, 2]), controller.Assigned("t", [1])], false));
+        controller.Run(
+            controller.Machine.DecideCreateTopics(
+                [controller.Assigned("new", [1, 2]), controller.Assigned("t", [1])],
+                false
+            )
+        );
         Lead(controller, 0);
 
         controller.Reassign("t", 0, [1, 2]);
@@ -120,7 +145,8 @@ public class WitnessTests
     {
         var controller = Brokers(2);
         controller.Create("t", 110, 2);
-        for (var i = 0; i < 110; i++) Lead(controller, i);
+        for (var i = 0; i < 110; i++)
+            Lead(controller, i);
         Register(controller, 3);
 
         var moved = 0;
@@ -130,7 +156,8 @@ public class WitnessTests
             var moving = controller.Topic("t").Partitions.Where(static p => p.HasTarget).ToList();
             Assert.InRange(moving.Count, 1, 100);
             Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
-            foreach (var partition in moving) Reach(controller, partition.Index);
+            foreach (var partition in moving)
+                Reach(controller, partition.Index);
             moved += moving.Count;
         }
 
@@ -144,7 +171,9 @@ public class WitnessTests
         controller.Create("t", 1, 2);
         Lead(controller, 0);
         Register(controller, 3);
-        controller.Run(controller.Machine.DecideFenceBroker(controller.Partition("t").Assignment[1].Node, fenced: true));
+        controller.Run(
+            controller.Machine.DecideFenceBroker(controller.Partition("t").Assignment[1].Node, fenced: true)
+        );
 
         Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
     }
@@ -206,7 +235,10 @@ public class WitnessTests
         Assert.Equal(ErrorCode.None, controller.Reassign("t", 0, [1, 3], allowFactorChange: false).Error);
 
         var moving = controller.Partition("t");
-        Assert.Equal([controller.Identity(1), controller.Identity(3), controller.Identity(2).AsWitness()], moving.Target);
+        Assert.Equal(
+            [controller.Identity(1), controller.Identity(3), controller.Identity(2).AsWitness()],
+            moving.Target
+        );
         Assert.Equal("3 out 2", $"{string.Join(",", moving.Adding)} out {string.Join(",", moving.Removing)}");
     }
 
@@ -219,7 +251,10 @@ public class WitnessTests
 
         Assert.Equal(ErrorCode.None, controller.Reassign("t", 0, null).Error);
 
-        Assert.Equal([controller.Identity(1), controller.Identity(2), controller.Identity(3).AsWitness()], controller.Partition("t").Target);
+        Assert.Equal(
+            [controller.Identity(1), controller.Identity(2), controller.Identity(3).AsWitness()],
+            controller.Partition("t").Target
+        );
         Assert.True(controller.Partition("t").IsReassigning);
         Reach(controller);
         Assert.False(controller.Partition("t").HasTarget);
@@ -231,8 +266,12 @@ public class WitnessTests
         var controller = WithTopic(3);
         var row = controller.Row("t", 0, 1, [1, 2]);
 
-        controller.Run(controller.Machine.DecideReportPartitions(
-            new NodeId(1), [row with { Voters = controller.Partition("t").Assignment, InSync = [new(1), new(2), new(3)] }]));
+        controller.Run(
+            controller.Machine.DecideReportPartitions(
+                new NodeId(1),
+                [row with { Voters = controller.Partition("t").Assignment, InSync = [new(1), new(2), new(3)] }]
+            )
+        );
 
         Assert.Equal([1, 2], controller.Partition("t").State.InSync.Select(static n => n.Value));
     }
@@ -241,7 +280,12 @@ public class WitnessTests
     private static Controller Brokers(int count, Func<int, string?>? rack = null)
     {
         var controller = new Controller(0, ClusterFeatures.WitnessLevel);
-        for (var id = 1; id <= count; id++) Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(Newest(id) with { Rack = rack?.Invoke(id) })).Succeeded);
+        for (var id = 1; id <= count; id++)
+            Assert.True(
+                controller
+                    .Run(controller.Machine.DecideRegisterBroker(Newest(id) with { Rack = rack?.Invoke(id) }))
+                    .Succeeded
+            );
         return controller;
     }
 
@@ -254,26 +298,42 @@ public class WitnessTests
         return controller;
     }
 
-    private static BrokerImage Newest(int id, int uuid = 0) => Controller.Broker(id, uuid: uuid) with { FormatLevelMax = ClusterFeatures.WitnessLevel };
+    private static BrokerImage Newest(int id, int uuid = 0) =>
+        Controller.Broker(id, uuid: uuid) with
+        {
+            FormatLevelMax = ClusterFeatures.WitnessLevel,
+        };
 
     private static void Register(Controller controller, params int[] ids)
     {
-        foreach (var id in ids) Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(Newest(id))).Succeeded);
+        foreach (var id in ids)
+            Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(Newest(id))).Succeeded);
     }
 
-    private static void ReconcileWitnesses(Controller controller) => controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
+    private static void ReconcileWitnesses(Controller controller) =>
+        controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
 
     /// <summary>The first replica of a partition reports that it leads, and that all is as it was created.</summary>
-    private static void Lead(Controller controller, int partition) => Report(controller, partition, controller.Partition("t", partition).Assignment);
+    private static void Lead(Controller controller, int partition) =>
+        Report(controller, partition, controller.Partition("t", partition).Assignment);
 
     /// <summary>The leader reports that the group is what the target says.</summary>
-    private static void Reach(Controller controller, int partition = 0) => Report(controller, partition, controller.Partition("t", partition).Target);
+    private static void Reach(Controller controller, int partition = 0) =>
+        Report(controller, partition, controller.Partition("t", partition).Target);
 
-    private static void Report(Controller controller, int partition, System.Collections.Immutable.ImmutableArray<ReplicaIdentity> voters)
+    private static void Report(
+        Controller controller,
+        int partition,
+        System.Collections.Immutable.ImmutableArray<ReplicaIdentity> voters
+    )
     {
         var leader = voters[0].Node;
         var epoch = controller.Partition("t", partition).LeaderEpoch.Value + 1;
-        var row = controller.Row("t", partition, Math.Max(1, epoch), []) with { Voters = voters, InSync = [.. voters.Copies().Select(static v => v.Node)] };
+        var row = controller.Row("t", partition, Math.Max(1, epoch), []) with
+        {
+            Voters = voters,
+            InSync = [.. voters.Copies().Select(static v => v.Node)],
+        };
         Assert.True(controller.Run(controller.Machine.DecideReportPartitions(leader, [row])).Succeeded);
     }
 

@@ -28,12 +28,15 @@ internal sealed class TransactionHarness
 
     internal StoredTransaction Stored => Assert.IsType<StoredTransaction>(Machine.Find(Id));
 
-    /// <summary>Puts a machine that has read the log in the place of this one, and checks that it has the same state.</summary>
+    /// <summary>
+    /// Puts a machine that has read the log in the place of this one, and checks that it has the same state.
+    /// </summary>
     internal void Load(int term)
     {
         var before = Machine;
         Machine = new TransactionMachine();
-        foreach (var (key, value) in Log) Machine.Replay(Assert.NotNull(TransactionRecordCodec.Read(key, value)));
+        foreach (var (key, value) in Log)
+            Machine.Replay(Assert.NotNull(TransactionRecordCodec.Read(key, value)));
         foreach (var (id, stored) in before.All)
         {
             var loaded = Assert.IsType<StoredTransaction>(Machine.Find(id));
@@ -52,11 +55,14 @@ internal sealed class TransactionHarness
         return asked;
     }
 
-    internal RecordedRequest Init(ProducerIdentity? producer = null) => Ask(new InitProducer(Id, producer ?? ProducerIdentity.None, TimeoutMs) { SpareProducerId = _spareId++ });
+    internal RecordedRequest Init(ProducerIdentity? producer = null) =>
+        Ask(new InitProducer(Id, producer ?? ProducerIdentity.None, TimeoutMs) { SpareProducerId = _spareId++ });
 
-    internal RecordedRequest Join(ProducerIdentity producer, int partition = 0, bool adds = true) => Ask(new JoinTransaction(Id, producer, [new("t", partition)], adds));
+    internal RecordedRequest Join(ProducerIdentity producer, int partition = 0, bool adds = true) =>
+        Ask(new JoinTransaction(Id, producer, [new("t", partition)], adds));
 
-    internal RecordedRequest End(ProducerIdentity producer, bool commits, bool isV2) => Ask(new EndTransaction(Id, producer, commits, isV2) { SpareProducerId = _spareId++ });
+    internal RecordedRequest End(ProducerIdentity producer, bool commits, bool isV2) =>
+        Ask(new EndTransaction(Id, producer, commits, isV2) { SpareProducerId = _spareId++ });
 
     /// <summary>A new producer with an ongoing transaction.</summary>
     internal ProducerIdentity Begin() => Join(Init().Given).Given;
@@ -71,13 +77,16 @@ internal sealed class TransactionHarness
     internal void Pass(long ms)
     {
         Now = Now with { UnixMs = Now.UnixMs + ms, UptimeMs = Now.UptimeMs + ms };
-        while (Machine.NextTimerMs <= Now.UptimeMs) Take(Machine.DecideNextTimer(Now));
+        while (Machine.NextTimerMs <= Now.UptimeMs)
+            Take(Machine.DecideNextTimer(Now));
     }
 
     private void Take(TransactionDecision decision)
     {
-        foreach (var record in decision.Records) Log.Add(TransactionRecordCodec.Write(record));
-        foreach (var order in decision.Markers) Orders.Enqueue(order);
+        foreach (var record in decision.Records)
+            Log.Add(TransactionRecordCodec.Write(record));
+        foreach (var order in decision.Markers)
+            Orders.Enqueue(order);
         foreach (var (ticket, response) in decision.Responses)
         {
             Assert.Null(((RecordedRequest)ticket).Answer);

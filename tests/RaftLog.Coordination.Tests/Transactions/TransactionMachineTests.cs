@@ -18,9 +18,16 @@ public sealed class TransactionMachineTests
     [InlineData(1, 0, ErrorCode.InvalidTransactionTimeout)]
     [InlineData(1, 900_001, ErrorCode.InvalidTransactionTimeout)]
     [InlineData(1, 900_000, ErrorCode.CoordinatorLoadInProgress)]
-    public void A_start_needs_an_id_that_fits_a_key_a_timeout_within_bounds_and_a_spare_producer_id(int idLength, int timeoutMs, ErrorCode expected)
+    public void A_start_needs_an_id_that_fits_a_key_a_timeout_within_bounds_and_a_spare_producer_id(
+        int idLength,
+        int timeoutMs,
+        ErrorCode expected
+    )
     {
-        Assert.Equal(expected, _bench.Ask(new InitProducer(new string('é', idLength), ProducerIdentity.None, timeoutMs)).Error);
+        Assert.Equal(
+            expected,
+            _bench.Ask(new InitProducer(new string('é', idLength), ProducerIdentity.None, timeoutMs)).Error
+        );
         Assert.Empty(_bench.Log);
     }
 
@@ -44,7 +51,11 @@ public sealed class TransactionMachineTests
     [InlineData(false, false, ErrorCode.InvalidTxnState)]
     [InlineData(true, true, ErrorCode.InvalidTxnState)]
     [InlineData(false, true, ErrorCode.TransactionAbortable)]
-    public void A_repeated_end_gets_the_same_response_and_the_opposite_is_rejected(bool commits, bool isV2, ErrorCode opposite)
+    public void A_repeated_end_gets_the_same_response_and_the_opposite_is_rejected(
+        bool commits,
+        bool isV2,
+        ErrorCode opposite
+    )
     {
         var producer = _bench.Begin();
         var next = _bench.End(producer, commits, isV2).Given;
@@ -56,10 +67,17 @@ public sealed class TransactionMachineTests
         var inherited = _bench.WriteMarkers();
         AssertAnswers();
 
-        Assert.Equal((marker with { CoordinatorEpoch = 2 }, isV2), (inherited.Marker, inherited.Transaction.BumpedEpoch));
+        Assert.Equal(
+            (marker with { CoordinatorEpoch = 2 }, isV2),
+            (inherited.Marker, inherited.Transaction.BumpedEpoch)
+        );
         Assert.Empty(_bench.Orders);
 
-        void AssertAnswers() => Assert.Equal((next, opposite), (_bench.End(producer, commits, isV2).Given, _bench.End(producer, !commits, isV2).Error));
+        void AssertAnswers() =>
+            Assert.Equal(
+                (next, opposite),
+                (_bench.End(producer, commits, isV2).Given, _bench.End(producer, !commits, isV2).Error)
+            );
     }
 
     [Fact]
@@ -88,7 +106,13 @@ public sealed class TransactionMachineTests
         _bench.WriteMarkers();
         var ongoing = _bench.Stored;
 
-        RecordedRequest[] late = [_bench.End(first, commits: true, isV2: true), _bench.End(first, commits: false, isV2: true), _bench.Join(first, 1), _bench.Init(first)];
+        RecordedRequest[] late =
+        [
+            _bench.End(first, commits: true, isV2: true),
+            _bench.End(first, commits: false, isV2: true),
+            _bench.Join(first, 1),
+            _bench.Init(first),
+        ];
 
         Assert.All(late, static asked => Assert.Equal(ErrorCode.ProducerFenced, asked.Error));
         Assert.Same(ongoing, _bench.Stored);
@@ -118,11 +142,17 @@ public sealed class TransactionMachineTests
         var order = _bench.WriteMarkers();
         AssertFenced();
 
-        Assert.Equal((ControlRecordType.Abort, 1, TransactionEndCause.Fenced), (order.Marker.Type, (int)order.Marker.ProducerEpoch, order.Cause));
+        Assert.Equal(
+            (ControlRecordType.Abort, 1, TransactionEndCause.Fenced),
+            (order.Marker.Type, (int)order.Marker.ProducerEpoch, order.Cause)
+        );
         Assert.Equal(zombie with { Epoch = 2 }, successor.Given);
 
-        void AssertFenced() => Assert.All(
-            [_bench.Init(zombie), _bench.Join(zombie), _bench.End(zombie, commits: false, isV2: true)], static asked => Assert.Equal(ErrorCode.ProducerFenced, asked.Error));
+        void AssertFenced() =>
+            Assert.All(
+                [_bench.Init(zombie), _bench.Join(zombie), _bench.End(zombie, commits: false, isV2: true)],
+                static asked => Assert.Equal(ErrorCode.ProducerFenced, asked.Error)
+            );
     }
 
     [Fact]
@@ -198,9 +228,12 @@ public sealed class TransactionMachineTests
     [InlineData("time out")]
     public void The_last_epoch_is_followed_by_a_new_producer_id(string how)
     {
-        var bench = new TransactionHarness(new TransactionRecord(Id, new StoredTransaction { Producer = Exhausted, TimeoutMs = TimeoutMs }));
+        var bench = new TransactionHarness(
+            new TransactionRecord(Id, new StoredTransaction { Producer = Exhausted, TimeoutMs = TimeoutMs })
+        );
         bench.Join(Exhausted);
-        if (how == "time out") bench.Pass(TimeoutMs);
+        if (how == "time out")
+            bench.Pass(TimeoutMs);
 
         var asked = how == "succeed" ? bench.Init() : AskAsOwner();
         Assert.Equal(ErrorCode.ProducerFenced, bench.Join(Exhausted with { Epoch = short.MaxValue }).Error);
@@ -209,10 +242,14 @@ public sealed class TransactionMachineTests
 
         Assert.Equal((Exhausted.Id, short.MaxValue), (marker.ProducerId, marker.ProducerEpoch));
         Assert.Equal(new ProducerIdentity(100, 0), asked.Given);
-        Assert.Equal(how == "succeed" ? TransactionResponse.Rejected(ErrorCode.InvalidProducerIdMapping) : asked.Answer, AskAsOwner().Answer);
+        Assert.Equal(
+            how == "succeed" ? TransactionResponse.Rejected(ErrorCode.InvalidProducerIdMapping) : asked.Answer,
+            AskAsOwner().Answer
+        );
         Assert.Equal(ErrorCode.None, bench.Join(asked.Given).Error);
 
-        RecordedRequest AskAsOwner() => how == "recover" ? bench.Init(Exhausted) : bench.End(Exhausted, commits: how == "commit", isV2: true);
+        RecordedRequest AskAsOwner() =>
+            how == "recover" ? bench.Init(Exhausted) : bench.End(Exhausted, commits: how == "commit", isV2: true);
     }
 
     [Fact]
@@ -220,7 +257,8 @@ public sealed class TransactionMachineTests
     {
         var settings = _bench.Machine.Settings;
         _bench.End(_bench.Begin(), commits: true, isV2: true);
-        for (var i = 0; i < 1500; i++) _bench.Ask(new InitProducer($"idle-{i}", ProducerIdentity.None, TimeoutMs) { SpareProducerId = 1000 + i });
+        for (var i = 0; i < 1500; i++)
+            _bench.Ask(new InitProducer($"idle-{i}", ProducerIdentity.None, TimeoutMs) { SpareProducerId = 1000 + i });
 
         Assert.Equal(1501, CountAfter(settings.IdExpirationMs - 1, isDateTrusted: true));
         Assert.Equal(1501, CountAfter(settings.ExpiryCheckMs, isDateTrusted: false));
@@ -237,14 +275,22 @@ public sealed class TransactionMachineTests
         }
     }
 
-    /// <summary>Requests in any order, by recent identities, around the last epoch. The bench checks that none is answered twice, and each load.</summary>
+    /// <summary>
+    /// Requests in any order, by recent identities, around the last epoch. The bench checks that none is answered
+    /// twice, and each load.
+    /// </summary>
     [Fact]
     public void No_request_changes_a_decision_before_its_markers_are_written()
     {
         for (var seed = 0; seed < 200; seed++)
         {
             var random = new Random(seed);
-            var bench = new TransactionHarness(new TransactionRecord(Id, new StoredTransaction { Producer = new(7, ProducerIdentity.EpochMax - 3), TimeoutMs = TimeoutMs }));
+            var bench = new TransactionHarness(
+                new TransactionRecord(
+                    Id,
+                    new StoredTransaction { Producer = new(7, ProducerIdentity.EpochMax - 3), TimeoutMs = TimeoutMs }
+                )
+            );
             List<ProducerIdentity> seen = [];
             for (var step = 2; step < 100; step++)
             {
@@ -262,11 +308,16 @@ public sealed class TransactionMachineTests
 
                 moves[random.Next(moves.Length)]();
 
-                if (before.IsCompleting) Assert.Equal(before, bench.Stored with { Partitions = before.Partitions });
+                if (before.IsCompleting)
+                    Assert.Equal(before, bench.Stored with { Partitions = before.Partitions });
                 Assert.True(bench.Stored.Partitions.IsSupersetOf(before.Partitions));
-                Assert.True(bench.Stored.Producer.Id != before.Producer.Id || bench.Stored.Producer.Epoch >= before.Producer.Epoch);
+                Assert.True(
+                    bench.Stored.Producer.Id != before.Producer.Id
+                        || bench.Stored.Producer.Epoch >= before.Producer.Epoch
+                );
                 Assert.Equal(bench.Stored.IsCompleting ? 1 : 0, bench.Orders.Count);
-                if (bench.Stored.IsCompleting && random.Next(3) == 0) bench.WriteMarkers();
+                if (bench.Stored.IsCompleting && random.Next(3) == 0)
+                    bench.WriteMarkers();
             }
         }
     }

@@ -9,8 +9,10 @@ public sealed class TransactionRecordCodecTests
     private const string Key = "0000" + "00027478";
     private const string Head = "0000000000000007" + "0003" + "0000EA60";
     private const string Times = "0000000000000200" + "0000000000000100";
-    private const string Version0 = "0000" + Head + "02" + "00000001" + "000174" + "00000002" + "00000001" + "00000004" + Times;
-    private const string Untagged = "0001" + Head + "02" + "02" + "0274" + "03" + "00000001" + "00000004" + "00" + Times;
+    private const string Version0 =
+        "0000" + Head + "02" + "00000001" + "000174" + "00000002" + "00000001" + "00000004" + Times;
+    private const string Untagged =
+        "0001" + Head + "02" + "02" + "0274" + "03" + "00000001" + "00000004" + "00" + Times;
     private const string Version1 = Untagged + "03" + "00080000000000000007" + "01080000000000000009" + "02020002";
 
     [Fact]
@@ -38,20 +40,25 @@ public sealed class TransactionRecordCodecTests
     public void Both_versions_are_read_and_no_part_of_them(string value, string written)
     {
         Assert.Equal((Key, written), Write(Assert.NotNull(Read(Key, value))));
-        for (var length = 0; length < value.Length; length += 2) Assert.Throws<MalformedMessageException>(() => Read(Key, value[..length]));
+        for (var length = 0; length < value.Length; length += 2)
+            Assert.Throws<MalformedMessageException>(() => Read(Key, value[..length]));
     }
 
     [Theory]
     [InlineData("0001" + "00027478", Version1)]
     [InlineData(Key, "0002")]
     [InlineData(Key, "0000" + Head + "09" + "00000000" + Times)]
-    public void An_unknown_kind_version_or_status_is_passed_over(string key, string value) => Assert.Null(Read(key, value));
+    public void An_unknown_kind_version_or_status_is_passed_over(string key, string value) =>
+        Assert.Null(Read(key, value));
 
     [Fact]
     public void An_ongoing_transaction_that_could_not_be_fenced_is_malformed() =>
-        Assert.Throws<MalformedMessageException>(static () => Read(Key, "0000" + "0000000000000007" + "7FFF" + "0000EA60" + "01" + "00000000" + Times));
+        Assert.Throws<MalformedMessageException>(static () =>
+            Read(Key, "0000" + "0000000000000007" + "7FFF" + "0000EA60" + "01" + "00000000" + Times)
+        );
 
-    private static TransactionRecord? Read(string key, string value) => TransactionRecordCodec.Read(Convert.FromHexString(key), Convert.FromHexString(value));
+    private static TransactionRecord? Read(string key, string value) =>
+        TransactionRecordCodec.Read(Convert.FromHexString(key), Convert.FromHexString(value));
 
     private static (string Key, string Value) Write(TransactionRecord record)
     {

@@ -17,36 +17,67 @@ internal sealed class KcatClient(string bootstrap) : ExchangeClient
 
     internal override bool SetsTimestamps => false;
 
-    internal override async Task WriteAsync(string topic, CompressionCodec codec, IReadOnlyList<ExchangedRecord> records)
+    internal override async Task WriteAsync(
+        string topic,
+        CompressionCodec codec,
+        IReadOnlyList<ExchangedRecord> records
+    )
     {
         foreach (var record in records)
         {
-            List<string> arguments = ["-b", bootstrap, "-P", "-t", topic, "-p", "0", "-z", $"{codec}".ToLowerInvariant(), "-X", "acks=all"];
-            foreach (var header in record.Headers) arguments.AddRange(["-H", $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"]); // samples of text have one
+            List<string> arguments =
+            [
+                "-b",
+                bootstrap,
+                "-P",
+                "-t",
+                topic,
+                "-p",
+                "0",
+                "-z",
+                $"{codec}".ToLowerInvariant(),
+                "-X",
+                "acks=all",
+            ];
+            // samples of text have one
+            foreach (var header in record.Headers)
+                arguments.AddRange(["-H", $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"]);
             var value = record.Value is { } bytes ? Encoding.UTF8.GetString(bytes) : "";
 
             // With -Z, nothing behind the separator is a tombstone.
-            if (record.Key is { } key) await Tool.RunAsync("kcat", [.. arguments, "-Z", "-K", "\t"], $"{Encoding.UTF8.GetString(key)}\t{value}\n");
-            else await Tool.RunAsync("kcat", arguments, $"{value}\n");
+            if (record.Key is { } key)
+                await Tool.RunAsync(
+                    "kcat",
+                    [.. arguments, "-Z", "-K", "\t"],
+                    $"{Encoding.UTF8.GetString(key)}\t{value}\n"
+                );
+            else
+                await Tool.RunAsync("kcat", arguments, $"{value}\n");
         }
     }
 
     internal override async Task<IReadOnlyList<ExchangedRecord>> ReadAsync(string topic, int count)
     {
-        var output = await Tool.RunAsync("kcat", ["-b", bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e", "-q", "-f", "%T %K %S %h\n%k%s\n"]);
+        var output = await Tool.RunAsync(
+            "kcat",
+            ["-b", bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e", "-q", "-f", "%T %K %S %h\n%k%s\n"]
+        );
         var records = new List<ExchangedRecord>();
-        for (var at = 0; at < output.Length;)
+        for (var at = 0; at < output.Length; )
         {
             var head = Encoding.UTF8.GetString(output, at, Array.IndexOf(output, (byte)'\n', at) - at).Split(' ', 4);
             at = Array.IndexOf(output, (byte)'\n', at) + 1;
             var key = Take(head[1]);
             var value = Take(head[2]);
             at++; // the line's end
-            records.Add(new ExchangedRecord(key, value, long.Parse(head[0], CultureInfo.InvariantCulture), HeadersIn(head[3])));
+            records.Add(
+                new ExchangedRecord(key, value, long.Parse(head[0], CultureInfo.InvariantCulture), HeadersIn(head[3]))
+            );
 
             byte[]? Take(string length)
             {
-                if (length == Tombstone) return null;
+                if (length == Tombstone)
+                    return null;
                 var bytes = output.AsSpan(at, int.Parse(length, CultureInfo.InvariantCulture)).ToArray();
                 at += bytes.Length;
                 return bytes;
@@ -57,5 +88,9 @@ internal sealed class KcatClient(string bootstrap) : ExchangeClient
     }
 
     private static List<RecordHeader> HeadersIn(string text) =>
-        [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static h => h.Split('=')).Select(static h => new RecordHeader(h[0], Encoding.UTF8.GetBytes(h[1])))];
+        [
+            .. text.Split(',', StringSplitOptions.RemoveEmptyEntries)
+                .Select(static h => h.Split('='))
+                .Select(static h => new RecordHeader(h[0], Encoding.UTF8.GetBytes(h[1]))),
+        ];
 }

@@ -3,13 +3,21 @@ using RaftLog.Records;
 
 namespace RaftLog.Exchange.Clients;
 
-/// <summary>A client of another language: <c>SCRIPT write|read BOOTSTRAP TOPIC CODEC|COUNT</c> takes and gives lines of JSON.</summary>
+/// <summary>
+/// A client of another language: <c>SCRIPT write|read BOOTSTRAP TOPIC CODEC|COUNT</c> takes and gives lines of JSON.
+/// </summary>
 /// <param name="name">The client.</param>
 /// <param name="lacks">Why it can't be used; null when it can.</param>
 /// <param name="bootstrap">The broker.</param>
 /// <param name="codecs">Those that it has.</param>
 /// <param name="command">What runs the script, and its path.</param>
-internal sealed class ScriptClient(string name, string? lacks, string bootstrap, IReadOnlyList<CompressionCodec> codecs, params string[] command) : ExchangeClient
+internal sealed class ScriptClient(
+    string name,
+    string? lacks,
+    string bootstrap,
+    IReadOnlyList<CompressionCodec> codecs,
+    params string[] command
+) : ExchangeClient
 {
     internal override string Name => name;
 
@@ -18,10 +26,20 @@ internal sealed class ScriptClient(string name, string? lacks, string bootstrap,
     internal override IReadOnlyList<CompressionCodec> Codecs => codecs;
 
     internal override Task WriteAsync(string topic, CompressionCodec codec, IReadOnlyList<ExchangedRecord> records) =>
-        RunAsync(string.Concat(records.Select(static r => r.ToJson() + "\n")), "write", topic, $"{codec}".ToLowerInvariant());
+        RunAsync(
+            string.Concat(records.Select(static r => r.ToJson() + "\n")),
+            "write",
+            topic,
+            $"{codec}".ToLowerInvariant()
+        );
 
     internal override async Task<IReadOnlyList<ExchangedRecord>> ReadAsync(string topic, int count) =>
-        [.. Encoding.UTF8.GetString(await RunAsync("", "read", topic, $"{count}")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(ExchangedRecord.FromJson)];
+        [
+            .. Encoding
+                .UTF8.GetString(await RunAsync("", "read", topic, $"{count}"))
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(ExchangedRecord.FromJson),
+        ];
 
     private Task<byte[]> RunAsync(string input, string verb, string topic, string last) =>
         Tool.RunAsync(command[0], [.. command[1..], verb, bootstrap, topic, last], input);

@@ -9,7 +9,14 @@ internal sealed record Broker(string Bootstrap)
     internal async Task CreateTopicAsync(string topic, int partitions = 1, Dictionary<string, string>? configs = null)
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Bootstrap }).Build();
-        await admin.CreateTopicsAsync([new TopicSpecification { Name = topic, NumPartitions = partitions, Configs = configs }]);
+        await admin.CreateTopicsAsync([
+            new TopicSpecification
+            {
+                Name = topic,
+                NumPartitions = partitions,
+                Configs = configs,
+            },
+        ]);
     }
 
     /// <summary>Its transactions never time out within a run.</summary>
@@ -25,7 +32,8 @@ internal sealed record Broker(string Bootstrap)
             MessageTimeoutMs = (int)Tool.TimeMax.TotalMilliseconds,
         };
         var producer = new ProducerBuilder<string, string?>(config).SetLogHandler(static (_, _) => { }).Build();
-        if (transactionalId is not null) producer.InitTransactions(Tool.TimeMax);
+        if (transactionalId is not null)
+            producer.InitTransactions(Tool.TimeMax);
         return producer;
     }
 
@@ -47,10 +55,14 @@ internal sealed record Broker(string Bootstrap)
         consumer.Assign(new TopicPartitionOffset(topic, 0, 0));
         while (true)
         {
-            var record = consumer.Consume(Tool.TimeMax) ?? throw new TimeoutException($"Nothing more comes from {topic}.");
-            yield return record.IsPartitionEOF ? null : new Line(record.Offset, record.Message.Key, record.Message.Value);
+            var record = consumer.Consume(Tool.TimeMax)
+                ?? throw new TimeoutException($"Nothing more comes from {topic}.");
+            yield return record.IsPartitionEOF
+                ? null
+                : new Line(record.Offset, record.Message.Key, record.Message.Value);
         }
     }
 
-    internal List<Line> ReadToEnd(string topic, IsolationLevel isolation) => [.. Follow(topic, isolation).TakeWhile(static line => line is not null).OfType<Line>()];
+    internal List<Line> ReadToEnd(string topic, IsolationLevel isolation) =>
+        [.. Follow(topic, isolation).TakeWhile(static line => line is not null).OfType<Line>()];
 }

@@ -4,14 +4,20 @@ using Confluent.Kafka;
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// Compaction takes the first batches of a topic, the beginning, middle and end of others, tombstones, and an aborted transaction at the very
-/// end. Readers get the latest of each key at its old offset, and then what is written next.
+/// Compaction takes the first batches of a topic, the beginning, middle and end of others, tombstones, and an aborted
+/// transaction at the very end. Readers get the latest of each key at its old offset, and then what is written next.
 /// </summary>
 internal static class CompactedTopic
 {
     private static readonly (int From, int Count, string? Value)[] Batches =
     [
-        (0, 100, "replaced"), (0, 100, "replaced"), (0, 100, "thinned"), (0, 10, "replaced"), (90, 10, "end"), (40, 10, null), (0, 10, "beginning"),
+        (0, 100, "replaced"),
+        (0, 100, "replaced"),
+        (0, 100, "thinned"),
+        (0, 10, "replaced"),
+        (90, 10, "end"),
+        (40, 10, null),
+        (0, 10, "beginning"),
     ];
 
     private static readonly Dictionary<string, string> Eager = new()
@@ -30,24 +36,31 @@ internal static class CompactedTopic
         var latest = new Dictionary<string, Line>();
         foreach (var (from, count, value) in Batches)
         {
-            foreach (var line in await WriteAsync([.. Enumerable.Range(from, count)], value)) latest[line.Key] = line;
+            foreach (var line in await WriteAsync([.. Enumerable.Range(from, count)], value))
+                latest[line.Key] = line;
         }
 
-        var kept = latest.Values.Where(static line => line.Value is not null).OrderBy(static line => line.Offset).ToList();
+        var kept = latest
+            .Values.Where(static line => line.Value is not null)
+            .OrderBy(static line => line.Offset)
+            .ToList();
         AwaitCompaction(broker, topic, kept);
         using var audience = new FollowerSet(followers, topic);
         await audience.ExpectAsync(kept);
 
         // A key of its own and no abort: a reader that is slower than delete.retention.ms is promised nothing.
-        if (inTransactions) producer.BeginTransaction();
+        if (inTransactions)
+            producer.BeginTransaction();
         var next = await Line.WriteAsync(producer, topic, [100], "next");
-        if (inTransactions) producer.CommitTransaction(Tool.TimeMax);
+        if (inTransactions)
+            producer.CommitTransaction(Tool.TimeMax);
         await audience.ExpectAsync(next);
         return;
 
         async Task<Line[]> WriteAsync(int[] keys, string? value)
         {
-            if (!inTransactions) return await Line.WriteAsync(producer, topic, keys, value);
+            if (!inTransactions)
+                return await Line.WriteAsync(producer, topic, keys, value);
             producer.BeginTransaction();
             var lines = await Line.WriteAsync(producer, topic, keys, value);
             producer.CommitTransaction(Tool.TimeMax);
@@ -63,8 +76,10 @@ internal static class CompactedTopic
         var clock = Stopwatch.StartNew();
         while (broker.ReadToEnd(topic, IsolationLevel.ReadUncommitted) is var found && !found.SequenceEqual(kept))
         {
-            if (kept.Except(found).FirstOrDefault() is { } lost) throw new InvalidOperationException($"Compaction has removed {lost}");
-            if (clock.Elapsed > Tool.TimeMax) throw new TimeoutException($"Compaction leaves {found.Except(kept).FirstOrDefault()}");
+            if (kept.Except(found).FirstOrDefault() is { } lost)
+                throw new InvalidOperationException($"Compaction has removed {lost}");
+            if (clock.Elapsed > Tool.TimeMax)
+                throw new TimeoutException($"Compaction leaves {found.Except(kept).FirstOrDefault()}");
         }
     }
 }

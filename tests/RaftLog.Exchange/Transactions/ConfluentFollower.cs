@@ -9,7 +9,8 @@ internal static class ConfluentFollower
 
     internal static int Run(string bootstrap, string topic)
     {
-        foreach (var line in new Broker(bootstrap).Follow(topic, IsolationLevel.ReadCommitted).OfType<Line>()) Console.WriteLine(line);
+        foreach (var line in new Broker(bootstrap).Follow(topic, IsolationLevel.ReadCommitted).OfType<Line>())
+            Console.WriteLine(line);
         return 0;
     }
 }

@@ -1,6 +1,9 @@
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>A client's program that prints each record of a topic as a <see cref="Line"/>, from the beginning until it is killed.</summary>
+/// <summary>
+/// A client's program that prints each record of a topic as a <see cref="Line"/>, from the beginning until it is
+/// killed.
+/// </summary>
 /// <param name="Name">Of the client.</param>
 /// <param name="Lacks">Why it can't be used on this machine; null when it can.</param>
 /// <param name="Command">All but the topic, which comes last.</param>
@@ -13,20 +16,73 @@ internal sealed record Follower(string Name, string? Lacks, params string[] Comm
 
     internal static async Task<List<Follower>> AllAsync(string bootstrap, string scripts)
     {
-        var python = Environment.GetEnvironmentVariable("RAFTLOG_PYTHON") is { Length: > 0 } named ? named : SystemPython;
-        var isNew = await Tool.SucceedsAsync(python, "-c", "import kafka; kafka.KafkaConsumer.DEFAULT_CONFIG['isolation_level']");
+        var python = Environment.GetEnvironmentVariable("RAFTLOG_PYTHON") is { Length: > 0 } named
+            ? named
+            : SystemPython;
+        var isNew = await Tool.SucceedsAsync(
+            python,
+            "-c",
+            "import kafka; kafka.KafkaConsumer.DEFAULT_CONFIG['isolation_level']"
+        );
         var hasAny = await Tool.SucceedsAsync(SystemPython, "-c", "import kafka");
         var script = Path.Combine(scripts, "follow.py");
         var console = KafkaTools.Arguments(
-            "consumer.ConsoleConsumer", bootstrap, "--isolation-level", "read_committed", "--partition", "0", "--offset", "earliest",
-            "--formatter-property", "print.offset=true", "--formatter-property", "print.key=true", "--formatter-property", "null.literal=NULL", "--topic");
+            "consumer.ConsoleConsumer",
+            bootstrap,
+            "--isolation-level",
+            "read_committed",
+            "--partition",
+            "0",
+            "--offset",
+            "earliest",
+            "--formatter-property",
+            "print.offset=true",
+            "--formatter-property",
+            "print.key=true",
+            "--formatter-property",
+            "null.literal=NULL",
+            "--topic"
+        );
         return
         [
             new("Confluent.Kafka", null, Tool.Self, ConfluentFollower.Mode, bootstrap),
-            new("kafkajs", Tool.LacksKafkaJs(scripts), "node", Path.Combine(scripts, "kafkajs", "follow.js"), bootstrap),
-            new("kafka-python", isNew ? null : "read_committed needs version 2.2 or newer; RAFTLOG_PYTHON names a Python that has it", python, script, bootstrap),
-            new("the system's kafka-python", hasAny ? null : "python3-kafka is not installed", SystemPython, script, bootstrap) { KnowsTransactions = false },
-            new("kcat", Tool.Find("kcat") is null ? "kcat is not installed" : null, "kcat", "-b", bootstrap, "-CquZ", "-o", "beginning", "-f", @"Offset:%o\t%k\t%s\n", "-t"),
+            new(
+                "kafkajs",
+                Tool.LacksKafkaJs(scripts),
+                "node",
+                Path.Combine(scripts, "kafkajs", "follow.js"),
+                bootstrap
+            ),
+            new(
+                "kafka-python",
+                isNew ? null : "read_committed needs version 2.2 or newer; RAFTLOG_PYTHON names a Python that has it",
+                python,
+                script,
+                bootstrap
+            ),
+            new(
+                "the system's kafka-python",
+                hasAny ? null : "python3-kafka is not installed",
+                SystemPython,
+                script,
+                bootstrap
+            )
+            {
+                KnowsTransactions = false,
+            },
+            new(
+                "kcat",
+                Tool.Find("kcat") is null ? "kcat is not installed" : null,
+                "kcat",
+                "-b",
+                bootstrap,
+                "-CquZ",
+                "-o",
+                "beginning",
+                "-f",
+                @"Offset:%o\t%k\t%s\n",
+                "-t"
+            ),
             new("the console consumer", KafkaTools.Lacks, ["java", .. console]),
         ];
     }

@@ -3,14 +3,18 @@ namespace RaftLog.Exchange.Transactions;
 /// <summary>Followers of one topic, who all have to print the same.</summary>
 internal sealed class FollowerSet(IEnumerable<Follower> followers, string topic) : IDisposable
 {
-    private readonly List<RunningProgram> _programs = [.. followers.Select(follower => new RunningProgram(follower.Name, [.. follower.Command, topic]))];
+    private readonly List<RunningProgram> _programs =
+    [
+        .. followers.Select(follower => new RunningProgram(follower.Name, [.. follower.Command, topic])),
+    ];
 
     /// <summary>Each prints exactly these next.</summary>
     internal async Task ExpectAsync(IEnumerable<Line> lines)
     {
         foreach (var line in lines)
         {
-            foreach (var program in _programs) await program.ExpectAsync($"{line}");
+            foreach (var program in _programs)
+                await program.ExpectAsync($"{line}");
         }
     }
 
@@ -18,7 +22,8 @@ internal sealed class FollowerSet(IEnumerable<Follower> followers, string topic)
     {
         Task any = Task.WhenAny(_programs.Select(static program => program.NextLine));
         await any.WaitAsync(time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var program in _programs.Where(static program => program.NextLine.IsCompleted)) await program.ExpectAsync("waiting");
+        foreach (var program in _programs.Where(static program => program.NextLine.IsCompleted))
+            await program.ExpectAsync("waiting");
     }
 
     public void Dispose() => _programs.ForEach(static program => program.Dispose());

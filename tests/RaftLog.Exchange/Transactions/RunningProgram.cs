@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>A program that runs until it is disposed of, by kill -9. What it complains of goes where our own errors go.</summary>
+/// <summary>
+/// A program that runs until it is disposed of, by kill -9. What it complains of goes where our own errors go.
+/// </summary>
 internal sealed class RunningProgram : IDisposable
 {
     private readonly string _name;
@@ -11,7 +13,14 @@ internal sealed class RunningProgram : IDisposable
     internal RunningProgram(string name, params string[] command)
     {
         _name = name;
-        _process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true, RedirectStandardOutput = true })!; // not a shell's
+        // not a shell's
+        _process = Process.Start(
+            new ProcessStartInfo(command[0], command[1..])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
         NextLine = _process.StandardOutput.ReadLineAsync();
     }
 
@@ -23,7 +32,8 @@ internal sealed class RunningProgram : IDisposable
     {
         await ((Task)NextLine).WaitAsync(Tool.TimeMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var line = NextLine.IsCompleted ? await NextLine : null;
-        if (line != expected) throw new InvalidOperationException($"{_name} printed {line ?? "nothing"} instead of {expected}");
+        if (line != expected)
+            throw new InvalidOperationException($"{_name} printed {line ?? "nothing"} instead of {expected}");
         NextLine = _process.StandardOutput.ReadLineAsync();
     }
 

@@ -1,6 +1,8 @@
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>Everything that other people's programs have to get of transactions and compaction, at a new broker.</summary>
+/// <summary>
+/// Everything that other people's programs have to get of transactions and compaction, at a new broker.
+/// </summary>
 internal static class TransactionChecks
 {
     internal static async Task<int> RunAsync(string bootstrap, string scripts)
@@ -9,17 +11,31 @@ internal static class TransactionChecks
         var all = await Follower.AllAsync(bootstrap, scripts);
         foreach (var follower in all)
         {
-            if (follower.Lacks is { } why) checks.Skip($"{follower.Name} reads", why);
+            if (follower.Lacks is { } why)
+                checks.Skip($"{follower.Name} reads", why);
         }
 
         var present = all.FindAll(static f => f.Lacks is null);
         var committed = present.FindAll(static f => f.KnowsTransactions);
-        await checks.RunAsync($"every other transaction aborts late, and none of it reaches {Names(committed)}", () => LateAborts.RunAsync(broker, committed));
-        await checks.RunAsync($"a compacted topic is read to its end by {Names(present)}", () => CompactedTopic.RunAsync(broker, present, inTransactions: false));
-        await checks.RunAsync($"compacted transactions are read to their end by {Names(committed)}", () => CompactedTopic.RunAsync(broker, committed, inTransactions: true));
-        await checks.RunAsync("Streamiz counts words exactly once, killed in a transaction and started without its state", () => WordCount.RunAsync(broker));
-        if (KafkaTools.Lacks is { } lacks) checks.Skip("kafka-transactions and kafka-features", lacks);
-        else await checks.RunAsync("a transaction stays open for Kafka's tools", () => new TransactionTools(broker, checks).RunAsync());
+        await checks.RunAsync($"every other transaction aborts late, and none of it reaches {Names(committed)}", () =>
+            LateAborts.RunAsync(broker, committed)
+        );
+        await checks.RunAsync($"a compacted topic is read to its end by {Names(present)}", () =>
+            CompactedTopic.RunAsync(broker, present, inTransactions: false)
+        );
+        await checks.RunAsync($"compacted transactions are read to their end by {Names(committed)}", () =>
+            CompactedTopic.RunAsync(broker, committed, inTransactions: true)
+        );
+        await checks.RunAsync(
+            "Streamiz counts words exactly once, killed in a transaction and started without its state",
+            () => WordCount.RunAsync(broker)
+        );
+        if (KafkaTools.Lacks is { } lacks)
+            checks.Skip("kafka-transactions and kafka-features", lacks);
+        else
+            await checks.RunAsync("a transaction stays open for Kafka's tools", () =>
+                new TransactionTools(broker, checks).RunAsync()
+            );
         return checks.Close();
     }
 

@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// A <see cref="WordCounter"/> is killed with SIGKILL during an open transaction, and another starts in an empty directory. A read_committed consumer
-/// sees each word's count rise in steps of one, from 1 to its true count.
+/// A <see cref="WordCounter"/> is killed with SIGKILL during an open transaction, and another starts in an empty
+/// directory. A read_committed consumer sees each word's count rise in steps of one, from 1 to its true count.
 /// </summary>
 internal static class WordCount
 {
@@ -27,7 +27,9 @@ internal static class WordCount
                 ExpectCounts(broker, written);
                 await WriteAsync([.. Sentences(), [.. Words, WordCounter.Trap]]);
                 await first.ExpectAsync(WordCounter.Trap);
-                _ = broker.Follow(WordCounter.Counts, IsolationLevel.ReadUncommitted).First(static count => count?.Key == WordCounter.Trap);
+                _ = broker
+                    .Follow(WordCounter.Counts, IsolationLevel.ReadUncommitted)
+                    .First(static count => count?.Key == WordCounter.Trap);
             }
 
             using var second = Start(work.CreateSubdirectory("second").FullName);
@@ -35,7 +37,10 @@ internal static class WordCount
             ExpectCounts(broker, written);
 
             // Whatever was counted twice at the end would come before these.
-            await WriteAsync([["end"], ["end"]]);
+            await WriteAsync([
+                ["end"],
+                ["end"],
+            ]);
             ExpectCounts(broker, written);
         }
         finally
@@ -50,8 +55,15 @@ internal static class WordCount
         Task WriteAsync(string[][] sentences)
         {
             written.AddRange(sentences.SelectMany(static words => words));
-            return Task.WhenAll(sentences.Select((words, i) => producer.ProduceAsync(
-                new TopicPartition(WordCounter.Sentences, i % 2), new Message<string, string?> { Key = $"{i}", Value = string.Join(' ', words) })));
+            return Task.WhenAll(
+                sentences.Select(
+                    (words, i) =>
+                        producer.ProduceAsync(
+                            new TopicPartition(WordCounter.Sentences, i % 2),
+                            new Message<string, string?> { Key = $"{i}", Value = string.Join(' ', words) }
+                        )
+                )
+            );
         }
     }
 
@@ -59,10 +71,16 @@ internal static class WordCount
     {
         var totals = written.CountBy(static word => word).ToDictionary();
         var seen = new Dictionary<string, int>();
-        foreach (var count in broker.Follow(WordCounter.Counts, IsolationLevel.ReadCommitted).OfType<Line>().Take(written.Count))
+        foreach (
+            var count in broker
+                .Follow(WordCounter.Counts, IsolationLevel.ReadCommitted)
+                .OfType<Line>()
+                .Take(written.Count)
+        )
         {
             var due = seen[count.Key] = seen.GetValueOrDefault(count.Key) + 1;
-            if (count.Value != $"{due}" || due > totals[count.Key]) throw new InvalidOperationException($"{count} is count {due} of {totals[count.Key]}");
+            if (count.Value != $"{due}" || due > totals[count.Key])
+                throw new InvalidOperationException($"{count} is count {due} of {totals[count.Key]}");
         }
     }
 }

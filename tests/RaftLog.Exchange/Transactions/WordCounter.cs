@@ -7,8 +7,8 @@ using Streamiz.Kafka.Net.Table;
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// This program as a Streamiz application that counts words exactly once: through a repartition topic, into a store in memory with a compacted
-/// changelog. It ends when its input does.
+/// This program as a Streamiz application that counts words exactly once: through a repartition topic, into a store in
+/// memory with a compacted changelog. It ends when its input does.
 /// </summary>
 internal static class WordCounter
 {
@@ -16,12 +16,16 @@ internal static class WordCounter
     internal const string Sentences = "sentences";
     internal const string Counts = "counts";
 
-    /// <summary>With a file of this name in its folder it says so and hangs, right after it has sent the count of this word.</summary>
+    /// <summary>
+    /// With a file of this name in its folder it says so and hangs, right after it has sent the count of this word.
+    /// </summary>
     internal const string Trap = "trap";
 
     internal static async Task<int> RunAsync(string bootstrap, string folder)
     {
-        using var logging = LoggerFactory.Create(static b => b.SetMinimumLevel(LogLevel.Error).AddConsole(static c => c.LogToStandardErrorThreshold = LogLevel.Trace));
+        using var logging = LoggerFactory.Create(static b =>
+            b.SetMinimumLevel(LogLevel.Error).AddConsole(static c => c.LogToStandardErrorThreshold = LogLevel.Trace)
+        );
         var config = new StreamConfig<StringSerDes, StringSerDes>
         {
             ApplicationId = "word-count",
@@ -31,24 +35,29 @@ internal static class WordCounter
             SessionTimeoutMs = 3000,
             HeartbeatIntervalMs = 300,
 
-            // A successor in an empty folder has another transactional id, and fences nobody: what was left open has to time out.
+            // A successor in an empty folder has another transactional id, and fences nobody: what was left open has to
+            // time out.
             TransactionTimeoutMs = 10_000,
             StateDir = folder,
             Logger = logging,
         };
         var builder = new StreamBuilder();
-        var counts = builder.Stream<string, string>(Sentences)
+        var counts = builder
+            .Stream<string, string>(Sentences)
             .FlatMapValues<string>(static (sentence, _) => sentence.Split(' '))
             .GroupBy<string>(static (_, word, _) => word)
             .Count(InMemory.As<string, long, StringSerDes, Int64SerDes>("words"))
             .ToStream();
         counts.MapValues<string>(static (count, _) => $"{count}").To(Counts);
-        counts.Foreach((word, _, _) =>
-        {
-            if (word != Trap || !File.Exists(Path.Combine(folder, Trap))) return;
-            Console.WriteLine(Trap);
-            Console.In.ReadToEnd();
-        });
+        counts.Foreach(
+            (word, _, _) =>
+            {
+                if (word != Trap || !File.Exists(Path.Combine(folder, Trap)))
+                    return;
+                Console.WriteLine(Trap);
+                Console.In.ReadToEnd();
+            }
+        );
         using var stream = new KafkaStream(builder.Build(), config);
         await stream.StartAsync();
         await Console.In.ReadToEndAsync();

@@ -1,6 +1,9 @@
 namespace RaftLog.Fuzz.Mutation;
 
-/// <summary>Changes a folder's files as disks, crashes and people do: bytes, lost sectors, cuts, tails, lost, swapped and foreign files.</summary>
+/// <summary>
+/// Changes a folder's files as disks, crashes and people do: bytes, lost sectors, cuts, tails, lost, swapped and
+/// foreign files.
+/// </summary>
 internal sealed class FileMutator(FuzzRandom random, FuzzBuffer buffer)
 {
     private const int SectorBytes = 512;
@@ -11,7 +14,8 @@ internal sealed class FileMutator(FuzzRandom random, FuzzBuffer buffer)
     /// <returns>The name of the file concerned; null when there is none.</returns>
     public string? Mutate(Dictionary<string, byte[]> files, Dictionary<string, byte[]> donors)
     {
-        if (files.Count == 0) return null;
+        if (files.Count == 0)
+            return null;
         var name = Pick(files);
         buffer.Load(files[name]);
         switch (random.Next(16))
@@ -26,11 +30,21 @@ internal sealed class FileMutator(FuzzRandom random, FuzzBuffer buffer)
             case 2 when donors.Count > 0:
                 buffer.Load(donors[Pick(donors)]);
                 break;
-            case 3 or 4: ZeroSectors(); break;
-            case 5 or 6: buffer.Truncate(random.Next(buffer.Length + 1)); break;
-            case 7: random.Fill(buffer.Insert(buffer.Length, random.Between(1, 200))); break;
-            case 8: buffer.Insert(buffer.Length, random.Between(1, 2000)).Clear(); break;
-            default: new Mutator(random, buffer).Mutate(0, [], donors.Count > 0 ? donors[Pick(donors)] : []); break;
+            case 3 or 4:
+                ZeroSectors();
+                break;
+            case 5 or 6:
+                buffer.Truncate(random.Next(buffer.Length + 1));
+                break;
+            case 7:
+                random.Fill(buffer.Insert(buffer.Length, random.Between(1, 200)));
+                break;
+            case 8:
+                buffer.Insert(buffer.Length, random.Between(1, 2000)).Clear();
+                break;
+            default:
+                new Mutator(random, buffer).Mutate(0, [], donors.Count > 0 ? donors[Pick(donors)] : []);
+                break;
         }
 
         files[name] = buffer.Span.ToArray();

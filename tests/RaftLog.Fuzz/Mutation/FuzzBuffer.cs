@@ -1,7 +1,9 @@
 namespace RaftLog.Fuzz.Mutation;
 
-/// <summary>The input under mutation: one array that is used again and again, and how much of it counts. Edits that would
-/// outgrow it are cut short.</summary>
+/// <summary>
+/// The input under mutation: one array that is used again and again, and how much of it counts. Edits that would
+/// outgrow it are cut short.
+/// </summary>
 internal sealed class FuzzBuffer
 {
     public const int Capacity = 128 * 1024;

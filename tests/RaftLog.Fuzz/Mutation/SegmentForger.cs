@@ -4,8 +4,8 @@ using RaftLog.Records;
 namespace RaftLog.Fuzz.Mutation;
 
 /// <summary>
-/// Makes the checksums of changed log files right again (docs/internals/log-format.md), so that what lies behind them is reached. Written from
-/// the document, not with the engine's own code.
+/// Makes the checksums of changed log files right again (docs/internals/log-format.md), so that what lies behind them
+/// is reached. Written from the document, not with the engine's own code.
 /// </summary>
 internal static class SegmentForger
 {
@@ -19,8 +19,10 @@ internal static class SegmentForger
     /// <summary>Seals a file by what its name says it is.</summary>
     public static void Seal(string name, Span<byte> bytes)
     {
-        if (name.EndsWith(".log", StringComparison.Ordinal)) SealSegment(bytes);
-        else if (name.EndsWith(".snapshot", StringComparison.Ordinal) && bytes.Length > 12) SealAt(bytes, 8, bytes[12..]);
+        if (name.EndsWith(".log", StringComparison.Ordinal))
+            SealSegment(bytes);
+        else if (name.EndsWith(".snapshot", StringComparison.Ordinal) && bytes.Length > 12)
+            SealAt(bytes, 8, bytes[12..]);
         else if (name.EndsWith(".index", StringComparison.Ordinal) && bytes.Length >= IndexHeaderBytes)
         {
             SealAt(bytes, 12, bytes[IndexHeaderBytes..]);
@@ -30,7 +32,8 @@ internal static class SegmentForger
 
     private static void SealSegment(Span<byte> bytes)
     {
-        if (bytes.Length < SegmentHeaderBytes) return;
+        if (bytes.Length < SegmentHeaderBytes)
+            return;
         Span<byte> identity = stackalloc byte[40];
         bytes[16..36].CopyTo(identity);
         bytes[60..64].CopyTo(identity[20..]);
@@ -45,7 +48,8 @@ internal static class SegmentForger
         {
             var header = bytes.Slice(at, EntryHeaderBytes);
             var length = BinaryPrimitives.ReadInt32LittleEndian(header[12..]);
-            if (length < 0 || length > bytes.Length - at - EntryHeaderBytes) length = 0;
+            if (length < 0 || length > bytes.Length - at - EntryHeaderBytes)
+                length = 0;
             SealPayload(header, bytes.Slice(at + EntryHeaderBytes, length));
             var check = Crc32C.Append(Crc32C.Append(seed, header[4..10]), header[12..]);
             BinaryPrimitives.WriteUInt16LittleEndian(header[10..], (ushort)(check ^ (check >> 16)));

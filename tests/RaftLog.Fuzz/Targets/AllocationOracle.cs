@@ -3,8 +3,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Decoding may allocate 16 times its input plus a constant: the reader's own 64 KiB and what an exception with its stack trace
-/// takes. Measured on the heap, not as the reader accounts for it.
+/// Decoding may allocate 16 times its input plus a constant: the reader's own 64 KiB and what an exception with its
+/// stack trace takes. Measured on the heap, not as the reader accounts for it.
 /// </summary>
 internal struct AllocationOracle
 {
@@ -25,9 +25,11 @@ internal struct AllocationOracle
     public bool IsWithinBound(int inputBytes, out long allocated)
     {
         allocated = GC.GetAllocatedBytesForCurrentThread() - _before;
-        if (allocated > MostBytes) MostBytes = allocated;
+        if (allocated > MostBytes)
+            MostBytes = allocated;
         var beyond = allocated - KafkaReader.BudgetConstant;
-        if (inputBytes >= RatioBytesMin && beyond * 100 / inputBytes > WorstRatioPercent) WorstRatioPercent = beyond * 100 / inputBytes;
+        if (inputBytes >= RatioBytesMin && beyond * 100 / inputBytes > WorstRatioPercent)
+            WorstRatioPercent = beyond * 100 / inputBytes;
         return allocated <= ((long)inputBytes * KafkaReader.BudgetFactor) + KafkaReader.BudgetConstant + ExceptionBytes;
     }
 }

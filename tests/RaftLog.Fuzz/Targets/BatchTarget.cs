@@ -8,8 +8,8 @@ using RaftLog.Records;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Record batches as a producer sends them: validated, read record by record, searched, and where the validator calls one valid, the
-/// reader must agree with it.
+/// Record batches as a producer sends them: validated, read record by record, searched, and where the validator calls
+/// one valid, the reader must agree with it.
 /// </summary>
 internal sealed class BatchTarget : FuzzTarget
 {
@@ -29,15 +29,20 @@ internal sealed class BatchTarget : FuzzTarget
     public override void Collect(FuzzWorker worker)
     {
         var from = (Worker)worker;
-        for (var i = 0; i < from.Results.Length; i++) _results[i] += from.Results[i];
+        for (var i = 0; i < from.Results.Length; i++)
+            _results[i] += from.Results[i];
         _executed += from.Executed;
         _mostBytes = Math.Max(_mostBytes, from.MostBytes);
     }
 
     public override string Describe()
     {
-        var results = Enum.GetValues<BatchValidationResult>().Select(result => (Result: result, Count: _results[(int)result]));
-        var common = string.Join(", ", results.OrderByDescending(static item => item.Count).Select(static item => $"{item.Result} {item.Count}"));
+        var results = Enum.GetValues<BatchValidationResult>()
+            .Select(result => (Result: result, Count: _results[(int)result]));
+        var common = string.Join(
+            ", ",
+            results.OrderByDescending(static item => item.Count).Select(static item => $"{item.Result} {item.Count}")
+        );
         return string.Create(CultureInfo.InvariantCulture, $"{common}; at most {_mostBytes} bytes allocated");
     }
 
@@ -45,11 +50,16 @@ internal sealed class BatchTarget : FuzzTarget
     {
         var behind = _executed - _results[(int)BatchValidationResult.CrcMismatch];
         yield return new FuzzCheck(
-            "at least half of the batches get past the CRC or are refused for their frame", behind * 2 >= _executed,
-            string.Create(CultureInfo.InvariantCulture, $"{100.0 * behind / Math.Max(1, _executed):F1} %"));
+            "at least half of the batches get past the CRC or are refused for their frame",
+            behind * 2 >= _executed,
+            string.Create(CultureInfo.InvariantCulture, $"{100.0 * behind / Math.Max(1, _executed):F1} %")
+        );
         var missing = Enum.GetValues<BatchValidationResult>().Where(result => _results[(int)result] == 0).ToList();
         yield return new FuzzCheck(
-            "every reason to refuse a batch is met", missing.Count == 0 || executions < 100_000, string.Join(", ", missing));
+            "every reason to refuse a batch is met",
+            missing.Count == 0 || executions < 100_000,
+            string.Join(", ", missing)
+        );
     }
 
     private sealed class Worker(FuzzInput[] corpus) : FuzzWorker
@@ -84,15 +94,23 @@ internal sealed class BatchTarget : FuzzTarget
             }
 
             Results[(int)result]++;
-            OracleException.Require(!string.IsNullOrEmpty(BatchExplanation.Of(result, _buffer.Span, rules)), "every result is explained");
+            OracleException.Require(
+                !string.IsNullOrEmpty(BatchExplanation.Of(result, _buffer.Span, rules)),
+                "every result is explained"
+            );
             var batch = _buffer.Span;
-            if (batch.Length < RecordBatchHeader.Bytes || new RecordBatchHeader(batch).TotalBytes != batch.Length) return;
+            if (batch.Length < RecordBatchHeader.Bytes || new RecordBatchHeader(batch).TotalBytes != batch.Length)
+                return;
             var fault = Walk(batch, out var count);
             Search(batch, random);
             ControlBatch.TryRead(batch, out _);
-            if (result != BatchValidationResult.Valid) return;
+            if (result != BatchValidationResult.Valid)
+                return;
             OracleException.Require(fault == RecordFault.None, $"valid, and yet the reader says {fault}");
-            OracleException.Require(count == summary.RecordsCount, $"valid with {summary.RecordsCount} records, and the reader finds {count}");
+            OracleException.Require(
+                count == summary.RecordsCount,
+                $"valid with {summary.RecordsCount} records, and the reader finds {count}"
+            );
         }
 
         public override string DescribeInput() => Hex(_buffer.Span);
@@ -115,8 +133,11 @@ internal sealed class BatchTarget : FuzzTarget
             var before = GC.GetAllocatedBytesForCurrentThread();
             var result = BatchValidator.Validate(_buffer.Span, rules, out summary);
             var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-            if (allocated > MostBytes) MostBytes = allocated;
-            var isCompressed = _buffer.Length >= RecordBatchHeader.Bytes && new RecordBatchHeader(_buffer.Span).Codec != CompressionCodec.None;
+            if (allocated > MostBytes)
+                MostBytes = allocated;
+            var isCompressed =
+                _buffer.Length >= RecordBatchHeader.Bytes
+                && new RecordBatchHeader(_buffer.Span).Codec != CompressionCodec.None;
             excess = allocated > (isCompressed ? (16L * _buffer.Length) + DecoderBytes : 0) ? allocated : 0;
             return result;
         }
@@ -125,26 +146,40 @@ internal sealed class BatchTarget : FuzzTarget
         {
             count = 0;
             using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
-            if (reader.Fault != RecordFault.None) return reader.Fault;
+            if (reader.Fault != RecordFault.None)
+                return reader.Fault;
             var records = reader.Records;
             var bytes = 0L;
             while (records.MoveNext())
             {
                 var record = records.Current;
                 bytes += record.Key.Span.Length + record.Value.Span.Length;
-                foreach (var header in record.Headers) bytes += header.Key.Length + header.Value.Span.Length;
+                foreach (var header in record.Headers)
+                    bytes += header.Key.Length + header.Value.Span.Length;
                 count++;
             }
 
-            OracleException.Require(bytes <= reader.Block.Length, "the records' parts come to no more than the block they lie in");
+            OracleException.Require(
+                bytes <= reader.Block.Length,
+                "the records' parts come to no more than the block they lie in"
+            );
             return records.Fault;
         }
 
         private static void Search(ReadOnlySpan<byte> batch, FuzzRandom random)
         {
             var time = BatchCorpus.NowMs + random.Between(-2000, 2000);
-            RecordSearch.FindFirstAtOrAfter(batch, time, new Offset(random.Next(4)), DecompressedBytesMax, out var found);
-            OracleException.Require(found is null || found.Value.TimestampMs >= time, "a record found by time is not before it");
+            RecordSearch.FindFirstAtOrAfter(
+                batch,
+                time,
+                new Offset(random.Next(4)),
+                DecompressedBytesMax,
+                out var found
+            );
+            OracleException.Require(
+                found is null || found.Value.TimestampMs >= time,
+                "a record found by time is not before it"
+            );
             RecordSearch.FindMaxTimestamp(batch, DecompressedBytesMax, out _);
         }
 
@@ -153,7 +188,8 @@ internal sealed class BatchTarget : FuzzTarget
             var input = corpus[random.Next(corpus.Length)];
             var donor = corpus[random.Next(corpus.Length)];
             _buffer.Load(input.Bytes);
-            if (random.OneIn(16)) return;
+            if (random.OneIn(16))
+                return;
             if (random.OneIn(8) && new RecordBatchHeader(input.Bytes) is { Codec: CompressionCodec.None })
             {
                 MutateBeneathCompression(random, donor);
@@ -161,10 +197,13 @@ internal sealed class BatchTarget : FuzzTarget
             }
 
             var from = random.OneIn(4) ? 0 : AttributesAt;
-            if (random.OneIn(2)) from = BatchCorpus.RecordsAt;
+            if (random.OneIn(2))
+                from = BatchCorpus.RecordsAt;
             new Mutator(random, _buffer).Mutate(Math.Min(from, _buffer.Length), [], donor.Bytes);
-            if (random.OneIn(2)) return;
-            if (!random.OneIn(4)) SetLength();
+            if (random.OneIn(2))
+                return;
+            if (!random.OneIn(4))
+                SetLength();
             Seal();
         }
 
@@ -172,7 +211,8 @@ internal sealed class BatchTarget : FuzzTarget
         private void MutateBeneathCompression(FuzzRandom random, FuzzInput donor)
         {
             new Mutator(random, _buffer).Mutate(BatchCorpus.RecordsAt, [], donor.Bytes);
-            if (_buffer.Length < BatchCorpus.RecordsAt) return;
+            if (_buffer.Length < BatchCorpus.RecordsAt)
+                return;
             _records.ResetWrittenCount();
             var codec = (CompressionCodec)random.Between(1, (int)CompressionCodec.Zstd);
             RecordCompression.Compress(codec, _buffer.Span[BatchCorpus.RecordsAt..], _records);
@@ -184,13 +224,18 @@ internal sealed class BatchTarget : FuzzTarget
 
         private void SetLength()
         {
-            if (_buffer.Length < RecordBatchHeader.Bytes) return;
-            BinaryPrimitives.WriteInt32BigEndian(_buffer.Span[BatchLengthAt..], _buffer.Length - RecordBatchHeader.LengthPrefixBytes);
+            if (_buffer.Length < RecordBatchHeader.Bytes)
+                return;
+            BinaryPrimitives.WriteInt32BigEndian(
+                _buffer.Span[BatchLengthAt..],
+                _buffer.Length - RecordBatchHeader.LengthPrefixBytes
+            );
         }
 
         private void Seal()
         {
-            if (_buffer.Length < RecordBatchHeader.Bytes) return;
+            if (_buffer.Length < RecordBatchHeader.Bytes)
+                return;
             BinaryPrimitives.WriteUInt32BigEndian(_buffer.Span[CrcAt..], RecordBatch.ComputeCrc(_buffer.Span));
         }
     }

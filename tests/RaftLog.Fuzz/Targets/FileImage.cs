@@ -24,7 +24,8 @@ internal static class FileImage
     public static MemoryDisk ToDisk(Dictionary<string, byte[]> files, string directory)
     {
         var disk = new MemoryDisk();
-        if (directory.Length > 0) disk.CreateDirectory(directory);
+        if (directory.Length > 0)
+            disk.CreateDirectory(directory);
         foreach (var (name, bytes) in files)
         {
             using var file = disk.Open(PathOf(directory, name), DiskOpenMode.CreateNew);

@@ -12,41 +12,52 @@ internal sealed class FrameCorpus
 
     private readonly int[] _firstOfApi;
 
-    private FrameCorpus(IReadOnlyList<Entry> entries, int[] firstOfApi) => (Entries, _firstOfApi) = (entries, firstOfApi);
+    private FrameCorpus(IReadOnlyList<Entry> entries, int[] firstOfApi) =>
+        (Entries, _firstOfApi) = (entries, firstOfApi);
 
     /// <summary>One for each API and version, by ascending key and version.</summary>
     public IReadOnlyList<Entry> Entries { get; }
 
     /// <summary>The entry of an API and version that are declared.</summary>
-    public int IndexOf(MessageCodec codec, short version) => _firstOfApi[(int)codec.Api] + version - codec.Versions.Lowest;
+    public int IndexOf(MessageCodec codec, short version) =>
+        _firstOfApi[(int)codec.Api] + version - codec.Versions.Lowest;
 
-    public static FrameCorpus OfRequests(ulong seed) => Create(
-        seed,
-        static codec => codec.RequestType,
-        static (output, codec, version, message) => FrameEncoder.WriteRequest(output, codec.Api, version, 7, "fuzz", message),
-        static (_, _) => IsRequest,
-        static (_, _, frame) =>
-        {
-            var status = RequestDecoder.TryReadHeader(frame, out _, out var bodyOffset);
-            OracleException.Require(status == DecodeStatus.Done, "a header just written must read back");
-            return bodyOffset;
-        });
+    public static FrameCorpus OfRequests(ulong seed) =>
+        Create(
+            seed,
+            static codec => codec.RequestType,
+            static (output, codec, version, message) =>
+                FrameEncoder.WriteRequest(output, codec.Api, version, 7, "fuzz", message),
+            static (_, _) => IsRequest,
+            static (_, _, frame) =>
+            {
+                var status = RequestDecoder.TryReadHeader(frame, out _, out var bodyOffset);
+                OracleException.Require(status == DecodeStatus.Done, "a header just written must read back");
+                return bodyOffset;
+            }
+        );
 
-    public static FrameCorpus OfResponses(ulong seed) => Create(
-        seed,
-        static codec => codec.ResponseType,
-        static (output, codec, version, message) => FrameEncoder.WriteResponse(output, codec.Api, version, 7, message),
-        static (codec, version) => frame => ResponseDecoder.TryDecode(frame, codec.Api, version, out _, out _) == DecodeStatus.Done,
-        static (codec, version, _) => sizeof(int) + Apis.ResponseHeaderVersion(codec.Api, version));
+    public static FrameCorpus OfResponses(ulong seed) =>
+        Create(
+            seed,
+            static codec => codec.ResponseType,
+            static (output, codec, version, message) =>
+                FrameEncoder.WriteResponse(output, codec.Api, version, 7, message),
+            static (codec, version) =>
+                frame => ResponseDecoder.TryDecode(frame, codec.Api, version, out _, out _) == DecodeStatus.Done,
+            static (codec, version, _) => sizeof(int) + Apis.ResponseHeaderVersion(codec.Api, version)
+        );
 
-    private static bool IsRequest(ReadOnlyMemory<byte> frame) => RequestDecoder.TryDecode(frame, out _, out _) == DecodeStatus.Done;
+    private static bool IsRequest(ReadOnlyMemory<byte> frame) =>
+        RequestDecoder.TryDecode(frame, out _, out _) == DecodeStatus.Done;
 
     private static FrameCorpus Create(
         ulong seed,
         Func<MessageCodec, Type> typeOf,
         Action<IBufferWriter<byte>, MessageCodec, short, IWireMessage> write,
         Func<MessageCodec, short, Func<ReadOnlyMemory<byte>, bool>> decoderOf,
-        Func<MessageCodec, short, ReadOnlyMemory<byte>, int> bodyOffsetOf)
+        Func<MessageCodec, short, ReadOnlyMemory<byte>, int> bodyOffsetOf
+    )
     {
         var cases = WireCase.All.ToDictionary(static wire => wire.Type);
         var pairs = new List<(MessageCodec Codec, short Version)>();
@@ -54,7 +65,8 @@ internal sealed class FrameCorpus
         foreach (var codec in MessageTable.All)
         {
             firstOfApi[(int)codec.Api] = pairs.Count;
-            for (var version = codec.Versions.Lowest; version <= codec.Versions.Highest; version++) pairs.Add((codec, version));
+            for (var version = codec.Versions.Lowest; version <= codec.Versions.Highest; version++)
+                pairs.Add((codec, version));
         }
 
         var entries = new Entry[pairs.Count];

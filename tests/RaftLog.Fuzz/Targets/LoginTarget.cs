@@ -26,14 +26,22 @@ internal sealed class LoginTarget : FuzzTarget
 
     public override string Summary => "the tokens of PLAIN and SCRAM";
 
-    /// <summary>All but one of the names have the password. One iteration is enough for it, and as many executions as possible is what counts.</summary>
+    /// <summary>
+    /// All but one of the names have the password. One iteration is enough for it, and as many executions as possible
+    /// is what counts.
+    /// </summary>
     public override void Prepare(ulong seed)
     {
         foreach (var name in Names.Where(static name => name != "nobody"))
         {
             foreach (var mechanism in (ScramMechanism[])[ScramMechanism.Sha256, ScramMechanism.Sha512])
             {
-                var credential = ScramKeys.OfPassword(mechanism, Encoding.UTF8.GetBytes(Password), [.. "salt"u8], iterations: 1);
+                var credential = ScramKeys.OfPassword(
+                    mechanism,
+                    Encoding.UTF8.GetBytes(Password),
+                    [.. "salt"u8],
+                    iterations: 1
+                );
                 _machine.Replay(new SetScramCredentialRecord(name, mechanism, credential));
             }
         }
@@ -47,7 +55,8 @@ internal sealed class LoginTarget : FuzzTarget
         _refused += ((Worker)worker).Refused;
     }
 
-    public override string Describe() => string.Create(CultureInfo.InvariantCulture, $"{_known} got in, {_refused} did not");
+    public override string Describe() =>
+        string.Create(CultureInfo.InvariantCulture, $"{_known} got in, {_refused} did not");
 
     public override IEnumerable<FuzzCheck> Judge(long executions)
     {
@@ -73,34 +82,54 @@ internal sealed class LoginTarget : FuzzTarget
             var isChanged = false;
             var end = random.Next(3) switch
             {
-                0 => Say(new PlainExchange(users, static check => Task.FromResult(check())), Encoding.UTF8.GetBytes($"\0{name}\0{password}")),
+                0 => Say(
+                    new PlainExchange(users, static check => Task.FromResult(check())),
+                    Encoding.UTF8.GetBytes($"\0{name}\0{password}")
+                ),
                 1 => Scram(ScramMechanism.Sha256, HashAlgorithmName.SHA256),
                 _ => Scram(ScramMechanism.Sha512, HashAlgorithmName.SHA512),
             };
             var mayGetIn = knowsPassword && name != "nobody";
-            if (end.User is null) Refused++;
-            else Known++;
-            OracleException.Require(end.User is null || mayGetIn, $"'{name}' got in as '{end.User}' without the password");
-            OracleException.Require(end.User == name || isChanged || !mayGetIn, $"'{name}' did not get in with the password: {end.Failure}");
+            if (end.User is null)
+                Refused++;
+            else
+                Known++;
+            OracleException.Require(
+                end.User is null || mayGetIn,
+                $"'{name}' got in as '{end.User}' without the password"
+            );
+            OracleException.Require(
+                end.User == name || isChanged || !mayGetIn,
+                $"'{name}' did not get in with the password: {end.Failure}"
+            );
 
             SaslStep Scram(ScramMechanism mechanism, HashAlgorithmName hash)
             {
                 var client = new ScramClient(hash, name, password);
                 var exchange = new ScramExchange(users, mechanism, ownNonce: "more");
                 var challenge = Say(exchange, Encoding.UTF8.GetBytes(client.First));
-                return challenge.Failure is null ? Say(exchange, Encoding.UTF8.GetBytes(client.Final(Encoding.UTF8.GetString(challenge.Token)))) : challenge;
+                return challenge.Failure is null
+                    ? Say(exchange, Encoding.UTF8.GetBytes(client.Final(Encoding.UTF8.GetString(challenge.Token))))
+                    : challenge;
             }
 
             SaslStep Say(ISaslExchange exchange, byte[] token)
             {
                 _buffer.Load(token);
-                if (random.OneIn(2)) new Mutator(random, _buffer).Mutate(0, [], token);
+                if (random.OneIn(2))
+                    new Mutator(random, _buffer).Mutate(0, [], token);
                 isChanged |= !_buffer.Span.SequenceEqual(token);
-                _said.Append(CultureInfo.InvariantCulture, $"{(_said.Length == 0 ? "" : ", then ")}{Hex(_buffer.Span)}");
+                _said.Append(
+                    CultureInfo.InvariantCulture,
+                    $"{(_said.Length == 0 ? "" : ", then ")}{Hex(_buffer.Span)}"
+                );
                 _allocation.Begin();
                 var step = exchange.NextAsync(_buffer.Memory).AsTask();
                 OracleException.Require(step.IsCompleted, "the answer waits for something");
-                OracleException.Require(_allocation.IsWithinBound(_buffer.Length, out var allocated), $"{allocated} bytes allocated for {_buffer.Length}");
+                OracleException.Require(
+                    _allocation.IsWithinBound(_buffer.Length, out var allocated),
+                    $"{allocated} bytes allocated for {_buffer.Length}"
+                );
                 return step.GetAwaiter().GetResult();
             }
         }

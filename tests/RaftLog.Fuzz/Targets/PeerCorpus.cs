@@ -1,9 +1,9 @@
 using System.Buffers;
-using RaftLog.Primitives;
-using RaftLog.Raft;
 using RaftLog.PeerProtocol;
 using RaftLog.PeerProtocol.Handshake;
 using RaftLog.PeerProtocol.Wire;
+using RaftLog.Primitives;
+using RaftLog.Raft;
 
 namespace RaftLog.Fuzz.Targets;
 
@@ -22,21 +22,41 @@ internal static class PeerCorpus
             case FrameType.Messages:
             case FrameType.Appends:
                 FrameEncoder.OpenMessages(buffer, type);
-                for (var count = random.Between(1, 4); count > 0; count--) WriteMessage(buffer, type, random, pool);
+                for (var count = random.Between(1, 4); count > 0; count--)
+                    WriteMessage(buffer, type, random, pool);
                 buffer.Close();
                 break;
             case FrameType.Beats:
                 var rows = new Beat[random.Between(1, 40)];
-                foreach (ref var row in rows.AsSpan()) row = Row(random);
+                foreach (ref var row in rows.AsSpan())
+                    row = Row(random);
                 new BeatCodec().Write(buffer, rows);
                 break;
-            case FrameType.NodeHeartbeat: FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(random.Next(100), random.NextUInt64())); break;
-            case FrameType.Sleep: FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, new SleepTie(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))); break;
-            case FrameType.Ping: FrameEncoder.WritePing(buffer, random.NextUInt64()); break;
-            case FrameType.Pong: FrameEncoder.WritePong(buffer, random.NextUInt64()); break;
-            case FrameType.CallRequest: FrameEncoder.WriteCallRequest(buffer, random.NextUInt64(), 3, Bytes(random, pool)); break;
-            case FrameType.CallResponse: FrameEncoder.WriteCallResponse(buffer, random.NextUInt64(), random.OneIn(2), Bytes(random, pool)); break;
-            default: FrameEncoder.WriteGoAway(buffer); break;
+            case FrameType.NodeHeartbeat:
+                FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(random.Next(100), random.NextUInt64()));
+                break;
+            case FrameType.Sleep:
+                FrameEncoder.WriteQuiesce(
+                    buffer,
+                    QuiesceStep.Offer,
+                    new SleepTie(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))
+                );
+                break;
+            case FrameType.Ping:
+                FrameEncoder.WritePing(buffer, random.NextUInt64());
+                break;
+            case FrameType.Pong:
+                FrameEncoder.WritePong(buffer, random.NextUInt64());
+                break;
+            case FrameType.CallRequest:
+                FrameEncoder.WriteCallRequest(buffer, random.NextUInt64(), 3, Bytes(random, pool));
+                break;
+            case FrameType.CallResponse:
+                FrameEncoder.WriteCallResponse(buffer, random.NextUInt64(), random.OneIn(2), Bytes(random, pool));
+                break;
+            default:
+                FrameEncoder.WriteGoAway(buffer);
+                break;
         }
 
         byte[] frame = [.. buffer.Segments.SelectMany(static segment => segment)];
@@ -50,17 +70,23 @@ internal static class PeerCorpus
         var identity = new HandshakeIdentity(From, Uuid(random), Uuid(random), "a cluster");
         var nonce = new byte[HandshakeCodec.NonceBytes];
         random.Fill(nonce);
-        yield return HandshakeCodec.Encode(new Hello(new PeerVersionRange(1, 2), PeerLane.Bulk, true, identity, To, nonce));
+        yield return HandshakeCodec.Encode(
+            new Hello(new PeerVersionRange(1, 2), PeerLane.Bulk, true, identity, To, nonce)
+        );
         yield return HandshakeCodec.Encode(new Challenge(1, true, identity with { ClusterId = null }, nonce));
         yield return HandshakeCodec.EncodeProof(nonce);
         yield return HandshakeCodec.EncodeWelcome(nonce);
-        yield return HandshakeCodec.Encode(new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster"));
+        yield return HandshakeCodec.Encode(
+            new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster")
+        );
     }
 
     private static void WriteMessage(FrameBuffer buffer, FrameType type, FuzzRandom random, PayloadPool pool)
     {
         var isAppend = type == FrameType.Appends;
-        var kind = isAppend ? RaftMessageKind.AppendEntries : (RaftMessageKind)random.Between(1, (int)RaftMessageKind.CleanedResponse);
+        var kind = isAppend
+            ? RaftMessageKind.AppendEntries
+            : (RaftMessageKind)random.Between(1, (int)RaftMessageKind.CleanedResponse);
         var chunk = kind == RaftMessageKind.InstallSnapshot ? Bytes(random, pool) : null;
         var message = Row(random).ToMessage(From, To) with
         {
@@ -78,46 +104,57 @@ internal static class PeerCorpus
         RaftMessageCodec.Write(buffer, Group(random), message);
         chunk?.Release();
         buffer.Count++;
-        if (!isAppend) return;
+        if (!isAppend)
+            return;
         var entries = new List<LogEntry>();
         for (var count = random.Next(6); count > 0; count--)
         {
-            entries.Add(new LogEntry
-            {
-                Kind = (EntryKind)random.Between(1, 5),
-                Index = message.PrevIndex + entries.Count + 1,
-                Term = message.Term,
-                BaseOffset = new Offset(random.Next(1000)),
-                RecordSpan = random.Next(50),
-                AppendTimeMs = random.Next(100_000),
-                Payload = random.OneIn(4) ? null : Bytes(random, pool),
-            });
+            entries.Add(
+                new LogEntry
+                {
+                    Kind = (EntryKind)random.Between(1, 5),
+                    Index = message.PrevIndex + entries.Count + 1,
+                    Term = message.Term,
+                    BaseOffset = new Offset(random.Next(1000)),
+                    RecordSpan = random.Next(50),
+                    AppendTimeMs = random.Next(100_000),
+                    Payload = random.OneIn(4) ? null : Bytes(random, pool),
+                }
+            );
         }
 
         EntryCodec.Write(buffer, message, entries);
     }
 
-    private static Beat Row(FuzzRandom random) => new()
-    {
-        Kind = (BeatKind)random.Between(1, 3),
-        Group = Group(random),
-        FromReplica = Uuid(random),
-        ToReplica = Uuid(random),
-        Term = random.Next(9),
-        LastIndex = random.Next(10_000),
-        MatchIndex = random.Next(10_000),
-        AckableIndex = random.Next(10_000),
-        CommitIndex = random.Next(10_000),
-        Sequence = random.Next(1000),
-        IsSuspect = random.OneIn(8),
-        SuspectNonce = random.OneIn(8) ? (long)random.NextUInt64() : 0,
-    };
+    private static Beat Row(FuzzRandom random) =>
+        new()
+        {
+            Kind = (BeatKind)random.Between(1, 3),
+            Group = Group(random),
+            FromReplica = Uuid(random),
+            ToReplica = Uuid(random),
+            Term = random.Next(9),
+            LastIndex = random.Next(10_000),
+            MatchIndex = random.Next(10_000),
+            AckableIndex = random.Next(10_000),
+            CommitIndex = random.Next(10_000),
+            Sequence = random.Next(1000),
+            IsSuspect = random.OneIn(8),
+            SuspectNonce = random.OneIn(8) ? (long)random.NextUInt64() : 0,
+        };
 
     private static SnapshotDescriptor Snapshot(FuzzRandom random)
     {
         var voters = new Member[random.Between(1, 5)];
-        for (var i = 0; i < voters.Length; i++) voters[i] = new Member(new NodeId(i), new Guid(i, 1, 0, new byte[8]));
-        return new SnapshotDescriptor(new LogIndex(random.Next(99)), new Term(2), new Offset(random.Next(99)), new RaftConfiguration { Voters = voters }, random.Next(9999));
+        for (var i = 0; i < voters.Length; i++)
+            voters[i] = new Member(new NodeId(i), new Guid(i, 1, 0, new byte[8]));
+        return new SnapshotDescriptor(
+            new LogIndex(random.Next(99)),
+            new Term(2),
+            new Offset(random.Next(99)),
+            new RaftConfiguration { Voters = voters },
+            random.Next(9999)
+        );
     }
 
     private static RaftGroupId Group(FuzzRandom random) => new(Uuid(random), random.Next(20));

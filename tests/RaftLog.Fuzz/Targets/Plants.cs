@@ -5,29 +5,47 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Decoders with a bug planted in front of the real one. Each is a mistake that real brokers have made; a fuzzer that does not find
-/// them proves nothing by finding nothing else.
+/// Decoders with a bug planted in front of the real one. Each is a mistake that real brokers have made; a fuzzer that
+/// does not find them proves nothing by finding nothing else.
 /// </summary>
 internal static class Plants
 {
     public static IReadOnlyList<FuzzTarget> Create() =>
-    [
-        new RequestTarget("plant-count", "memory taken for an array's count before it is compared with what is left", UncheckedCount),
-        new RequestTarget("plant-length", "an unchecked string length", UncheckedLength),
-        new RequestTarget("plant-loop", "an unchecked tagged field count, with no check for the end of the input", UncheckedLoop),
-        new RequestTarget("plant-status", "a body that is cut short taken for a complete one", SwallowedFailure),
-        new SegmentTarget("plant-recovery", "segments read back without looking at any checksum", NaiveRecovery.ReadAll),
-    ];
+        [
+            new RequestTarget(
+                "plant-count",
+                "memory taken for an array's count before it is compared with what is left",
+                UncheckedCount
+            ),
+            new RequestTarget("plant-length", "an unchecked string length", UncheckedLength),
+            new RequestTarget(
+                "plant-loop",
+                "an unchecked tagged field count, with no check for the end of the input",
+                UncheckedLoop
+            ),
+            new RequestTarget("plant-status", "a body that is cut short taken for a complete one", SwallowedFailure),
+            new SegmentTarget(
+                "plant-recovery",
+                "segments read back without looking at any checksum",
+                NaiveRecovery.ReadAll
+            ),
+        ];
 
     /// <summary>Metadata v1-8 begin with an array: its elements' memory is taken first.</summary>
     private static DecodeStatus UncheckedCount(
-        ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem)
+        ReadOnlyMemory<byte> frame,
+        RequestHeader header,
+        int bodyOffset,
+        out IWireMessage? body,
+        out string? problem
+    )
     {
         var bytes = frame.Span[bodyOffset..];
         if (header is { RequestApiKey: ApiKey.Metadata, RequestApiVersion: < 9 } && bytes.Length >= sizeof(int))
         {
             var count = BinaryPrimitives.ReadInt32BigEndian(bytes);
-            if (count > 0) GC.KeepAlive(new bool[count]);
+            if (count > 0)
+                GC.KeepAlive(new bool[count]);
         }
 
         return RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem);
@@ -35,32 +53,47 @@ internal static class Plants
 
     /// <summary>Heartbeat v0-3 begin with a string: its bytes are sliced off first.</summary>
     private static DecodeStatus UncheckedLength(
-        ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem)
+        ReadOnlyMemory<byte> frame,
+        RequestHeader header,
+        int bodyOffset,
+        out IWireMessage? body,
+        out string? problem
+    )
     {
         var bytes = frame.Span[bodyOffset..];
         if (header is { RequestApiKey: ApiKey.Heartbeat, RequestApiVersion: < 4 } && bytes.Length >= sizeof(short))
         {
             var length = BinaryPrimitives.ReadInt16BigEndian(bytes);
-            if (length > 0) _ = bytes.Slice(sizeof(short), length).Length;
+            if (length > 0)
+                _ = bytes.Slice(sizeof(short), length).Length;
         }
 
         return RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem);
     }
 
-    /// <summary>ListGroups v3 is nothing but a tagged section: its fields are counted first, as zeros beyond the end.</summary>
+    /// <summary>
+    /// ListGroups v3 is nothing but a tagged section: its fields are counted first, as zeros beyond the end.
+    /// </summary>
     private static DecodeStatus UncheckedLoop(
-        ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem)
+        ReadOnlyMemory<byte> frame,
+        RequestHeader header,
+        int bodyOffset,
+        out IWireMessage? body,
+        out string? problem
+    )
     {
         if (header is { RequestApiKey: ApiKey.ListGroups, RequestApiVersion: 3 })
         {
             var bytes = frame.Span[bodyOffset..];
             uint count = 0;
             var at = 0;
-            while (at < Math.Min(bytes.Length, 5) && (bytes[at] & 0x80) != 0) count = (count << 7) | (uint)(bytes[at++] & 0x7f);
+            while (at < Math.Min(bytes.Length, 5) && (bytes[at] & 0x80) != 0)
+                count = (count << 7) | (uint)(bytes[at++] & 0x7f);
             // Bounded by time, so that on any machine it counts as slow but ends before the watchdog fires.
             var deadline = Environment.TickCount64 + 2000;
             var sum = 0L;
-            for (uint i = 0; i < count && Environment.TickCount64 < deadline; i++) sum = (sum * 31) + (at < bytes.Length ? bytes[at] : (long)(i & 1));
+            for (uint i = 0; i < count && Environment.TickCount64 < deadline; i++)
+                sum = (sum * 31) + (at < bytes.Length ? bytes[at] : (long)(i & 1));
             GC.KeepAlive(sum);
         }
 
@@ -69,10 +102,16 @@ internal static class Plants
 
     /// <summary>Whatever is wrong with a FindCoordinator is held for an old client's way of putting it.</summary>
     private static DecodeStatus SwallowedFailure(
-        ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem)
+        ReadOnlyMemory<byte> frame,
+        RequestHeader header,
+        int bodyOffset,
+        out IWireMessage? body,
+        out string? problem
+    )
     {
         var status = RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem);
-        if (header.RequestApiKey != ApiKey.FindCoordinator) return status;
+        if (header.RequestApiKey != ApiKey.FindCoordinator)
+            return status;
         problem = null;
         return DecodeStatus.Done;
     }

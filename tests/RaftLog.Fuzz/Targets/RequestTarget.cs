@@ -9,7 +9,12 @@ namespace RaftLog.Fuzz.Targets;
 
 /// <summary>Reads the body behind a request's header, as <see cref="RequestDecoder.TryReadBody"/> does.</summary>
 internal delegate DecodeStatus RequestBodyReader(
-    ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem);
+    ReadOnlyMemory<byte> frame,
+    RequestHeader header,
+    int bodyOffset,
+    out IWireMessage? body,
+    out string? problem
+);
 
 /// <summary>Fuzzes request frames, which any client can send before authentication.</summary>
 internal sealed class RequestTarget(string name, string summary, RequestBodyReader readBody) : FuzzTarget
@@ -27,10 +32,13 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
 
     public override string Summary => summary;
 
-    public static RequestTarget Real { get; } = new(
-        "requests",
-        "request frames of every API and version",
-        static (frame, header, bodyOffset, out body, out problem) => RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem));
+    public static RequestTarget Real { get; } =
+        new(
+            "requests",
+            "request frames of every API and version",
+            static (frame, header, bodyOffset, out body, out problem) =>
+                RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem)
+        );
 
     private FrameCorpus Corpus => _corpus ?? throw new InvalidOperationException("not prepared");
 
@@ -57,19 +65,28 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
         _mostBytes = Math.Max(_mostBytes, from.Allocation.MostBytes);
     }
 
-    public override string Describe() => string.Create(CultureInfo.InvariantCulture,
-        $"{Share(_past.Sum())} past the header, {Share(_complete.Sum())} decoded to their end; at most {_mostBytes} bytes allocated, at most {_worstRatioPercent / 100.0:F2}x the input beyond the constant");
+    public override string Describe() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Share(_past.Sum())} past the header, {Share(_complete.Sum())} decoded to their end; at most {_mostBytes} bytes allocated, at most {_worstRatioPercent / 100.0:F2}x the input beyond the constant"
+        );
 
     public override IEnumerable<FuzzCheck> Judge(long executions)
     {
-        yield return new FuzzCheck("at least half of the requests get past the header", _past.Sum() * 2 >= _executed, Share(_past.Sum()));
+        yield return new FuzzCheck(
+            "at least half of the requests get past the header",
+            _past.Sum() * 2 >= _executed,
+            Share(_past.Sum())
+        );
 
         // Short runs cannot reach the figure of a full one.
         var required = Math.Min(CompleteDecodesMin, executions / Corpus.Entries.Count / 50);
         var least = Corpus.Entries[Array.IndexOf(_complete, _complete.Min())];
         yield return new FuzzCheck(
-            "every API and version is decoded to its end many times", _complete.Min() >= required,
-            $"{Corpus.Entries.Count} pairs, at least {_complete.Min()} each ({least.Codec.Name} v{least.Version}), {required} required");
+            "every API and version is decoded to its end many times",
+            _complete.Min() >= required,
+            $"{Corpus.Entries.Count} pairs, at least {_complete.Min()} each ({least.Codec.Name} v{least.Version}), {required} required"
+        );
     }
 
     /// <summary>Complete decodes of each API, version by version.</summary>
@@ -82,8 +99,12 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
             var entry = Corpus.Entries[i];
             if (entry.Codec != previous)
             {
-                if (previous is not null) table.Append('\n');
-                table.Append(CultureInfo.InvariantCulture, $"  {(int)entry.Codec.Api,3} {entry.Codec.Name,-28} {entry.Codec.Versions,-6}");
+                if (previous is not null)
+                    table.Append('\n');
+                table.Append(
+                    CultureInfo.InvariantCulture,
+                    $"  {(int)entry.Codec.Api, 3} {entry.Codec.Name, -28} {entry.Codec.Versions, -6}"
+                );
             }
 
             table.Append(CultureInfo.InvariantCulture, $" {_complete[i]}");
@@ -93,7 +114,8 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
         return table.ToString();
     }
 
-    private string Share(long count) => string.Create(CultureInfo.InvariantCulture, $"{100.0 * count / Math.Max(1, _executed):F1} %");
+    private string Share(long count) =>
+        string.Create(CultureInfo.InvariantCulture, $"{100.0 * count / Math.Max(1, _executed):F1} %");
 
     private sealed class Worker(FrameCorpus corpus, RequestBodyReader readBody) : FuzzWorker
     {
@@ -121,11 +143,14 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
                 OracleException.Require(allocated == 0, $"{allocated} bytes allocated for {frame.Length}");
             }
 
-            if (pair < 0) return;
+            if (pair < 0)
+                return;
             Past[pair]++;
-            if (body is null) return;
+            if (body is null)
+                return;
             Complete[pair]++;
-            if (random.OneIn(16)) RoundTrip.Check(corpus.Entries[pair].Codec.ReadRequest, body, corpus.Entries[pair].Version);
+            if (random.OneIn(16))
+                RoundTrip.Check(corpus.Entries[pair].Codec.ReadRequest, body, corpus.Entries[pair].Version);
         }
 
         public override string DescribeInput() => Hex(_buffer.Span);
@@ -143,12 +168,22 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
             {
                 pair = corpus.IndexOf(MessageTable.Get(header.RequestApiKey), header.RequestApiVersion);
                 status = readBody(frame, header, bodyOffset, out body, out var problem);
-                OracleException.Require(status is DecodeStatus.Done or DecodeStatus.Malformed, $"status {status} behind a good header");
-                OracleException.Require((problem is null) == (status == DecodeStatus.Done), "malformed bodies, and only they, come with a problem");
+                OracleException.Require(
+                    status is DecodeStatus.Done or DecodeStatus.Malformed,
+                    $"status {status} behind a good header"
+                );
+                OracleException.Require(
+                    (problem is null) == (status == DecodeStatus.Done),
+                    "malformed bodies, and only they, come with a problem"
+                );
             }
 
-            if (_allocation.IsWithinBound(frame.Length, out excess)) excess = 0;
-            OracleException.Require((body is not null) == (status == DecodeStatus.Done), "there is a body when the status is Done, and only then");
+            if (_allocation.IsWithinBound(frame.Length, out excess))
+                excess = 0;
+            OracleException.Require(
+                (body is not null) == (status == DecodeStatus.Done),
+                "there is a body when the status is Done, and only then"
+            );
             return body;
         }
 
@@ -157,7 +192,8 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
             var entry = corpus.Entries[random.Next(corpus.Entries.Count)];
             var input = entry.Inputs[random.Next(entry.Inputs.Length)];
             _buffer.Load(input.Bytes);
-            if (random.OneIn(16)) return; // as it is: the deep paths are reached for certain
+            if (random.OneIn(16))
+                return; // as it is: the deep paths are reached for certain
 
             // Some bodies under the name of another API or version.
             if (random.OneIn(32))
@@ -165,11 +201,14 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
                 var other = corpus.Entries[random.Next(corpus.Entries.Count)];
                 BinaryPrimitives.WriteInt16BigEndian(_buffer.Span, (short)other.Codec.Api);
                 BinaryPrimitives.WriteInt16BigEndian(_buffer.Span[2..], other.Version);
-                if (random.OneIn(2)) return;
+                if (random.OneIn(2))
+                    return;
             }
 
             var neighbours = corpus.Entries[random.Next(corpus.Entries.Count)].Inputs;
-            var donor = random.OneIn(2) ? entry.Inputs[random.Next(entry.Inputs.Length)] : neighbours[random.Next(neighbours.Length)];
+            var donor = random.OneIn(2)
+                ? entry.Inputs[random.Next(entry.Inputs.Length)]
+                : neighbours[random.Next(neighbours.Length)];
             var from = random.OneIn(12) ? 0 : input.BodyOffset;
             new Mutator(random, _buffer).Mutate(from, from == 0 ? [] : input.Structure, donor.Bytes);
         }

@@ -28,12 +28,16 @@ internal sealed class ResponseTarget : FuzzTarget
     public override void Collect(FuzzWorker worker)
     {
         var from = (Worker)worker;
-        for (var i = 0; i < _complete.Length; i++) _complete[i] += from.Complete[i];
+        for (var i = 0; i < _complete.Length; i++)
+            _complete[i] += from.Complete[i];
         _worstRatioPercent = Math.Max(_worstRatioPercent, from.Allocation.WorstRatioPercent);
     }
 
-    public override string Describe() => string.Create(CultureInfo.InvariantCulture,
-        $"{_complete.Sum()} decoded to their end, each API and version at least {_complete.Min()} times; at most {_worstRatioPercent / 100.0:F2}x the input allocated beyond the constant");
+    public override string Describe() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{_complete.Sum()} decoded to their end, each API and version at least {_complete.Min()} times; at most {_worstRatioPercent / 100.0:F2}x the input allocated beyond the constant"
+        );
 
     private sealed class Worker(FrameCorpus corpus) : FuzzWorker
     {
@@ -53,7 +57,11 @@ internal sealed class ResponseTarget : FuzzTarget
             if (!random.OneIn(16))
             {
                 var from = random.OneIn(16) ? 0 : input.BodyOffset;
-                new Mutator(random, _buffer).Mutate(from, input.Structure, entry.Inputs[random.Next(entry.Inputs.Length)].Bytes);
+                new Mutator(random, _buffer).Mutate(
+                    from,
+                    input.Structure,
+                    entry.Inputs[random.Next(entry.Inputs.Length)].Bytes
+                );
             }
 
             if (Decode(entry, out var body) > 0)
@@ -62,9 +70,11 @@ internal sealed class ResponseTarget : FuzzTarget
                 OracleException.Require(allocated == 0, $"{allocated} bytes allocated for {_buffer.Length}");
             }
 
-            if (body is null) return;
+            if (body is null)
+                return;
             Complete[pair]++;
-            if (random.OneIn(16)) RoundTrip.Check(entry.Codec.ReadResponse, body, entry.Version);
+            if (random.OneIn(16))
+                RoundTrip.Check(entry.Codec.ReadResponse, body, entry.Version);
         }
 
         public override string DescribeInput() => Hex(_buffer.Span);
@@ -75,8 +85,14 @@ internal sealed class ResponseTarget : FuzzTarget
             _allocation.Begin();
             var status = ResponseDecoder.TryDecode(_buffer.Memory, entry.Codec.Api, entry.Version, out _, out body);
             var excess = _allocation.IsWithinBound(_buffer.Length, out var allocated) ? 0 : allocated;
-            OracleException.Require(status is DecodeStatus.Done or DecodeStatus.Malformed, $"status {status} for a known API and version");
-            OracleException.Require((body is not null) == (status == DecodeStatus.Done), "there is a body when the status is Done, and only then");
+            OracleException.Require(
+                status is DecodeStatus.Done or DecodeStatus.Malformed,
+                $"status {status} for a known API and version"
+            );
+            OracleException.Require(
+                (body is not null) == (status == DecodeStatus.Done),
+                "there is a body when the status is Done, and only then"
+            );
             return excess;
         }
     }

@@ -8,7 +8,10 @@ internal delegate IWireMessage MessageReader(ref KafkaReader reader, short versi
 /// <summary>What was decoded can be encoded, and says the same when decoded again.</summary>
 internal static class RoundTrip
 {
-    /// <remarks>The bytes differ from the input, which may hold unknown tagged fields and long varints; from then on they must not.</remarks>
+    /// <remarks>
+    /// The bytes differ from the input, which may hold unknown tagged fields and long varints; from then on they must
+    /// not.
+    /// </remarks>
     public static void Check(MessageReader read, IWireMessage message, short version)
     {
         var encoded = WireFormat.Encode(message, version);

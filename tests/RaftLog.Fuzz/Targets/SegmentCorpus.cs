@@ -8,13 +8,21 @@ namespace RaftLog.Fuzz.Targets;
 
 /// <summary>A log's folder and what was written into it.</summary>
 /// <param name="Files">The folder.</param>
-/// <param name="Group">Whose log it is. Every case has its own, so that the files of another can never be the right ones.</param>
+/// <param name="Group">
+/// Whose log it is. Every case has its own, so that the files of another can never be the right ones.
+/// </param>
 /// <param name="Options">How the log was written.</param>
 /// <param name="Checkpoint">What the node's checkpoint would say after a clean stop; null after a kill.</param>
 /// <param name="Entries">Every entry the log ended up with, described, by index.</param>
 /// <param name="Snapshots">The states that snapshots were taken of, in hex.</param>
 internal sealed record SegmentCase(
-    Dictionary<string, byte[]> Files, RaftGroupId Group, LogOptions Options, LogCheckpoint? Checkpoint, Dictionary<long, string> Entries, HashSet<string> Snapshots)
+    Dictionary<string, byte[]> Files,
+    RaftGroupId Group,
+    LogOptions Options,
+    LogCheckpoint? Checkpoint,
+    Dictionary<long, string> Entries,
+    HashSet<string> Snapshots
+)
 {
     private const int Cases = 48;
 
@@ -45,13 +53,22 @@ internal sealed record SegmentCase(
         harness.AppendConfiguration(term, 1, 2, 3);
         for (var steps = random.Between(3, 40); steps > 0; steps--)
         {
-            if (random.OneIn(6)) term++;
+            if (random.OneIn(6))
+                term++;
             switch (random.Next(12))
             {
-                case 0: harness.AppendNoOp(term); break;
-                case 1: harness.AppendCommand(term, (byte)steps, 9); break;
-                case 2: harness.AppendConfiguration(term, (byte)steps); break;
-                case 3 or 4: harness.Flush(); break;
+                case 0:
+                    harness.AppendNoOp(term);
+                    break;
+                case 1:
+                    harness.AppendCommand(term, (byte)steps, 9);
+                    break;
+                case 2:
+                    harness.AppendConfiguration(term, (byte)steps);
+                    break;
+                case 3 or 4:
+                    harness.Flush();
+                    break;
                 case 5 when log.LastIndex >= log.SegmentBoundaries[^1].FirstIndex:
                     byte[] state = [(byte)steps, (byte)random.Next(256), (byte)random.Next(256)];
                     snapshots.Add(Convert.ToHexString(state));
@@ -64,27 +81,53 @@ internal sealed record SegmentCase(
                 case 7 when log.SegmentBoundaries.Length > 1:
                     log.TrimTo(log.SegmentBoundaries[1].FirstIndex);
                     break;
-                default: harness.AppendData(term, random.Between(1, 5), random.Next(300), 1000 + steps, (byte)random.Next(256)); break;
+                default:
+                    harness.AppendData(
+                        term,
+                        random.Between(1, 5),
+                        random.Next(300),
+                        1000 + steps,
+                        (byte)random.Next(256)
+                    );
+                    break;
             }
         }
 
         harness.Flush();
-        if (random.OneIn(3)) Compact(log, random);
+        if (random.OneIn(3))
+            Compact(log, random);
         var entries = new Dictionary<long, string>();
-        log.Replay(log.FirstIndex, (in entry, payload) => entries[entry.Index.Value] = LogHarness.Describe(entry, payload));
+        log.Replay(log.FirstIndex, (in entry, payload) =>
+            entries[entry.Index.Value] = LogHarness.Describe(entry, payload)
+        );
         var next = new Dictionary<long, long>();
         log.Replay(log.FirstIndex, (in entry, _) => next[entry.Index.Value] = entry.LastIndex.Value + 1);
         var checkpoint = random.OneIn(2) ? log.Close() : null;
-        return new SegmentCase(FileImage.Take(disk, LogHarness.Directory), group, options, checkpoint, entries, snapshots) { NextIndexes = next };
+        return new SegmentCase(
+            FileImage.Take(disk, LogHarness.Directory),
+            group,
+            options,
+            checkpoint,
+            entries,
+            snapshots
+        )
+        {
+            NextIndexes = next,
+        };
     }
 
     private static void Compact(PartitionLog log, FuzzRandom random)
     {
-        using var pass = log.Rewriter.Begin(log.FirstIndex, log.Rewriter.RewritableEnd(log.LastIndex), (in _, _, out replacement) =>
-        {
-            replacement = default;
-            return random.OneIn(2) ? EntryAction.Drop : EntryAction.Keep;
-        });
-        while (pass.Step(long.MaxValue) == RewriteStatus.More) continue;
+        using var pass = log.Rewriter.Begin(
+            log.FirstIndex,
+            log.Rewriter.RewritableEnd(log.LastIndex),
+            (in _, _, out replacement) =>
+            {
+                replacement = default;
+                return random.OneIn(2) ? EntryAction.Drop : EntryAction.Keep;
+            }
+        );
+        while (pass.Step(long.MaxValue) == RewriteStatus.More)
+            continue;
     }
 }

@@ -13,8 +13,9 @@ namespace RaftLog.Fuzz.Targets;
 internal delegate List<(long Index, string Entry)> LogFolderReader(Dictionary<string, byte[]> files);
 
 /// <summary>
-/// A log's folder after something happened to it. Opening it must not throw; what it serves is what was written, in order, from its
-/// first index on, or nothing; what a checkpoint vouches for is there, or the log says that it is damaged.
+/// A log's folder after something happened to it. Opening it must not throw; what it serves is what was written, in
+/// order, from its first index on, or nothing; what a checkpoint vouches for is there, or the log says that it is
+/// damaged.
 /// </summary>
 /// <param name="name">The target's name.</param>
 /// <param name="summary">What it takes.</param>
@@ -37,13 +38,17 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
     public override void Collect(FuzzWorker worker)
     {
         var from = (Worker)worker;
-        for (var i = 0; i < _verdicts.Length; i++) _verdicts[i] += from.Verdicts[i];
+        for (var i = 0; i < _verdicts.Length; i++)
+            _verdicts[i] += from.Verdicts[i];
         _entries += from.Entries;
         _refused += from.Refused;
     }
 
-    public override string Describe() => string.Create(CultureInfo.InvariantCulture,
-        $"clean {_verdicts[0]}, torn tail {_verdicts[1]}, corrupt {_verdicts[2]}; {_entries} entries served, {_refused} reads refused");
+    public override string Describe() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"clean {_verdicts[0]}, torn tail {_verdicts[1]}, corrupt {_verdicts[2]}; {_entries} entries served, {_refused} reads refused"
+        );
 
     public override IEnumerable<FuzzCheck> Judge(long executions)
     {
@@ -72,7 +77,8 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             MakeInput(random, written);
             if (substitute is not null)
             {
-                if (!_isForged) RequireWritten(written, substitute(_files), null);
+                if (!_isForged)
+                    RequireWritten(written, substitute(_files), null);
                 return;
             }
 
@@ -80,43 +86,64 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             var checkpoint = !_isForged && random.OneIn(2) ? written.Checkpoint : null;
             var disk = FileImage.ToDisk(_files, LogHarness.Directory);
             var services = new LogServices(_flusher, _pool, new TailCacheBudget(1 << 20));
-            var recovered = PartitionLog.Open(disk, LogHarness.Directory, written.Group, written.Options, checkpoint, services);
+            var recovered = PartitionLog.Open(
+                disk,
+                LogHarness.Directory,
+                written.Group,
+                written.Options,
+                checkpoint,
+                services
+            );
             Verdicts[(int)recovered.Outcome]++;
             recovered.Log.Attach(this);
             var isSound = Serve(recovered.Log);
             Entries += _served.Count;
-            if (!isSound) Refused++;
+            if (!isSound)
+                Refused++;
             OracleException.Require(
-                recovered.Outcome != RecoveryOutcome.Corrupt || (!isSound && _served.Count == 0), "a log that is corrupt serves nothing");
+                recovered.Outcome != RecoveryOutcome.Corrupt || (!isSound && _served.Count == 0),
+                "a log that is corrupt serves nothing"
+            );
             ReadAround(recovered.Log, random, written);
-            if (!_isForged && recovered.Outcome != RecoveryOutcome.Corrupt) Judge(recovered, written, checkpoint, isSound, random);
+            if (!_isForged && recovered.Outcome != RecoveryOutcome.Corrupt)
+                Judge(recovered, written, checkpoint, isSound, random);
             recovered.Log.Close();
         }
 
         public override string DescribeInput()
         {
             var text = new StringBuilder(_isForged ? "a folder with forged checksums" : "a folder");
-            foreach (var (file, bytes) in _files) text.Append(CultureInfo.InvariantCulture, $"\n       {file} {Hex(bytes)}");
+            foreach (var (file, bytes) in _files)
+                text.Append(CultureInfo.InvariantCulture, $"\n       {file} {Hex(bytes)}");
             return text.ToString();
         }
 
-        public void Ackable(LogIndex lastIndex, Term term, long generation)
-        {
-        }
+        public void Ackable(LogIndex lastIndex, Term term, long generation) { }
 
         public void DiskFull(bool isFull) => throw new OracleException("the memory disk is not full");
 
-        public void Failed(StorageFailedException exception) => throw new OracleException($"the log failed on a sound disk: {exception.Message}");
+        public void Failed(StorageFailedException exception) =>
+            throw new OracleException($"the log failed on a sound disk: {exception.Message}");
 
-        private static void RequireWritten(SegmentCase written, List<(long Index, string Entry)> served, LogIndex? first)
+        private static void RequireWritten(
+            SegmentCase written,
+            List<(long Index, string Entry)> served,
+            LogIndex? first
+        )
         {
             for (var i = 0; i < served.Count; i++)
             {
                 var (index, entry) = served[i];
                 OracleException.Require(
-                    i > 0 ? index == written.NextIndexes[served[i - 1].Index] : first is null || index == first.Value.Value, $"entry {index} is served out of order");
+                    i > 0
+                        ? index == written.NextIndexes[served[i - 1].Index]
+                        : first is null || index == first.Value.Value,
+                    $"entry {index} is served out of order"
+                );
                 OracleException.Require(
-                    written.Entries.TryGetValue(index, out var original) && original == entry, $"entry {index} is served as {entry}, and was {original}");
+                    written.Entries.TryGetValue(index, out var original) && original == entry,
+                    $"entry {index} is served as {entry}, and was {original}"
+                );
             }
         }
 
@@ -124,13 +151,19 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
         {
             _files = new Dictionary<string, byte[]>(written.Files, StringComparer.Ordinal);
             _isForged = false;
-            if (random.OneIn(32)) return;
+            if (random.OneIn(32))
+                return;
             var donors = cases[random.Next(cases.Length)].Files;
             var mutator = new FileMutator(random, _buffer);
             _isForged = random.OneIn(4);
             for (var changes = random.OneIn(2) ? 1 : random.Between(2, 3); changes > 0; changes--)
             {
-                if (mutator.Mutate(_files, donors) is not { } file || !_isForged || !_files.TryGetValue(file, out var bytes)) continue;
+                if (
+                    mutator.Mutate(_files, donors) is not { } file
+                    || !_isForged
+                    || !_files.TryGetValue(file, out var bytes)
+                )
+                    continue;
                 var forged = bytes.ToArray();
                 SegmentForger.Seal(file, forged);
                 _files[file] = forged;
@@ -143,7 +176,9 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             _served.Clear();
             try
             {
-                log.Replay(log.FirstIndex, (in entry, payload) => _served.Add((entry.Index.Value, LogHarness.Describe(entry, payload))));
+                log.Replay(log.FirstIndex, (in entry, payload) =>
+                    _served.Add((entry.Index.Value, LogHarness.Describe(entry, payload)))
+                );
                 return true;
             }
             catch (LogCorruptException)
@@ -163,10 +198,13 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
                 foreach (var batch in lease.Batches)
                 {
                     // The answer of a read that finds only gaps.
-                    if (lease.Batches.Count == 1 && new RecordBatchHeader(batch.Span).RecordsCount == 0) continue;
+                    if (lease.Batches.Count == 1 && new RecordBatchHeader(batch.Span).RecordsCount == 0)
+                        continue;
                     var hex = Convert.ToHexString(batch.Span);
                     OracleException.Require(
-                        _isForged || written.Entries.Values.Any(entry => entry.EndsWith(hex, StringComparison.Ordinal)), "a read serves a batch nobody wrote");
+                        _isForged || written.Entries.Values.Any(entry => entry.EndsWith(hex, StringComparison.Ordinal)),
+                        "a read serves a batch nobody wrote"
+                    );
                 }
 
                 log.FindOffsetByTime(1000 + random.Next(50), log.EndOffset);
@@ -177,22 +215,41 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             }
         }
 
-        private void Judge(RecoveredLog recovered, SegmentCase written, LogCheckpoint? checkpoint, bool isSound, FuzzRandom random)
+        private void Judge(
+            RecoveredLog recovered,
+            SegmentCase written,
+            LogCheckpoint? checkpoint,
+            bool isSound,
+            FuzzRandom random
+        )
         {
             var log = recovered.Log;
             RequireWritten(written, _served, log.FirstIndex);
             var end = _served.Count > 0 ? written.NextIndexes[_served[^1].Index] : log.FirstIndex.Value;
-            OracleException.Require(!isSound || end == log.LastIndex.Value + 1, "a sound log serves all it claims to hold");
-            OracleException.Require(checkpoint is null || log.LastIndex >= checkpoint.Value.SyncedIndex, "what a checkpoint vouches for is there");
             OracleException.Require(
-                recovered.LatestSnapshot is not { } snapshot || written.Snapshots.Contains(Convert.ToHexString(snapshot.State.Span)), "a snapshot holds what was put in");
-            if (!isSound || !random.OneIn(4)) return;
+                !isSound || end == log.LastIndex.Value + 1,
+                "a sound log serves all it claims to hold"
+            );
+            OracleException.Require(
+                checkpoint is null || log.LastIndex >= checkpoint.Value.SyncedIndex,
+                "what a checkpoint vouches for is there"
+            );
+            OracleException.Require(
+                recovered.LatestSnapshot is not { } snapshot
+                    || written.Snapshots.Contains(Convert.ToHexString(snapshot.State.Span)),
+                "a snapshot holds what was put in"
+            );
+            if (!isSound || !random.OneIn(4))
+                return;
 
             // Going on after recovery neither disturbs what was there nor hides what comes.
             var before = _served.ToList();
             Append(log);
             OracleException.Require(Serve(log), "a sound log is sound after an append");
-            OracleException.Require(_served.Count == before.Count + 1 && before.SequenceEqual(_served.Take(before.Count)), "an append changes nothing before it");
+            OracleException.Require(
+                _served.Count == before.Count + 1 && before.SequenceEqual(_served.Take(before.Count)),
+                "an append changes nothing before it"
+            );
         }
 
         private void Append(PartitionLog log)
@@ -200,16 +257,18 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             var term = Math.Max(1, log.LastTerm.Value);
             var payload = _pool.Rent(LogHarness.BatchBytes(40));
             LogHarness.WriteBatch(payload.Span, log.EndOffset, term, 1, 2000, 7);
-            log.Append([new LogEntry
-            {
-                Kind = EntryKind.Data,
-                Index = log.LastIndex + 1,
-                Term = new Term(term),
-                BaseOffset = log.EndOffset,
-                RecordSpan = 1,
-                AppendTimeMs = 9000,
-                Payload = payload,
-            }]);
+            log.Append([
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = log.LastIndex + 1,
+                    Term = new Term(term),
+                    BaseOffset = log.EndOffset,
+                    RecordSpan = 1,
+                    AppendTimeMs = 9000,
+                    Payload = payload,
+                },
+            ]);
             payload.Release();
             log.WriteAppended();
             _flusher.FlushAll();

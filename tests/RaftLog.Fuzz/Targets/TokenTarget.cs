@@ -10,14 +10,15 @@ using RaftLog.Server.Security.Authentication;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Logins by OAUTHBEARER. A change to the message seldom leaves Base64 behind, so the header and the claims are also changed before they are encoded:
-/// by a forger, who has only the signature of the original, or by the issuer itself.
+/// Logins by OAUTHBEARER. A change to the message seldom leaves Base64 behind, so the header and the claims are also
+/// changed before they are encoded: by a forger, who has only the signature of the original, or by the issuer itself.
 /// </summary>
 internal sealed class TokenTarget : FuzzTarget, IKeySource
 {
     private const string User = "alice";
     private static readonly byte[] Header = """{"alg":"ES256","kid":"1","typ":"JWT"}"""u8.ToArray();
-    private static readonly byte[] Claims = """{"iss":"issuer","aud":["other","raftlog"],"sub":"alice","nbf":1000000000,"exp":9000000000}"""u8.ToArray();
+    private static readonly byte[] Claims =
+        """{"iss":"issuer","aud":["other","raftlog"],"sub":"alice","nbf":1000000000,"exp":9000000000}"""u8.ToArray();
 
     private ECParameters _key;
     private long _known;
@@ -39,7 +40,8 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
 
     TimeSpan IKeySource.RefreshIntervalMin => TimeSpan.FromDays(1);
 
-    private string Keys => $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","kid":"1","x":"{{Encode(_key.Q.X)}}","y":"{{Encode(_key.Q.Y)}}"}]}""";
+    private string Keys =>
+        $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","kid":"1","x":"{{Encode(_key.Q.X)}}","y":"{{Encode(_key.Q.Y)}}"}]}""";
 
     Task<string> IKeySource.ReadAsync(CancellationToken cancellationToken) => Task.FromResult(Keys);
 
@@ -49,8 +51,17 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
         _key = key.ExportParameters(includePrivateParameters: true);
     }
 
-    public override FuzzWorker CreateWorker() => new Worker(
-        OAuthTokenValidator.Of(new ListenerOAuthOptions { Issuer = "issuer", Audience = "raftlog" }, this, Keys, TimeProvider.System, NullLogger.Instance), ECDsa.Create(_key));
+    public override FuzzWorker CreateWorker() =>
+        new Worker(
+            OAuthTokenValidator.Of(
+                new ListenerOAuthOptions { Issuer = "issuer", Audience = "raftlog" },
+                this,
+                Keys,
+                TimeProvider.System,
+                NullLogger.Instance
+            ),
+            ECDsa.Create(_key)
+        );
 
     public override void Collect(FuzzWorker worker)
     {
@@ -58,9 +69,11 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
         _refused += ((Worker)worker).Refused;
     }
 
-    public override string Describe() => string.Create(CultureInfo.InvariantCulture, $"{_known} got in, {_refused} did not");
+    public override string Describe() =>
+        string.Create(CultureInfo.InvariantCulture, $"{_known} got in, {_refused} did not");
 
-    public override IEnumerable<FuzzCheck> Judge(long executions) => [new("some get in, and some do not", _known > 0 && _refused > 0, Describe())];
+    public override IEnumerable<FuzzCheck> Judge(long executions) =>
+        [new("some get in, and some do not", _known > 0 && _refused > 0, Describe())];
 
     private static string Encode(ReadOnlySpan<byte> bytes) => Base64Url.EncodeToString(bytes);
 
@@ -79,18 +92,35 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
             var change = (Change)random.Next(4);
             var content = Original;
             if (change is Change.ByForger or Change.ByIssuer)
-                content = random.OneIn(2) ? $"{Encode(Changed(Header, random))}.{Encode(Claims)}" : $"{Encode(Header)}.{Encode(Changed(Claims, random))}";
-            var signature = key.SignData(Encoding.ASCII.GetBytes(change == Change.ByIssuer ? content : Original), HashAlgorithmName.SHA256);
-            var message = Encoding.ASCII.GetBytes($"n,,\u0001auth=Bearer {content}.{Encode(signature)}\u0001trace=7\u0001\u0001");
-            if (change == Change.Message) Changed(message, random);
-            else _buffer.Load(message);
+                content = random.OneIn(2)
+                    ? $"{Encode(Changed(Header, random))}.{Encode(Claims)}"
+                    : $"{Encode(Header)}.{Encode(Changed(Claims, random))}";
+            var signature = key.SignData(
+                Encoding.ASCII.GetBytes(change == Change.ByIssuer ? content : Original),
+                HashAlgorithmName.SHA256
+            );
+            var message = Encoding.ASCII.GetBytes(
+                $"n,,\u0001auth=Bearer {content}.{Encode(signature)}\u0001trace=7\u0001\u0001"
+            );
+            if (change == Change.Message)
+                Changed(message, random);
+            else
+                _buffer.Load(message);
 
             var end = new OAuthBearerExchange(rules).NextAsync(_buffer.Memory).AsTask().GetAwaiter().GetResult();
 
-            if (end.User is null) Refused++;
-            else Known++;
-            OracleException.Require(end.User == User || change != Change.None, $"the issuer's token was refused: {end.Failure}");
-            OracleException.Require(end.User is null || change == Change.ByIssuer || (end.User == User && content == Original), $"a forger got in as '{end.User}'");
+            if (end.User is null)
+                Refused++;
+            else
+                Known++;
+            OracleException.Require(
+                end.User == User || change != Change.None,
+                $"the issuer's token was refused: {end.Failure}"
+            );
+            OracleException.Require(
+                end.User is null || change == Change.ByIssuer || (end.User == User && content == Original),
+                $"a forger got in as '{end.User}'"
+            );
         }
 
         public override string DescribeInput() => Hex(_buffer.Span);

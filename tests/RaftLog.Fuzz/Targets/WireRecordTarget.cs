@@ -19,10 +19,13 @@ internal sealed class WireRecordTarget : FuzzTarget
 
     public override void Prepare(ulong seed)
     {
-        var inFrames = MessageTable.All.SelectMany(static codec => new[] { codec.RequestType, codec.ResponseType }).ToHashSet();
+        var inFrames = MessageTable
+            .All.SelectMany(static codec => new[] { codec.RequestType, codec.ResponseType })
+            .ToHashSet();
         foreach (var wire in WireCase.All)
         {
-            if (inFrames.Contains(wire.Type)) continue;
+            if (inFrames.Contains(wire.Type))
+                continue;
             foreach (var version in wire.EachVersion)
             {
                 var messages = new RandomMessages((int)FuzzRandom.Derive(seed, $"{wire.Type.Name} {version}"));
@@ -43,7 +46,10 @@ internal sealed class WireRecordTarget : FuzzTarget
     public override void Collect(FuzzWorker worker) => _complete += ((Worker)worker).Complete;
 
     public override string Describe() =>
-        string.Create(CultureInfo.InvariantCulture, $"{_entries.Count} types and versions, {_complete} decoded to their end");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{_entries.Count} types and versions, {_complete} decoded to their end"
+        );
 
     private static IWireMessage? TryRead(WireCase wire, ReadOnlyMemory<byte> bytes, short version)
     {
@@ -72,12 +78,21 @@ internal sealed class WireRecordTarget : FuzzTarget
             var input = entry.Inputs[random.Next(entry.Inputs.Length)];
             _buffer.Load(input.Bytes);
             if (!random.OneIn(16))
-                new Mutator(random, _buffer).Mutate(0, input.Structure, entry.Inputs[random.Next(entry.Inputs.Length)].Bytes);
+                new Mutator(random, _buffer).Mutate(
+                    0,
+                    input.Structure,
+                    entry.Inputs[random.Next(entry.Inputs.Length)].Bytes
+                );
             if (!IsWithinBound(entry, out var message, out _))
-                OracleException.Require(IsWithinBound(entry, out message, out var allocated), $"{allocated} bytes allocated for {_buffer.Length}");
-            if (message is null) return;
+                OracleException.Require(
+                    IsWithinBound(entry, out message, out var allocated),
+                    $"{allocated} bytes allocated for {_buffer.Length}"
+                );
+            if (message is null)
+                return;
             Complete++;
-            if (!random.OneIn(16)) return;
+            if (!random.OneIn(16))
+                return;
             var encoded = WireFormat.Encode(message, entry.Version);
             var again = WireFormat.Encode(entry.Wire.ReadCharging(encoded, entry.Version, out _), entry.Version);
             OracleException.Require(encoded.AsSpan().SequenceEqual(again), "decoding and encoding changed the message");

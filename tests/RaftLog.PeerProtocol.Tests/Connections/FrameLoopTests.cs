@@ -10,10 +10,20 @@ public class FrameLoopTests
     [Fact]
     public async Task A_peer_that_never_pauses_does_not_keep_the_thread_that_reads_it()
     {
-        // A gigabyte that is always there before it is asked for, as from a socket that never runs empty: work for far more than a turn.
+        // A gigabyte that is always there before it is asked for, as from a socket that never runs empty: work for far
+        // more than a turn.
         const int FramesMax = 10_000;
-        var frame = Frames.Write(static buffer => FrameEncoder.WriteCallRequest(buffer, 1, 0, new PayloadPool().Rent(100_000)));
-        var pipe = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, useSynchronizationContext: false));
+        var frame = Frames.Write(static buffer =>
+            FrameEncoder.WriteCallRequest(buffer, 1, 0, new PayloadPool().Rent(100_000))
+        );
+        var pipe = new Pipe(
+            new PipeOptions(
+                readerScheduler: PipeScheduler.Inline,
+                writerScheduler: PipeScheduler.Inline,
+                pauseWriterThreshold: 0,
+                useSynchronizationContext: false
+            )
+        );
         var sink = new EndlessSink(pipe.Writer, frame, FramesMax);
         await pipe.Writer.WriteAsync(frame, TestContext.Current.CancellationToken);
         var pool = new PayloadPool();
@@ -41,7 +51,8 @@ public class FrameLoopTests
             _ = source.WriteAsync(frame).AsTask();
         }
 
-        public void OnMessage(RaftGroupId group, in RaftMessage message, LogEntry[] entries) => throw new NotSupportedException();
+        public void OnMessage(RaftGroupId group, in RaftMessage message, LogEntry[] entries) =>
+            throw new NotSupportedException();
 
         public void OnNodeHeartbeat(SleepDigest digest) => throw new NotSupportedException();
 
@@ -51,7 +62,8 @@ public class FrameLoopTests
 
         public void OnPong(ulong number) => throw new NotSupportedException();
 
-        public void OnCallResponse(ulong id, bool failed, in System.Buffers.ReadOnlySequence<byte> response) => throw new NotSupportedException();
+        public void OnCallResponse(ulong id, bool failed, in System.Buffers.ReadOnlySequence<byte> response) =>
+            throw new NotSupportedException();
 
         public void OnGoAway() => throw new NotSupportedException();
     }

@@ -14,18 +14,32 @@ public class FrameReceiverTests
     public void However_frames_arrive_their_entries_come_out_whole_and_in_order()
     {
         var payloadBytes = Gen.OneOf(Gen.Int[1, 200], Gen.Int[65_000, 66_000], Gen.Int[100_000, 300_000]);
-        Gen.Select(payloadBytes.Array[1, 3].Array[1, 4], Gen.Int[1, 200_000].Array[1, 6]).ForAll((frames, arrivals) =>
-        {
-            var pool = new PayloadPool();
-            var sent = frames.SelectMany(static frame => frame).Select(Content).ToList();
-            var stream = frames.SelectMany(frame => Append(pool, frame)).ToArray();
-            var sink = new RecordingSink();
+        Gen.Select(payloadBytes.Array[1, 3].Array[1, 4], Gen.Int[1, 200_000].Array[1, 6])
+            .ForAll(
+                (frames, arrivals) =>
+                {
+                    var pool = new PayloadPool();
+                    var sent = frames.SelectMany(static frame => frame).Select(Content).ToList();
+                    var stream = frames.SelectMany(frame => Append(pool, frame)).ToArray();
+                    var sink = new RecordingSink();
 
-            Assert.Equal(stream.Length, Receive(new FrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, BodyBytesMax, pool), stream, arrivals));
+                    Assert.Equal(
+                        stream.Length,
+                        Receive(
+                            new FrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, BodyBytesMax, pool),
+                            stream,
+                            arrivals
+                        )
+                    );
 
-            Assert.True(sent.Select(Convert.ToHexString).SequenceEqual(sink.Messages.SelectMany(static message => message.Payloads)));
-            Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
-        }, runs: 50);
+                    Assert.True(
+                        sent.Select(Convert.ToHexString)
+                            .SequenceEqual(sink.Messages.SelectMany(static message => message.Payloads))
+                    );
+                    Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
+                },
+                runs: 50
+            );
     }
 
     [Fact]
@@ -64,22 +78,26 @@ public class FrameReceiverTests
 
     private static byte[] Append(PayloadPool pool, int[] payloadBytes)
     {
-        var entries = payloadBytes.Select((length, i) => new LogEntry
-        {
-            Kind = EntryKind.Data,
-            Index = new LogIndex(i + 1),
-            Term = new Term(1),
-            BaseOffset = new Offset(i),
-            IndexSpan = 1,
-            Payload = pool.Copy(Content(length)),
-        });
+        var entries = payloadBytes.Select(
+            (length, i) =>
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = new LogIndex(i + 1),
+                    Term = new Term(1),
+                    BaseOffset = new Offset(i),
+                    IndexSpan = 1,
+                    Payload = pool.Copy(Content(length)),
+                }
+        );
         return Frames.OfAppend(Frames.Group, Frames.Message(RaftMessageKind.AppendEntries, term: 1), [.. entries]);
     }
 
     private static byte[] Content(int length)
     {
         var content = new byte[length];
-        for (var i = 0; i < length; i++) content[i] = (byte)((i * 31) + (i >> 8) + length);
+        for (var i = 0; i < length; i++)
+            content[i] = (byte)((i * 31) + (i >> 8) + length);
         return content;
     }
 }

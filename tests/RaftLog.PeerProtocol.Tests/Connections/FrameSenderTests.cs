@@ -5,7 +5,10 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Connections;
 
-/// <summary>What gathers while a write is under way leaves in the next one, small messages first; nothing is kept beyond its budget.</summary>
+/// <summary>
+/// What gathers while a write is under way leaves in the next one, small messages first; nothing is kept beyond its
+/// budget.
+/// </summary>
 public sealed class FrameSenderTests : IDisposable
 {
     private readonly SocketBlockPool _blocks = new();
@@ -22,7 +25,8 @@ public sealed class FrameSenderTests : IDisposable
         await UntilAsync(() => _output.Begun == 1);
         for (var round = 2; round < 5; round++)
         {
-            for (var partition = 0; partition < 1000; partition++) sender.TrySend(Frames.Group with { Partition = partition }, Heartbeat(round));
+            for (var partition = 0; partition < 1000; partition++)
+                sender.TrySend(Frames.Group with { Partition = partition }, Heartbeat(round));
         }
 
         _output.Let(2);
@@ -41,7 +45,8 @@ public sealed class FrameSenderTests : IDisposable
         var sender = New();
         sender.TrySend(Frames.Group, Heartbeat(1));
         await UntilAsync(() => _output.Begun == 1);
-        for (var i = 0; i < 40; i++) Assert.True(Append(sender, i, 100_000));
+        for (var i = 0; i < 40; i++)
+            Assert.True(Append(sender, i, 100_000));
         sender.TrySend(Frames.Group, Vote);
         sender.TrySendHeartbeat(new SleepDigest(1, 2));
         _output.Let(2);
@@ -53,8 +58,13 @@ public sealed class FrameSenderTests : IDisposable
         var second = GatedOutput.TypesOf(_output.Writes[1]);
         Assert.Equal([FrameType.Messages, FrameType.NodeHeartbeat], second.Take(2));
         Assert.Contains(FrameType.Messages, GatedOutput.TypesOf(_output.Writes[3])[..1]);
-        var appends = _output.Writes.SelectMany(write => Decode(write).Messages).Where(static received => received.Message.Kind == RaftMessageKind.AppendEntries);
-        Assert.Equal(Enumerable.Range(0, 40).Select(static i => (long)i), appends.Select(static received => received.Message.PrevIndex.Value));
+        var appends = _output
+            .Writes.SelectMany(write => Decode(write).Messages)
+            .Where(static received => received.Message.Kind == RaftMessageKind.AppendEntries);
+        Assert.Equal(
+            Enumerable.Range(0, 40).Select(static i => (long)i),
+            appends.Select(static received => received.Message.PrevIndex.Value)
+        );
         Assert.All(_output.Writes, static write => Assert.InRange(write.Length, 1, 3 * FrameSender.FrameBytesTarget));
     }
 
@@ -64,7 +74,8 @@ public sealed class FrameSenderTests : IDisposable
         var sender = New();
         sender.TrySend(Frames.Group, Heartbeat(1));
         await UntilAsync(() => _output.Begun == 1);
-        for (var i = 0; i < 100; i++) Append(sender, i, 100);
+        for (var i = 0; i < 100; i++)
+            Append(sender, i, 100);
         _output.Let(2);
         await UntilAsync(() => _output.Count == 2);
 
@@ -79,7 +90,8 @@ public sealed class FrameSenderTests : IDisposable
         sender.TrySend(Frames.Group, Heartbeat(1));
         await UntilAsync(() => _output.Begun == 1);
         var taken = 0;
-        while (Append(sender, taken, 100_000)) taken++;
+        while (Append(sender, taken, 100_000))
+            taken++;
 
         Assert.Equal(10, taken);
         Assert.False(sender.HasDataCapacity);
@@ -130,10 +142,13 @@ public sealed class FrameSenderTests : IDisposable
     [Fact]
     public async Task Entries_wait_until_the_peer_has_taken_those_before_them_and_votes_do_not()
     {
-        const int AppendBytes = 100_000, InFlightBytesMax = 4 * AppendBytes, Appends = 40;
+        const int AppendBytes = 100_000,
+            InFlightBytesMax = 4 * AppendBytes,
+            Appends = 40;
         var sender = New(new SenderLimits(1 << 20, 64 << 20, 1 << 24, InFlightBytesMax));
         _output.Let(1000);
-        for (var i = 0; i < Appends; i++) Assert.True(Append(sender, i, AppendBytes));
+        for (var i = 0; i < Appends; i++)
+            Assert.True(Append(sender, i, AppendBytes));
         await UntilAsync(() => Written().Sum(static write => write.Length) >= InFlightBytesMax);
         var before = Written().Length;
 
@@ -186,20 +201,31 @@ public sealed class FrameSenderTests : IDisposable
 
     private static RaftMessage Vote => Frames.Message(RaftMessageKind.VoteRequest, term: 3);
 
-    private static RaftMessage Heartbeat(long sequence) => Vote with { Kind = RaftMessageKind.Heartbeat, Sequence = sequence };
+    private static RaftMessage Heartbeat(long sequence) =>
+        Vote with
+        {
+            Kind = RaftMessageKind.Heartbeat,
+            Sequence = sequence,
+        };
 
     private static RaftMessage AppendMessage(long prev) =>
-        Vote with { Kind = RaftMessageKind.AppendEntries, PrevIndex = new LogIndex(prev), LastIndex = new LogIndex(prev + 1) };
+        Vote with
+        {
+            Kind = RaftMessageKind.AppendEntries,
+            PrevIndex = new LogIndex(prev),
+            LastIndex = new LogIndex(prev + 1),
+        };
 
-    private static LogEntry Entry(long index, Payload payload) => new()
-    {
-        Kind = EntryKind.Data,
-        Index = new LogIndex(index),
-        Term = new Term(3),
-        BaseOffset = new Offset(index),
-        RecordSpan = 1,
-        Payload = payload,
-    };
+    private static LogEntry Entry(long index, Payload payload) =>
+        new()
+        {
+            Kind = EntryKind.Data,
+            Index = new LogIndex(index),
+            Term = new Term(3),
+            BaseOffset = new Offset(index),
+            RecordSpan = 1,
+            Payload = payload,
+        };
 
     private static RecordingSink Decode(byte[] write)
     {
@@ -213,19 +239,35 @@ public sealed class FrameSenderTests : IDisposable
 
     private byte[][] Written()
     {
-        lock (_output.Writes) return [.. _output.Writes];
+        lock (_output.Writes)
+            return [.. _output.Writes];
     }
 
     private int AppendsWritten() =>
-        Written().Sum(static write => Decode(write).Messages.Count(static received => received.Message.Kind == RaftMessageKind.AppendEntries));
+        Written()
+            .Sum(static write =>
+                Decode(write).Messages.Count(static received => received.Message.Kind == RaftMessageKind.AppendEntries)
+            );
 
     private ulong LastPing() =>
-        ulong.Parse(Written().SelectMany(static write => Decode(write).Others).Last(static other => other.StartsWith("ping ", StringComparison.Ordinal))["ping ".Length..], null);
+        ulong.Parse(
+            Written()
+                .SelectMany(static write => Decode(write).Others)
+                .Last(static other => other.StartsWith("ping ", StringComparison.Ordinal))["ping ".Length..],
+            null
+        );
 
-    private bool Append(FrameSender sender, long prev, int bytes) => sender.TryAppend(Frames.Group, AppendMessage(prev), [Entry(prev + 1, _payloads.Rent(bytes))]);
+    private bool Append(FrameSender sender, long prev, int bytes) =>
+        sender.TryAppend(Frames.Group, AppendMessage(prev), [Entry(prev + 1, _payloads.Rent(bytes))]);
 
     private FrameSender New(SenderLimits? limits = null) =>
-        new(limits ?? new SenderLimits(1 << 20, 64 << 20, 1 << 24), new FrameBufferPool(_blocks), _output, _owner, _counters);
+        new(
+            limits ?? new SenderLimits(1 << 20, 64 << 20, 1 << 24),
+            new FrameBufferPool(_blocks),
+            _output,
+            _owner,
+            _counters
+        );
 
     private Task UntilAsync(Func<bool> condition) => _output.Pulse.UntilAsync(condition, "the sender");
 

@@ -9,17 +9,35 @@ namespace RaftLog.PeerProtocol.Tests.Handshake;
 public class HandshakeGoldenTests
 {
     private static readonly byte[] Secret = Encoding.ASCII.GetBytes("0123456789abcdef");
-    private static readonly Guid IncarnationI = new(Convert.FromHexString("0102030405060708090a0b0c0d0e0f10"), bigEndian: true);
-    private static readonly Guid IncarnationJ = new(Convert.FromHexString("1112131415161718191a1b1c1d1e1f20"), bigEndian: true);
+    private static readonly Guid IncarnationI = new(
+        Convert.FromHexString("0102030405060708090a0b0c0d0e0f10"),
+        bigEndian: true
+    );
+    private static readonly Guid IncarnationJ = new(
+        Convert.FromHexString("1112131415161718191a1b1c1d1e1f20"),
+        bigEndian: true
+    );
 
-    public static TheoryData<string> Goldens => [Golden.Hello, Golden.Challenge, Golden.Proof, Golden.Welcome, Golden.Refusal];
+    public static TheoryData<string> Goldens =>
+        [Golden.Hello, Golden.Challenge, Golden.Proof, Golden.Welcome, Golden.Refusal];
 
-    private static Hello Hello => new(
-        new PeerVersionRange(1, 3), PeerLane.Bulk, true, new HandshakeIdentity(Frames.From, Frames.ReplicaA, IncarnationI, "c1"), Frames.To,
-        [.. Enumerable.Range(0, 32).Select(static i => (byte)i)]);
+    private static Hello Hello =>
+        new(
+            new PeerVersionRange(1, 3),
+            PeerLane.Bulk,
+            true,
+            new HandshakeIdentity(Frames.From, Frames.ReplicaA, IncarnationI, "c1"),
+            Frames.To,
+            [.. Enumerable.Range(0, 32).Select(static i => (byte)i)]
+        );
 
-    private static Challenge Challenge => new(
-        1, true, new HandshakeIdentity(Frames.To, Frames.ReplicaB, IncarnationJ, null), [.. Enumerable.Range(32, 32).Select(static i => (byte)i)]);
+    private static Challenge Challenge =>
+        new(
+            1,
+            true,
+            new HandshakeIdentity(Frames.To, Frames.ReplicaB, IncarnationJ, null),
+            [.. Enumerable.Range(32, 32).Select(static i => (byte)i)]
+        );
 
     [Fact]
     public void Messages_are_written_and_read_as_documented()
@@ -34,7 +52,11 @@ public class HandshakeGoldenTests
         Assert.Equal(Challenge with { Nonce = [] }, challenge! with { Nonce = [] });
         Assert.Equal(Challenge.Nonce, challenge.Nonce);
 
-        var rejection = new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster");
+        var rejection = new HandshakeRejection(
+            HandshakeRejectionCode.Cluster,
+            new PeerVersionRange(1, 1),
+            "another cluster"
+        );
         Assert.Equal(Golden.Refusal, Convert.ToHexStringLower(HandshakeCodec.Encode(rejection)));
         Assert.True(HandshakeCodec.TryReadRejection(Convert.FromHexString(Golden.Refusal), out var read));
         Assert.Equal(rejection, read);
@@ -46,7 +68,10 @@ public class HandshakeGoldenTests
         var hello = HandshakeCodec.Encode(Hello with { Generation = 0x0102030405060708 });
         var challenge = HandshakeCodec.Encode(Challenge with { LastSeenGeneration = 258 });
 
-        Assert.Equal(Golden.Hello[(2 * HandshakeCodec.PrefixBytes)..] + "0807060504030201", Convert.ToHexStringLower(hello)[(2 * HandshakeCodec.PrefixBytes)..]);
+        Assert.Equal(
+            Golden.Hello[(2 * HandshakeCodec.PrefixBytes)..] + "0807060504030201",
+            Convert.ToHexStringLower(hello)[(2 * HandshakeCodec.PrefixBytes)..]
+        );
         Assert.EndsWith("0201000000000000", Convert.ToHexStringLower(challenge), StringComparison.Ordinal);
         Assert.True(HandshakeCodec.TryReadHello(hello, out var said));
         Assert.True(HandshakeCodec.TryReadChallenge(challenge, out var answered));
@@ -61,7 +86,12 @@ public class HandshakeGoldenTests
         var proof = SecretProof.OfDialler(Secret, hello, challenge);
 
         Assert.Equal(Golden.Proof, Convert.ToHexStringLower(HandshakeCodec.EncodeProof(proof)));
-        Assert.Equal(Golden.Welcome, Convert.ToHexStringLower(HandshakeCodec.EncodeWelcome(SecretProof.OfAcceptor(Secret, hello, challenge, proof))));
+        Assert.Equal(
+            Golden.Welcome,
+            Convert.ToHexStringLower(
+                HandshakeCodec.EncodeWelcome(SecretProof.OfAcceptor(Secret, hello, challenge, proof))
+            )
+        );
     }
 
     [Theory]
@@ -72,8 +102,10 @@ public class HandshakeGoldenTests
         for (var bit = 0; bit < 8 * message.Length; bit++)
         {
             message[bit / 8] ^= (byte)(1 << (bit % 8));
-            var isTaken = HandshakeCodec.TryReadPrefix(message, out var length)
-                && length == message.Length - HandshakeCodec.PrefixBytes && HandshakeCodec.IsIntact(message);
+            var isTaken =
+                HandshakeCodec.TryReadPrefix(message, out var length)
+                && length == message.Length - HandshakeCodec.PrefixBytes
+                && HandshakeCodec.IsIntact(message);
             Assert.False(isTaken);
             message[bit / 8] ^= (byte)(1 << (bit % 8));
         }

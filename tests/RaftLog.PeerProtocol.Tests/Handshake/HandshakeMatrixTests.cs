@@ -11,24 +11,32 @@ public class HandshakeMatrixTests
     private static readonly byte[] Secret = Encoding.ASCII.GetBytes("0123456789abcdef");
     private static readonly byte[] OtherSecret = Encoding.ASCII.GetBytes("0123456789abcdeg");
 
-    /// <summary>What differs from a pair that fits; the code both ends end with; who finds out first; a word of the advice.</summary>
-    public static TheoryData<string, int, bool, string> Misfits => new()
-    {
-        { "other cluster", (int)HandshakeRejectionCode.Cluster, true, "correct the addresses" },
-        { "older dialler", (int)HandshakeRejectionCode.Version, true, "upgrade" },
-        { "older acceptor", (int)HandshakeRejectionCode.Version, true, "upgrade" },
-        { "other secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
-        { "dialler without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
-        { "acceptor without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
-        { "other node expected", (int)HandshakeRejectionCode.WrongNode, true, "correct the addresses" },
-        { "itself", (int)HandshakeRejectionCode.Self, true, "connected to itself" },
-        { "same node id", (int)HandshakeRejectionCode.Self, true, "node.id" },
-        { "same data directory", (int)HandshakeRejectionCode.Self, true, "data directory" },
-    };
+    /// <summary>
+    /// What differs from a pair that fits; the code both ends end with; who finds out first; a word of the advice.
+    /// </summary>
+    public static TheoryData<string, int, bool, string> Misfits =>
+        new()
+        {
+            { "other cluster", (int)HandshakeRejectionCode.Cluster, true, "correct the addresses" },
+            { "older dialler", (int)HandshakeRejectionCode.Version, true, "upgrade" },
+            { "older acceptor", (int)HandshakeRejectionCode.Version, true, "upgrade" },
+            { "other secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
+            { "dialler without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
+            { "acceptor without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
+            { "other node expected", (int)HandshakeRejectionCode.WrongNode, true, "correct the addresses" },
+            { "itself", (int)HandshakeRejectionCode.Self, true, "connected to itself" },
+            { "same node id", (int)HandshakeRejectionCode.Self, true, "node.id" },
+            { "same data directory", (int)HandshakeRejectionCode.Self, true, "data directory" },
+        };
 
     [Theory]
     [MemberData(nameof(Misfits))]
-    public async Task Misfits_are_refused_with_a_reason_that_both_ends_have(string misfit, int code, bool acceptorRefuses, string advice)
+    public async Task Misfits_are_refused_with_a_reason_that_both_ends_have(
+        string misfit,
+        int code,
+        bool acceptorRefuses,
+        string advice
+    )
     {
         var (dialler, acceptor, expected) = Pair(misfit);
 
@@ -48,7 +56,11 @@ public class HandshakeMatrixTests
     [InlineData(null, "c1", true)]
     [InlineData("c1", null, true)]
     [InlineData(null, null, true)]
-    public async Task Nodes_of_one_cluster_exchange_everything_and_nodes_without_one_only_requests(string? a, string? b, bool callsOnly)
+    public async Task Nodes_of_one_cluster_exchange_everything_and_nodes_without_one_only_requests(
+        string? a,
+        string? b,
+        bool callsOnly
+    )
     {
         var (dialled, accepted) = await RunAsync(New(Identity(1, a)), New(Identity(2, b)), 2);
 
@@ -79,7 +91,11 @@ public class HandshakeMatrixTests
     [Fact]
     public async Task Without_secrets_nothing_is_proven_and_all_is_well()
     {
-        var (dialled, accepted) = await RunAsync(New(Identity(1, "c"), secret: null), New(Identity(2, "c"), secret: null), 2);
+        var (dialled, accepted) = await RunAsync(
+            New(Identity(1, "c"), secret: null),
+            New(Identity(2, "c"), secret: null),
+            2
+        );
 
         Assert.IsType<HandshakeResult>(dialled);
         Assert.IsType<HandshakeResult>(accepted);
@@ -89,13 +105,18 @@ public class HandshakeMatrixTests
     public async Task A_proof_sent_back_to_its_maker_is_refused()
     {
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
-        var dialling = CatchAsync(New(Identity(1, "c")).DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(2), PeerLane.Urgent, Token));
+        var dialling = CatchAsync(
+            New(Identity(1, "c"))
+                .DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(2), PeerLane.Urgent, Token)
+        );
         var mirror = Stream(toAcceptor.Reader, toDialler.Writer);
 
         // Knows no secret: it claims to be node 2 and returns the dialler's own proof as its own.
         await mirror.ReadAsync(HandshakeCodec.HelloType, Token);
         await mirror.WriteAsync(HandshakeCodec.Encode(new Challenge(1, true, Identity(2, "c"), new byte[32])), Token);
-        Assert.True(HandshakeCodec.TryReadProof(await mirror.ReadAsync(HandshakeCodec.ProofType, Token), out var proof));
+        Assert.True(
+            HandshakeCodec.TryReadProof(await mirror.ReadAsync(HandshakeCodec.ProofType, Token), out var proof)
+        );
         await mirror.WriteAsync(HandshakeCodec.EncodeWelcome(proof), Token);
 
         var rejected = Assert.IsType<HandshakeRejectedException>(await dialling);
@@ -106,20 +127,29 @@ public class HandshakeMatrixTests
     [Fact]
     public async Task A_recorded_proof_is_of_no_use_for_another_nonce()
     {
-        var hello = HandshakeCodec.Encode(new Hello(new PeerVersionRange(1, 1), PeerLane.Urgent, true, Identity(1, "c"), new NodeId(2), new byte[32]));
+        var hello = HandshakeCodec.Encode(
+            new Hello(new PeerVersionRange(1, 1), PeerLane.Urgent, true, Identity(1, "c"), new NodeId(2), new byte[32])
+        );
         byte[]? recorded = null;
         for (var attempt = 0; attempt < 2; attempt++)
         {
             var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
-            var accepting = CatchAsync(New(Identity(2, "c")).AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token));
+            var accepting = CatchAsync(
+                New(Identity(2, "c")).AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token)
+            );
             var dialler = Stream(toDialler.Reader, toAcceptor.Writer);
             await dialler.WriteAsync(hello, Token);
             var challenge = await dialler.ReadAsync(HandshakeCodec.ChallengeType, Token);
             recorded ??= SecretProof.OfDialler(Secret, hello, challenge);
             await dialler.WriteAsync(HandshakeCodec.EncodeProof(recorded), Token);
 
-            if (attempt == 0) Assert.IsType<HandshakeResult>(await accepting);
-            else Assert.Equal(HandshakeRejectionCode.Secret, Assert.IsType<HandshakeRejectedException>(await accepting).Code);
+            if (attempt == 0)
+                Assert.IsType<HandshakeResult>(await accepting);
+            else
+                Assert.Equal(
+                    HandshakeRejectionCode.Secret,
+                    Assert.IsType<HandshakeRejectedException>(await accepting).Code
+                );
         }
     }
 
@@ -131,7 +161,9 @@ public class HandshakeMatrixTests
     public async Task Foreign_protocols_are_recognised_by_their_first_bytes(string bytes, string named)
     {
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
-        var accepting = CatchAsync(New(Identity(2, "c")).AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token));
+        var accepting = CatchAsync(
+            New(Identity(2, "c")).AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token)
+        );
         await toAcceptor.Writer.WriteAsync(Encoding.Latin1.GetBytes(bytes), Token);
 
         var rejected = Assert.IsType<HandshakeRejectedException>(await accepting);
@@ -164,18 +196,28 @@ public class HandshakeMatrixTests
     private static HandshakeIdentity Identity(int node, string? cluster) =>
         new(new NodeId(node), new Guid(node, 0, 0, new byte[8]), new Guid(node, 1, 0, new byte[8]), cluster);
 
-    private static PeerHandshake New(HandshakeIdentity self, PeerVersionRange? versions = null) => New(self, versions ?? new PeerVersionRange(1, 1), Secret);
+    private static PeerHandshake New(HandshakeIdentity self, PeerVersionRange? versions = null) =>
+        New(self, versions ?? new PeerVersionRange(1, 1), Secret);
 
-    private static PeerHandshake New(HandshakeIdentity self, byte[]? secret) => New(self, new PeerVersionRange(1, 1), secret);
+    private static PeerHandshake New(HandshakeIdentity self, byte[]? secret) =>
+        New(self, new PeerVersionRange(1, 1), secret);
 
-    private static PeerHandshake New(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret) => new(self, versions, secret);
+    private static PeerHandshake New(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret) =>
+        new(self, versions, secret);
 
-    private static HandshakeStream Stream(PipeReader input, PipeWriter output) => new(input, new PipeOutput(output, new Liveness()));
+    private static HandshakeStream Stream(PipeReader input, PipeWriter output) =>
+        new(input, new PipeOutput(output, new Liveness()));
 
-    private static async Task<(object Dialled, object Accepted)> RunAsync(PeerHandshake dialler, PeerHandshake acceptor, int expected)
+    private static async Task<(object Dialled, object Accepted)> RunAsync(
+        PeerHandshake dialler,
+        PeerHandshake acceptor,
+        int expected
+    )
     {
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
-        var dialling = CatchAsync(dialler.DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(expected), PeerLane.Bulk, Token));
+        var dialling = CatchAsync(
+            dialler.DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(expected), PeerLane.Bulk, Token)
+        );
         var accepting = CatchAsync(acceptor.AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token));
         return (await dialling, await accepting);
     }

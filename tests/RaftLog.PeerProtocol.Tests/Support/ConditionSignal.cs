@@ -17,7 +17,8 @@ internal sealed class ConditionSignal
         while (true)
         {
             var next = Volatile.Read(ref _next).Task;
-            if (condition()) return;
+            if (condition())
+                return;
             try
             {
                 await next.WaitAsync(timeout.Token);

@@ -12,7 +12,8 @@ internal sealed class FakeLog(PayloadPool pool, int entryBytes) : IEntrySource
 
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
-        if (from.Value < MemoryFrom) return false;
+        if (from.Value < MemoryFrom)
+            return false;
         Fill(from, last, bytesMax, entries);
         return true;
     }
@@ -20,24 +21,33 @@ internal sealed class FakeLog(PayloadPool pool, int entryBytes) : IEntrySource
     public bool TryRead(Term term, LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
         OnRead?.Invoke();
-        if (term != LedTerm) return false;
+        if (term != LedTerm)
+            return false;
         Fill(from, last, bytesMax, entries);
         return true;
     }
 
-    internal static RaftMessage Append(TestPeer from, TestPeer to, long prev, long last, long sequence = 0, int term = 1) => new()
-    {
-        Kind = RaftMessageKind.AppendEntries,
-        From = from.Node,
-        To = to.Node,
-        FromReplica = from.Options.NodeUuid,
-        ToReplica = to.Options.NodeUuid,
-        Term = new Term(term),
-        PrevIndex = new LogIndex(prev),
-        PrevTerm = new Term(term),
-        LastIndex = new LogIndex(last),
-        Sequence = sequence,
-    };
+    internal static RaftMessage Append(
+        TestPeer from,
+        TestPeer to,
+        long prev,
+        long last,
+        long sequence = 0,
+        int term = 1
+    ) =>
+        new()
+        {
+            Kind = RaftMessageKind.AppendEntries,
+            From = from.Node,
+            To = to.Node,
+            FromReplica = from.Options.NodeUuid,
+            ToReplica = to.Options.NodeUuid,
+            Term = new Term(term),
+            PrevIndex = new LogIndex(prev),
+            PrevTerm = new Term(term),
+            LastIndex = new LogIndex(last),
+            Sequence = sequence,
+        };
 
     internal static byte ByteOf(long index) => (byte)(index * 31);
 
@@ -48,16 +58,18 @@ internal sealed class FakeLog(PayloadPool pool, int entryBytes) : IEntrySource
         {
             var payload = pool.Rent(entryBytes);
             payload.Span.Fill(ByteOf(index.Value));
-            entries.Add(new LogEntry
-            {
-                Kind = EntryKind.Data,
-                Index = index,
-                Term = LedTerm,
-                BaseOffset = new Offset(index.Value - 1),
-                RecordSpan = 1,
-                AppendTimeMs = 1_700_000_000_000 + index.Value,
-                Payload = payload,
-            });
+            entries.Add(
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = index,
+                    Term = LedTerm,
+                    BaseOffset = new Offset(index.Value - 1),
+                    RecordSpan = 1,
+                    AppendTimeMs = 1_700_000_000_000 + index.Value,
+                    Payload = payload,
+                }
+            );
             bytes += entryBytes;
         }
     }

@@ -52,7 +52,8 @@ internal sealed class FaultProxy : IAsyncDisposable
     {
         lock (_gate)
         {
-            foreach (var socket in _sockets) socket.Dispose();
+            foreach (var socket in _sockets)
+                socket.Dispose();
             _sockets.Clear();
         }
     }
@@ -79,7 +80,8 @@ internal sealed class FaultProxy : IAsyncDisposable
 
                 var outer = new Socket(SocketType.Stream, ProtocolType.Tcp);
                 await outer.ConnectAsync(Target.Host, Target.Port);
-                lock (_gate) _sockets.AddRange([inner, outer]);
+                lock (_gate)
+                    _sockets.AddRange([inner, outer]);
                 _ = CarryAsync(inner, outer);
                 _ = CarryAsync(outer, inner);
             }
@@ -98,8 +100,10 @@ internal sealed class FaultProxy : IAsyncDisposable
             while (true)
             {
                 var length = await from.ReceiveAsync(buffer);
-                if (length == 0) break;
-                if (!_isSwallowing) await to.SendAsync(buffer.AsMemory(0, length));
+                if (length == 0)
+                    break;
+                if (!_isSwallowing)
+                    await to.SendAsync(buffer.AsMemory(0, length));
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

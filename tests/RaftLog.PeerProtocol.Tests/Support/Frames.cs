@@ -14,15 +14,16 @@ internal static class Frames
     internal static readonly Guid ReplicaB = new("bbbbbbbb-0000-0000-0000-000000000002");
 
     /// <summary>A message of the kind that says nothing yet.</summary>
-    internal static RaftMessage Message(RaftMessageKind kind, int term) => new()
-    {
-        Kind = kind,
-        From = From,
-        To = To,
-        FromReplica = ReplicaA,
-        ToReplica = ReplicaB,
-        Term = new Term(term),
-    };
+    internal static RaftMessage Message(RaftMessageKind kind, int term) =>
+        new()
+        {
+            Kind = kind,
+            From = From,
+            To = To,
+            FromReplica = ReplicaA,
+            ToReplica = ReplicaB,
+            Term = new Term(term),
+        };
 
     /// <summary>What <paramref name="write"/> writes.</summary>
     internal static byte[] Write(Action<FrameBuffer> write)
@@ -37,20 +38,22 @@ internal static class Frames
         return bytes;
     }
 
-    internal static byte[] OfMessage(RaftGroupId group, RaftMessage message) => Write(buffer =>
-    {
-        FrameEncoder.OpenMessages(buffer, FrameType.Messages);
-        RaftMessageCodec.Write(buffer, group, message);
-        buffer.Count++;
-    });
+    internal static byte[] OfMessage(RaftGroupId group, RaftMessage message) =>
+        Write(buffer =>
+        {
+            FrameEncoder.OpenMessages(buffer, FrameType.Messages);
+            RaftMessageCodec.Write(buffer, group, message);
+            buffer.Count++;
+        });
 
-    internal static byte[] OfAppend(RaftGroupId group, RaftMessage message, List<LogEntry> entries) => Write(buffer =>
-    {
-        FrameEncoder.OpenMessages(buffer, FrameType.Appends);
-        RaftMessageCodec.Write(buffer, group, message);
-        EntryCodec.Write(buffer, message, entries);
-        buffer.Count++;
-    });
+    internal static byte[] OfAppend(RaftGroupId group, RaftMessage message, List<LogEntry> entries) =>
+        Write(buffer =>
+        {
+            FrameEncoder.OpenMessages(buffer, FrameType.Appends);
+            RaftMessageCodec.Write(buffer, group, message);
+            EntryCodec.Write(buffer, message, entries);
+            buffer.Count++;
+        });
 
     /// <summary>A frame around a body, with right checksums.</summary>
     internal static byte[] Wrap(FrameType type, ReadOnlySpan<byte> body, FrameFlags flags = FrameFlags.None)
@@ -62,7 +65,12 @@ internal static class Frames
     }
 
     /// <summary>Reads the only frame in <paramref name="bytes"/>, cut into segments of the given length.</summary>
-    internal static bool TryDecode(byte[] bytes, RecordingSink sink, int segmentBytes = int.MaxValue, PayloadPool? pool = null)
+    internal static bool TryDecode(
+        byte[] bytes,
+        RecordingSink sink,
+        int segmentBytes = int.MaxValue,
+        PayloadPool? pool = null
+    )
     {
         var buffer = Segments.Of(bytes, segmentBytes);
         Assert.Equal(FrameReadStatus.Done, FrameHeader.TryReadFrame(ref buffer, 1 << 24, out var header, out var body));
@@ -82,12 +90,17 @@ internal sealed class Segments : ReadOnlySequenceSegment<byte>
 {
     internal static ReadOnlySequence<byte> Of(byte[] bytes, int segmentBytes)
     {
-        if (bytes.Length <= segmentBytes) return new ReadOnlySequence<byte>(bytes);
+        if (bytes.Length <= segmentBytes)
+            return new ReadOnlySequence<byte>(bytes);
         var first = new Segments { Memory = bytes.AsMemory(0, segmentBytes) };
         var last = first;
         for (var at = segmentBytes; at < bytes.Length; at += segmentBytes)
         {
-            var next = new Segments { Memory = bytes.AsMemory(at, Math.Min(segmentBytes, bytes.Length - at)), RunningIndex = at };
+            var next = new Segments
+            {
+                Memory = bytes.AsMemory(at, Math.Min(segmentBytes, bytes.Length - at)),
+                RunningIndex = at,
+            };
             last.Next = next;
             last = next;
         }

@@ -17,14 +17,16 @@ internal sealed class GatedOutput : IPeerOutput, IDisposable
 
     internal void Let(int writes) => _permits.Release(writes);
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public async ValueTask WriteAsync(List<ArraySegment<byte>> segments)
     {
         Interlocked.Increment(ref Begun);
         Pulse.Beat();
         await _permits.WaitAsync();
-        lock (Writes) Writes.Add([.. segments.SelectMany(static segment => segment)]);
+        lock (Writes)
+            Writes.Add([.. segments.SelectMany(static segment => segment)]);
         Pulse.Beat();
     }
 
@@ -34,7 +36,8 @@ internal sealed class GatedOutput : IPeerOutput, IDisposable
     {
         get
         {
-            lock (Writes) return Writes.Count;
+            lock (Writes)
+                return Writes.Count;
         }
     }
 
@@ -43,7 +46,8 @@ internal sealed class GatedOutput : IPeerOutput, IDisposable
     {
         var types = new List<FrameType>();
         var buffer = new System.Buffers.ReadOnlySequence<byte>(write);
-        while (FrameHeader.TryReadFrame(ref buffer, 1 << 24, out var header, out _) == FrameReadStatus.Done) types.Add(header.Type);
+        while (FrameHeader.TryReadFrame(ref buffer, 1 << 24, out var header, out _) == FrameReadStatus.Done)
+            types.Add(header.Type);
         Assert.True(buffer.IsEmpty);
         return types;
     }

@@ -14,14 +14,26 @@ internal sealed class RecordingSink : IFrameSink
     {
         var payloads = entries.Select(static entry => Convert.ToHexString(entry.PayloadSpan)).ToArray();
         var chunk = message.Chunk is null ? null : Convert.ToHexString(message.Chunk.Span);
-        Messages.Add(new Received(group, message with { Chunk = null }, [.. entries.Select(static entry => entry with { Payload = null })], payloads, chunk));
+        Messages.Add(
+            new Received(
+                group,
+                message with
+                {
+                    Chunk = null,
+                },
+                [.. entries.Select(static entry => entry with { Payload = null })],
+                payloads,
+                chunk
+            )
+        );
         EntryCodec.Release(entries);
         message.Chunk?.Release();
     }
 
     public void OnNodeHeartbeat(SleepDigest digest) => Others.Add($"heartbeat {digest.Count} {digest.Sum:x}");
 
-    public void OnQuiesce(QuiesceStep step, in SleepTie tie) => Others.Add($"sleep {step} {tie.Group.TopicId} {tie.Group.Partition} {tie.Term} {tie.LastIndex}");
+    public void OnQuiesce(QuiesceStep step, in SleepTie tie) =>
+        Others.Add($"sleep {step} {tie.Group.TopicId} {tie.Group.Partition} {tie.Term} {tie.LastIndex}");
 
     public void OnPing(ulong number) => Others.Add($"ping {number}");
 

@@ -10,7 +10,9 @@ using RaftLog.Net;
 
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>A broker reduced to its transport: a listener on a port of its own, and a record of all that arrives.</summary>
+/// <summary>
+/// A broker reduced to its transport: a listener on a port of its own, and a record of all that arrives.
+/// </summary>
 internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposable
 {
     private readonly WebApplication _server;
@@ -28,7 +30,11 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         Transport = new PeerTransport(options, this, this) { LanesChanged = Pulse.Beat };
         var handler = new PeerConnectionHandler(Transport);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseSocketTransport().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Run(handler.OnConnectedAsync)));
+        builder
+            .WebHost.UseSocketTransport()
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Run(handler.OnConnectedAsync))
+            );
         _server = builder.Build();
     }
 
@@ -46,8 +52,13 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
 
     internal int Unreachable => Volatile.Read(ref _unreachable);
 
-    internal Func<PeerIdentity, byte, ReadOnlyMemory<byte>, CancellationToken, ValueTask<ReadOnlyMemory<byte>>> OnCall { get; set; } =
-        static (_, _, request, _) => ValueTask.FromResult<ReadOnlyMemory<byte>>(request.ToArray());
+    internal Func<
+        PeerIdentity,
+        byte,
+        ReadOnlyMemory<byte>,
+        CancellationToken,
+        ValueTask<ReadOnlyMemory<byte>>
+    > OnCall { get; set; } = static (_, _, request, _) => ValueTask.FromResult<ReadOnlyMemory<byte>>(request.ToArray());
 
     /// <summary>Called on the connection's thread before a message is recorded.</summary>
     internal Action<RaftMessage>? OnDeliver { get; set; }
@@ -56,7 +67,8 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     {
         get
         {
-            lock (_gate) return [.. _received];
+            lock (_gate)
+                return [.. _received];
         }
     }
 
@@ -64,7 +76,8 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     {
         get
         {
-            lock (_gate) return [.. _heartbeats];
+            lock (_gate)
+                return [.. _heartbeats];
         }
     }
 
@@ -72,11 +85,16 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     {
         get
         {
-            lock (_gate) return [.. _steps];
+            lock (_gate)
+                return [.. _steps];
         }
     }
 
-    internal static async Task<TestPeer> StartAsync(int node, string? cluster = "test", Func<PeerTransportOptions, PeerTransportOptions>? configure = null)
+    internal static async Task<TestPeer> StartAsync(
+        int node,
+        string? cluster = "test",
+        Func<PeerTransportOptions, PeerTransportOptions>? configure = null
+    )
     {
         var logs = new RecordingLogs();
         var options = new PeerTransportOptions
@@ -94,9 +112,13 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
             SilenceMax = TimeSpan.FromMinutes(1),
         };
         var peer = new TestPeer(configure is null ? options : configure(options), logs);
-        if (cluster is not null) peer.Transport.BindToCluster(cluster);
+        if (cluster is not null)
+            peer.Transport.BindToCluster(cluster);
         await peer._server.StartAsync(TestContext.Current.CancellationToken);
-        var address = peer._server.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single();
+        var address = peer
+            ._server.Services.GetRequiredService<IServer>()
+            .Features.Get<IServerAddressesFeature>()!
+            .Addresses.Single();
         peer.Address = new PeerAddress("127.0.0.1", new Uri(address).Port);
         return peer;
     }
@@ -124,17 +146,36 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     internal Task UntilReceivedAsync(int count) =>
         Pulse.UntilAsync(() => Received.Length >= count, $"node {Node} receives {count} messages");
 
-    /// <summary>Completes when a line of a level has the words. A refusal is logged after it was sent, so who was refused may be ahead of the log.</summary>
+    /// <summary>
+    /// Completes when a line of a level has the words. A refusal is logged after it was sent, so who was refused may be
+    /// ahead of the log.
+    /// </summary>
     internal Task LoggedAsync(LogLevel level, string words) =>
-        Pulse.UntilAsync(() => Logs.Of(level).Any(line => line.Contains(words, StringComparison.Ordinal)), $"node {Node} logs '{words}'");
+        Pulse.UntilAsync(
+            () => Logs.Of(level).Any(line => line.Contains(words, StringComparison.Ordinal)),
+            $"node {Node} logs '{words}'"
+        );
 
     public bool Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries)
     {
         OnDeliver?.Invoke(message);
         var payloads = entries.Select(static entry => Convert.ToHexString(entry.PayloadSpan)).ToArray();
         var chunk = message.Chunk is null ? null : Convert.ToHexString(message.Chunk.Span);
-        lock (_gate) _received.Add(new Received(group, message with { Chunk = null }, [.. entries.Select(static entry => entry with { Payload = null })], payloads, chunk));
-        foreach (var entry in entries) entry.Payload?.Release();
+        lock (_gate)
+            _received.Add(
+                new Received(
+                    group,
+                    message with
+                    {
+                        Chunk = null,
+                    },
+                    [.. entries.Select(static entry => entry with { Payload = null })],
+                    payloads,
+                    chunk
+                )
+            );
+        foreach (var entry in entries)
+            entry.Payload?.Release();
         message.Chunk?.Release();
         Pulse.Beat();
         return true;
@@ -142,13 +183,15 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
 
     public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest)
     {
-        lock (_gate) _heartbeats.Add((from, incarnation, digest));
+        lock (_gate)
+            _heartbeats.Add((from, incarnation, digest));
         Pulse.Beat();
     }
 
     public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
-        lock (_gate) _steps.Add((from, incarnation, step, tie));
+        lock (_gate)
+            _steps.Add((from, incarnation, step, tie));
         Pulse.Beat();
     }
 
@@ -159,7 +202,11 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     }
 
     public ValueTask<ReadOnlyMemory<byte>> HandleAsync(
-        PeerIdentity from, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) => OnCall(from, kind, request, cancellationToken);
+        PeerIdentity from,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    ) => OnCall(from, kind, request, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {

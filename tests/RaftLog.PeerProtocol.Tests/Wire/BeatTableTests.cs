@@ -6,21 +6,23 @@ namespace RaftLog.PeerProtocol.Tests.Wire;
 /// <summary>A later heartbeat replaces an earlier one only if no awaited information is lost.</summary>
 public class BeatTableTests
 {
-    private static RaftMessage Acknowledgement => new()
-    {
-        Kind = RaftMessageKind.AppendEntriesResponse,
-        From = Frames.From,
-        To = Frames.To,
-        FromReplica = Frames.ReplicaA,
-        ToReplica = Frames.ReplicaB,
-        Term = new Term(5),
-        LastIndex = new LogIndex(20),
-        MatchIndex = new LogIndex(20),
-        AckableIndex = new LogIndex(15),
-        Sequence = 7,
-    };
+    private static RaftMessage Acknowledgement =>
+        new()
+        {
+            Kind = RaftMessageKind.AppendEntriesResponse,
+            From = Frames.From,
+            To = Frames.To,
+            FromReplica = Frames.ReplicaA,
+            ToReplica = Frames.ReplicaB,
+            Term = new Term(5),
+            LastIndex = new LogIndex(20),
+            MatchIndex = new LogIndex(20),
+            AckableIndex = new LogIndex(15),
+            Sequence = 7,
+        };
 
-    public static TheoryData<string> Differences => ["term", "sender", "receiver", "sequence", "match", "flushed", "end", "commit", "suspect", "nonce", "kind"];
+    public static TheoryData<string> Differences =>
+        ["term", "sender", "receiver", "sequence", "match", "flushed", "end", "commit", "suspect", "nonce", "kind"];
 
     [Fact]
     public void A_later_acknowledgement_replaces_one_that_was_not_sent()
@@ -78,8 +80,20 @@ public class BeatTableTests
     [Fact]
     public void A_thousand_acknowledgements_take_about_a_dozen_bytes_each()
     {
-        var rows = Enumerable.Range(0, 1000).Select(static partition =>
-            Of(Acknowledgement with { LastIndex = new LogIndex(1_000_000 + (partition * 37 % 1000)), MatchIndex = new LogIndex(1_000_000 + (partition * 37 % 1000)), AckableIndex = new LogIndex(1_000_000) }, partition)).ToArray();
+        var rows = Enumerable
+            .Range(0, 1000)
+            .Select(static partition =>
+                Of(
+                    Acknowledgement with
+                    {
+                        LastIndex = new LogIndex(1_000_000 + (partition * 37 % 1000)),
+                        MatchIndex = new LogIndex(1_000_000 + (partition * 37 % 1000)),
+                        AckableIndex = new LogIndex(1_000_000),
+                    },
+                    partition
+                )
+            )
+            .ToArray();
 
         var bytes = Frames.Write(buffer => new BeatCodec().Write(buffer, rows));
 

@@ -8,8 +8,17 @@ public class CorruptionTests
 {
     private static readonly string[] All =
     [
-        Golden.Messages, Golden.Appends, Golden.Beats, Golden.NodeHeartbeat, Golden.Sleep, Golden.Ping, Golden.Pong, Golden.CallRequest,
-        Golden.CallResponse, Golden.GoAway, Golden.Snapshot,
+        Golden.Messages,
+        Golden.Appends,
+        Golden.Beats,
+        Golden.NodeHeartbeat,
+        Golden.Sleep,
+        Golden.Ping,
+        Golden.Pong,
+        Golden.CallRequest,
+        Golden.CallResponse,
+        Golden.GoAway,
+        Golden.Snapshot,
     ];
 
     public static TheoryData<string> Goldens => [.. All];
@@ -20,7 +29,8 @@ public class CorruptionTests
     {
         var frame = Convert.FromHexString(golden);
 
-        for (var length = 0; length < frame.Length; length++) Assert.Equal(FrameReadStatus.NeedMoreData, Frames.Look(frame.AsSpan(0, length)));
+        for (var length = 0; length < frame.Length; length++)
+            Assert.Equal(FrameReadStatus.NeedMoreData, Frames.Look(frame.AsSpan(0, length)));
     }
 
     [Theory]

@@ -1,7 +1,8 @@
 namespace RaftLog.PeerProtocol.Tests.Wire;
 
 /// <summary>
-/// The bytes of docs/internals/replication-protocol.md, written by hand from its rulers: they were made by another program than the one they test.
+/// The bytes of docs/internals/replication-protocol.md, written by hand from its rulers: they were made by another
+/// program than the one they test.
 /// </summary>
 internal static class Golden
 {
@@ -18,26 +19,20 @@ internal static class Golden
         "53000000030000003ab065cb65b32b34020000000300000011111111222233334444555555555555aaaaaaaa000000000000"
         + "000000000001bbbbbbbb000000000000000000000002010f00000e02010102020a00900314000204009003a4039a010609";
 
-    internal const string NodeHeartbeat =
-        "0c00000004000000e95a255571be74c2030000001032547698badcfe";
+    internal const string NodeHeartbeat = "0c00000004000000e95a255571be74c2030000001032547698badcfe";
 
     internal const string Sleep =
         "2100000005000000862f0daf65e70747011111111122223333444455555555555507000000040000006300000000000000";
 
-    internal const string Ping =
-        "08000000060000000c64537634bbf2800201000000000000";
+    internal const string Ping = "08000000060000000c64537634bbf2800201000000000000";
 
-    internal const string Pong =
-        "08000000070000000c64537613c6cec90201000000000000";
+    internal const string Pong = "08000000070000000c64537613c6cec90201000000000000";
 
-    internal const string CallRequest =
-        "120000000800000029b7eb83c7f58ec309000000000000002a0500000068656c6c6f";
+    internal const string CallRequest = "120000000800000029b7eb83c7f58ec309000000000000002a0500000068656c6c6f";
 
-    internal const string CallResponse =
-        "0f000000090000006bede542c2d94af8090000000000000000020000006f6b";
+    internal const string CallResponse = "0f000000090000006bede542c2d94af8090000000000000000020000006f6b";
 
-    internal const string GoAway =
-        "000000000a00000000000000c94b23fb";
+    internal const string GoAway = "000000000a00000000000000c94b23fb";
 
     internal const string Snapshot =
         "6d000000010000002cdee43543acf8f1010000000911083e001111111122223333444455555555555507000000aaaaaaaa00"
@@ -58,6 +53,5 @@ internal static class Golden
     internal const string Welcome =
         "5241465450454552210000004b41e595049a02448975a62550bace4f20cc30d5709fc9d8743602a2faa7b4341da4791733";
 
-    internal const string Refusal =
-        "5241465450454552170000004243b2cb0505010001000f00616e6f7468657220636c7573746572";
+    internal const string Refusal = "5241465450454552170000004243b2cb0505010001000f00616e6f7468657220636c7573746572";
 }

@@ -6,51 +6,59 @@ namespace RaftLog.PeerProtocol.Tests.Wire;
 /// <summary>Every frame is written and read as docs/internals/replication-protocol.md says, bit by bit.</summary>
 public class GoldenFrameTests
 {
-    private static RaftMessage Vote => new()
-    {
-        Kind = RaftMessageKind.VoteRequest,
-        From = Frames.From,
-        To = Frames.To,
-        FromReplica = Frames.ReplicaA,
-        ToReplica = Frames.ReplicaB,
-        Term = new Term(5),
-        CampaignTerm = new Term(6),
-        LastIndex = new LogIndex(200),
-        LastTerm = new Term(5),
-        Urgent = true,
-    };
+    private static RaftMessage Vote =>
+        new()
+        {
+            Kind = RaftMessageKind.VoteRequest,
+            From = Frames.From,
+            To = Frames.To,
+            FromReplica = Frames.ReplicaA,
+            ToReplica = Frames.ReplicaB,
+            Term = new Term(5),
+            CampaignTerm = new Term(6),
+            LastIndex = new LogIndex(200),
+            LastTerm = new Term(5),
+            Urgent = true,
+        };
 
-    private static RaftMessage Append => new()
-    {
-        Kind = RaftMessageKind.AppendEntries,
-        From = Frames.From,
-        To = Frames.To,
-        FromReplica = Frames.ReplicaA,
-        ToReplica = Frames.ReplicaB,
-        Term = new Term(5),
-        PrevIndex = new LogIndex(100),
-        PrevTerm = new Term(4),
-        LastIndex = new LogIndex(102),
-        CommitIndex = new LogIndex(90),
-        Sequence = 77,
-    };
+    private static RaftMessage Append =>
+        new()
+        {
+            Kind = RaftMessageKind.AppendEntries,
+            From = Frames.From,
+            To = Frames.To,
+            FromReplica = Frames.ReplicaA,
+            ToReplica = Frames.ReplicaB,
+            Term = new Term(5),
+            PrevIndex = new LogIndex(100),
+            PrevTerm = new Term(4),
+            LastIndex = new LogIndex(102),
+            CommitIndex = new LogIndex(90),
+            Sequence = 77,
+        };
 
-    private static RaftMessage Chunk => new()
-    {
-        Kind = RaftMessageKind.InstallSnapshot,
-        From = Frames.From,
-        To = Frames.To,
-        FromReplica = Frames.ReplicaA,
-        ToReplica = Frames.ReplicaB,
-        Term = new Term(5),
-        LastIndex = new LogIndex(200),
-        Sequence = 78,
-        Snapshot = new SnapshotDescriptor(
-            new LogIndex(60), new Term(2), new Offset(55), new RaftConfiguration { Voters = [new Member(Frames.From, Frames.ReplicaA)] }, 1003),
-        SnapshotOffset = 1000,
-        SnapshotLength = 3,
-        SnapshotDone = true,
-    };
+    private static RaftMessage Chunk =>
+        new()
+        {
+            Kind = RaftMessageKind.InstallSnapshot,
+            From = Frames.From,
+            To = Frames.To,
+            FromReplica = Frames.ReplicaA,
+            ToReplica = Frames.ReplicaB,
+            Term = new Term(5),
+            LastIndex = new LogIndex(200),
+            Sequence = 78,
+            Snapshot = new SnapshotDescriptor(
+                new LogIndex(60),
+                new Term(2),
+                new Offset(55),
+                new RaftConfiguration { Voters = [new Member(Frames.From, Frames.ReplicaA)] },
+                1003
+            ),
+            SnapshotOffset = 1000,
+            SnapshotLength = 3,
+            SnapshotDone = true,
+        };
 
     [Fact]
     public void Messages()
@@ -84,7 +92,10 @@ public class GoldenFrameTests
             AppendTimeMs = 1_700_000_000_001,
         };
 
-        Assert.Equal(Golden.Appends, Hex(Frames.OfAppend(Frames.Group, Append, [batch with { Payload = pool.Copy("abc"u8) }, noOp])));
+        Assert.Equal(
+            Golden.Appends,
+            Hex(Frames.OfAppend(Frames.Group, Append, [batch with { Payload = pool.Copy("abc"u8) }, noOp]))
+        );
 
         var got = Assert.Single(Decode(Golden.Appends).Messages);
         Assert.Equal(Append, got.Message);
@@ -125,7 +136,10 @@ public class GoldenFrameTests
         Assert.Equal(Golden.Beats, Hex(Frames.Write(buffer => new BeatCodec().Write(buffer, [first, second]))));
 
         var got = Decode(Golden.Beats).Messages;
-        Assert.Equal([(Frames.Group, acknowledgement), (next, response)], got.Select(static received => (received.Group, received.Message)));
+        Assert.Equal(
+            [(Frames.Group, acknowledgement), (next, response)],
+            got.Select(static received => (received.Group, received.Message))
+        );
     }
 
     [Fact]
@@ -138,7 +152,15 @@ public class GoldenFrameTests
         var got = Assert.Single(Decode(Golden.Snapshot).Messages);
         Assert.Equal(Chunk, got.Message with { Snapshot = Chunk.Snapshot });
         Assert.Equal(Chunk.Snapshot!.Configuration.ToBytes(), got.Message.Snapshot!.Configuration.ToBytes());
-        Assert.Equal((60L, 2, 55L, 1003L), (got.Message.Snapshot.LastIndex.Value, got.Message.Snapshot.LastTerm.Value, got.Message.Snapshot.EndOffset.Value, got.Message.Snapshot.Length));
+        Assert.Equal(
+            (60L, 2, 55L, 1003L),
+            (
+                got.Message.Snapshot.LastIndex.Value,
+                got.Message.Snapshot.LastTerm.Value,
+                got.Message.Snapshot.EndOffset.Value,
+                got.Message.Snapshot.Length
+            )
+        );
         Assert.Equal("78797A", got.Chunk);
     }
 
@@ -148,12 +170,28 @@ public class GoldenFrameTests
         var pool = new PayloadPool();
         var tie = new SleepTie(Frames.Group, new Term(4), new LogIndex(99));
 
-        Check(Golden.NodeHeartbeat, buffer => FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(3, 0xFEDCBA9876543210)), "heartbeat 3 fedcba9876543210");
-        Check(Golden.Sleep, buffer => FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, tie), "sleep Offer 11111111-2222-3333-4444-555555555555 7 4 99");
+        Check(
+            Golden.NodeHeartbeat,
+            buffer => FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(3, 0xFEDCBA9876543210)),
+            "heartbeat 3 fedcba9876543210"
+        );
+        Check(
+            Golden.Sleep,
+            buffer => FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, tie),
+            "sleep Offer 11111111-2222-3333-4444-555555555555 7 4 99"
+        );
         Check(Golden.Ping, buffer => FrameEncoder.WritePing(buffer, 258), "ping 258");
         Check(Golden.Pong, buffer => FrameEncoder.WritePong(buffer, 258), "pong 258");
-        Check(Golden.CallRequest, buffer => FrameEncoder.WriteCallRequest(buffer, 9, 42, pool.Copy("hello"u8)), "call 9 42 68656C6C6F");
-        Check(Golden.CallResponse, buffer => FrameEncoder.WriteCallResponse(buffer, 9, false, pool.Copy("ok"u8)), "answer 9 False 6F6B");
+        Check(
+            Golden.CallRequest,
+            buffer => FrameEncoder.WriteCallRequest(buffer, 9, 42, pool.Copy("hello"u8)),
+            "call 9 42 68656C6C6F"
+        );
+        Check(
+            Golden.CallResponse,
+            buffer => FrameEncoder.WriteCallResponse(buffer, 9, false, pool.Copy("ok"u8)),
+            "answer 9 False 6F6B"
+        );
         Check(Golden.GoAway, FrameEncoder.WriteGoAway, "go away");
     }
 

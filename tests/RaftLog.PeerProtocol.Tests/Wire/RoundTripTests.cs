@@ -7,15 +7,31 @@ namespace RaftLog.PeerProtocol.Tests.Wire;
 /// <summary>Whatever a message or an entry holds, it arrives as it was sent, also when it comes in pieces.</summary>
 public class RoundTripTests
 {
-    private static readonly Gen<long> Number = Gen.OneOf(Gen.Long[-2, 300], Gen.Long, OneOfThese(0L, long.MaxValue, long.MinValue));
-    private static readonly Gen<int> SmallNumber = Gen.OneOf(Gen.Int[-1, 300], Gen.Int, OneOfThese(0, int.MaxValue, int.MinValue));
-    private static readonly Gen<Guid> Uuid = Gen.OneOf(Gen.Guid, OneOfThese(Guid.Empty, Frames.ReplicaA, Frames.ReplicaB));
-    private static readonly Gen<RaftGroupId> Group = Gen.Select(Uuid, SmallNumber, static (topic, partition) => new RaftGroupId(topic, partition));
+    private static readonly Gen<long> Number = Gen.OneOf(
+        Gen.Long[-2, 300],
+        Gen.Long,
+        OneOfThese(0L, long.MaxValue, long.MinValue)
+    );
+    private static readonly Gen<int> SmallNumber = Gen.OneOf(
+        Gen.Int[-1, 300],
+        Gen.Int,
+        OneOfThese(0, int.MaxValue, int.MinValue)
+    );
+    private static readonly Gen<Guid> Uuid = Gen.OneOf(
+        Gen.Guid,
+        OneOfThese(Guid.Empty, Frames.ReplicaA, Frames.ReplicaB)
+    );
+    private static readonly Gen<RaftGroupId> Group = Gen.Select(Uuid, SmallNumber, static (topic, partition) =>
+        new RaftGroupId(topic, partition)
+    );
 
     private static readonly Gen<SnapshotDescriptor?> Snapshot = Gen.OneOf(
         Gen.Const(() => (SnapshotDescriptor?)null),
         Gen.Select(Number, SmallNumber, Number, Number, static (last, term, end, length) =>
-            (SnapshotDescriptor?)new SnapshotDescriptor(new LogIndex(last), new Term(term), new Offset(end), Configuration, length)));
+            (SnapshotDescriptor?)
+                new SnapshotDescriptor(new LogIndex(last), new Term(term), new Offset(end), Configuration, length)
+        )
+    );
 
     private static readonly Gen<RaftMessage> Message =
         from kind in Gen.Int[1, 13]
@@ -62,19 +78,26 @@ public class RoundTripTests
         from term in SmallNumber
         from span in Gen.Int[0, int.MaxValue]
         from payload in Gen.OneOf(Gen.Byte.Array[0, 40], Gen.Byte.Array[8190, 8200])
-        select (new LogEntry
-        {
-            Kind = (EntryKind)kind,
-            Index = new LogIndex(numbers[0]),
-            Term = new Term(term),
-            BaseOffset = new Offset(numbers[1]),
-            IndexSpan = span,
-            RecordSpan = numbers[2],
-            AppendTimeMs = numbers[3],
-        }, payload);
+        select (
+            new LogEntry
+            {
+                Kind = (EntryKind)kind,
+                Index = new LogIndex(numbers[0]),
+                Term = new Term(term),
+                BaseOffset = new Offset(numbers[1]),
+                IndexSpan = span,
+                RecordSpan = numbers[2],
+                AppendTimeMs = numbers[3],
+            },
+            payload
+        );
 
     private static readonly Gen<RaftMessage> BeatMessage =
-        from kind in OneOfThese(RaftMessageKind.AppendEntriesResponse, RaftMessageKind.Heartbeat, RaftMessageKind.HeartbeatResponse)
+        from kind in OneOfThese(
+            RaftMessageKind.AppendEntriesResponse,
+            RaftMessageKind.Heartbeat,
+            RaftMessageKind.HeartbeatResponse
+        )
         from message in Message
         select new RaftMessage
         {
@@ -93,62 +116,103 @@ public class RoundTripTests
             SuspectNonce = message.SuspectNonce,
         };
 
-    private static RaftConfiguration Configuration => new()
-    {
-        Voters = [new Member(new NodeId(1), new Guid(1, 0, 0, new byte[8])), new Member(new NodeId(2), new Guid(2, 0, 0, new byte[8]))],
-        Learners = [new Member(new NodeId(3), new Guid(3, 0, 0, new byte[8]))],
-    };
-
-    [Fact]
-    public void Messages_keep_every_field() => Gen.Select(Group, Message, Gen.Byte.Array[0, 300], Gen.Int[1, 99]).ForAll((group, message, chunk, cut) =>
-    {
-        var pool = new PayloadPool();
-        var bytes = Frames.OfMessage(group, message with { Chunk = chunk.Length == 0 ? null : pool.Copy(chunk) });
-        var sink = new RecordingSink();
-        Assert.True(Frames.TryDecode(bytes, sink, cut));
-
-        var got = Assert.Single(sink.Messages);
-        Assert.Equal(group, got.Group);
-        Assert.Equal(message, got.Message with { Snapshot = message.Snapshot });
-        Assert.Equal(Describe(message.Snapshot), Describe(got.Message.Snapshot));
-        Assert.Equal(chunk.Length == 0 ? null : Convert.ToHexString(chunk), got.Chunk);
-    });
-
-    [Fact]
-    public void Entries_keep_every_field() => Gen.Select(Message, Entry.Array[0, 12], Gen.Int[1, 5000]).ForAll((message, entries, cut) =>
-    {
-        var pool = new PayloadPool();
-        message = message with { Kind = RaftMessageKind.AppendEntries, Snapshot = null };
-        var sent = entries.Select(item => item.Payload.Length == 0 ? item.Entry : item.Entry with { Payload = pool.Copy(item.Payload) }).ToList();
-        var sink = new RecordingSink();
-        Assert.True(Frames.TryDecode(Frames.OfAppend(Frames.Group, message, sent), sink, cut));
-
-        var got = Assert.Single(sink.Messages);
-        Assert.Equal(message, got.Message);
-        Assert.Equal(entries.Select(static item => item.Entry), got.Entries);
-        Assert.Equal(entries.Select(static item => Convert.ToHexString(item.Payload)), got.Payloads);
-    });
-
-    [Fact]
-    public void Beats_keep_every_field() => Gen.Select(Gen.Select(Group, BeatMessage).Array[0, 60], Gen.Int[1, 200]).ForAll((rows, cut) =>
-    {
-        var beats = rows.Select(static row =>
+    private static RaftConfiguration Configuration =>
+        new()
         {
-            Assert.True(Beat.TryFrom(row.Item1, row.Item2, out var beat));
-            return beat;
-        }).ToArray();
-        var sink = new RecordingSink();
-        if (rows.Length == 0) return;
-        Assert.True(Frames.TryDecode(Frames.Write(buffer => new BeatCodec().Write(buffer, beats)), sink, cut));
-
-        Assert.Equal(rows, sink.Messages.Select(static received => (received.Group, received.Message)));
-    });
+            Voters =
+            [
+                new Member(new NodeId(1), new Guid(1, 0, 0, new byte[8])),
+                new Member(new NodeId(2), new Guid(2, 0, 0, new byte[8])),
+            ],
+            Learners = [new Member(new NodeId(3), new Guid(3, 0, 0, new byte[8]))],
+        };
 
     [Fact]
-    public void A_beat_holds_only_what_loses_nothing() => Gen.Select(Group, Message).ForAll((group, message) =>
-    {
-        if (Beat.TryFrom(group, message, out var beat)) Assert.Equal(message, beat.ToMessage(Frames.From, Frames.To));
-    });
+    public void Messages_keep_every_field() =>
+        Gen.Select(Group, Message, Gen.Byte.Array[0, 300], Gen.Int[1, 99])
+            .ForAll(
+                (group, message, chunk, cut) =>
+                {
+                    var pool = new PayloadPool();
+                    var bytes = Frames.OfMessage(
+                        group,
+                        message with
+                        {
+                            Chunk = chunk.Length == 0 ? null : pool.Copy(chunk),
+                        }
+                    );
+                    var sink = new RecordingSink();
+                    Assert.True(Frames.TryDecode(bytes, sink, cut));
+
+                    var got = Assert.Single(sink.Messages);
+                    Assert.Equal(group, got.Group);
+                    Assert.Equal(message, got.Message with { Snapshot = message.Snapshot });
+                    Assert.Equal(Describe(message.Snapshot), Describe(got.Message.Snapshot));
+                    Assert.Equal(chunk.Length == 0 ? null : Convert.ToHexString(chunk), got.Chunk);
+                }
+            );
+
+    [Fact]
+    public void Entries_keep_every_field() =>
+        Gen.Select(Message, Entry.Array[0, 12], Gen.Int[1, 5000])
+            .ForAll(
+                (message, entries, cut) =>
+                {
+                    var pool = new PayloadPool();
+                    message = message with { Kind = RaftMessageKind.AppendEntries, Snapshot = null };
+                    var sent = entries
+                        .Select(item =>
+                            item.Payload.Length == 0
+                                ? item.Entry
+                                : item.Entry with
+                                {
+                                    Payload = pool.Copy(item.Payload),
+                                }
+                        )
+                        .ToList();
+                    var sink = new RecordingSink();
+                    Assert.True(Frames.TryDecode(Frames.OfAppend(Frames.Group, message, sent), sink, cut));
+
+                    var got = Assert.Single(sink.Messages);
+                    Assert.Equal(message, got.Message);
+                    Assert.Equal(entries.Select(static item => item.Entry), got.Entries);
+                    Assert.Equal(entries.Select(static item => Convert.ToHexString(item.Payload)), got.Payloads);
+                }
+            );
+
+    [Fact]
+    public void Beats_keep_every_field() =>
+        Gen.Select(Gen.Select(Group, BeatMessage).Array[0, 60], Gen.Int[1, 200])
+            .ForAll(
+                (rows, cut) =>
+                {
+                    var beats = rows.Select(static row =>
+                        {
+                            Assert.True(Beat.TryFrom(row.Item1, row.Item2, out var beat));
+                            return beat;
+                        })
+                        .ToArray();
+                    var sink = new RecordingSink();
+                    if (rows.Length == 0)
+                        return;
+                    Assert.True(
+                        Frames.TryDecode(Frames.Write(buffer => new BeatCodec().Write(buffer, beats)), sink, cut)
+                    );
+
+                    Assert.Equal(rows, sink.Messages.Select(static received => (received.Group, received.Message)));
+                }
+            );
+
+    [Fact]
+    public void A_beat_holds_only_what_loses_nothing() =>
+        Gen.Select(Group, Message)
+            .ForAll(
+                (group, message) =>
+                {
+                    if (Beat.TryFrom(group, message, out var beat))
+                        Assert.Equal(message, beat.ToMessage(Frames.From, Frames.To));
+                }
+            );
 
     [Fact]
     public void Large_payloads_are_sent_from_where_they_are()
@@ -172,7 +236,8 @@ public class RoundTripTests
 
     private static Gen<T> OneOfThese<T>(params T[] values) => Gen.Int[0, values.Length - 1].Select(i => values[i]);
 
-    private static string Describe(SnapshotDescriptor? snapshot) => snapshot is null
-        ? "none"
-        : $"{snapshot.LastIndex} {snapshot.LastTerm} {snapshot.EndOffset} {snapshot.Length} {Convert.ToHexString(snapshot.Configuration.ToBytes())}";
+    private static string Describe(SnapshotDescriptor? snapshot) =>
+        snapshot is null
+            ? "none"
+            : $"{snapshot.LastIndex} {snapshot.LastTerm} {snapshot.EndOffset} {snapshot.Length} {Convert.ToHexString(snapshot.Configuration.ToBytes())}";
 }

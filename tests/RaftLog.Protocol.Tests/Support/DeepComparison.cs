@@ -8,15 +8,24 @@ public static class DeepComparison
 {
     public static string? FirstDifference(object? left, object? right, string path = "")
     {
-        if (left is null || right is null) return ReferenceEquals(left, right) ? null : $"{path}: {left ?? "null"} / {right ?? "null"}";
-        if (left is ReadOnlyMemory<byte> bytes) return bytes.Span.SequenceEqual(((ReadOnlyMemory<byte>)right).Span) ? null : path;
-        if (left is IList list) return ListDifference(list, (IList)right, path);
+        if (left is null || right is null)
+            return ReferenceEquals(left, right) ? null : $"{path}: {left ?? "null"} / {right ?? "null"}";
+        if (left is ReadOnlyMemory<byte> bytes)
+            return bytes.Span.SequenceEqual(((ReadOnlyMemory<byte>)right).Span) ? null : path;
+        if (left is IList list)
+            return ListDifference(list, (IList)right, path);
         var fields = DeclaredField.Of(left.GetType());
-        if (fields.Count == 0) return left.Equals(right) ? null : $"{path}: {left} / {right}";
+        if (fields.Count == 0)
+            return left.Equals(right) ? null : $"{path}: {left} / {right}";
         foreach (var field in fields)
         {
-            var difference = FirstDifference(field.Property.GetValue(left), field.Property.GetValue(right), $"{path}.{field.Name}");
-            if (difference is not null) return difference;
+            var difference = FirstDifference(
+                field.Property.GetValue(left),
+                field.Property.GetValue(right),
+                $"{path}.{field.Name}"
+            );
+            if (difference is not null)
+                return difference;
         }
 
         return null;
@@ -24,10 +33,12 @@ public static class DeepComparison
 
     private static string? ListDifference(IList left, IList right, string path)
     {
-        if (left.Count != right.Count) return $"{path}: {left.Count} / {right.Count} elements";
+        if (left.Count != right.Count)
+            return $"{path}: {left.Count} / {right.Count} elements";
         for (var i = 0; i < left.Count; i++)
         {
-            if (FirstDifference(left[i], right[i], $"{path}[{i}]") is { } difference) return difference;
+            if (FirstDifference(left[i], right[i], $"{path}[{i}]") is { } difference)
+                return difference;
         }
 
         return null;

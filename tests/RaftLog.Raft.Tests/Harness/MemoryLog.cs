@@ -28,7 +28,8 @@ internal sealed class MemoryLog : ILogView
 
     public Term TermAt(LogIndex index)
     {
-        if (index == Boundary) return BoundaryTerm;
+        if (index == Boundary)
+            return BoundaryTerm;
         ArgumentOutOfRangeException.ThrowIfLessThan(index.Value, Boundary.Value);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(index.Value, LastIndex.Value);
         return Find(index).Term;
@@ -37,7 +38,8 @@ internal sealed class MemoryLog : ILogView
     public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter)
     {
         var index = LogIndex.Min(notAfter, LastIndex);
-        while (index > Boundary && TermAt(index) > term) index -= 1;
+        while (index > Boundary && TermAt(index) > term)
+            index -= 1;
         return index;
     }
 
@@ -47,7 +49,8 @@ internal sealed class MemoryLog : ILogView
         for (var index = from; index <= last; index += 1)
         {
             bytes += Find(index).PayloadLength + 64;
-            if (bytes > bytesMax && index > from) return index - 1;
+            if (bytes > bytesMax && index > from)
+                return index - 1;
         }
 
         return last;
@@ -55,8 +58,10 @@ internal sealed class MemoryLog : ILogView
 
     public void Append(in LogEntry entry)
     {
-        if (entry.Index != LastIndex + 1) throw new InvalidOperationException($"append {entry.Index} after {LastIndex}");
-        if (entry.BaseOffset != EndOffset) throw new InvalidOperationException($"offset {entry.BaseOffset} after {EndOffset}");
+        if (entry.Index != LastIndex + 1)
+            throw new InvalidOperationException($"append {entry.Index} after {LastIndex}");
+        if (entry.BaseOffset != EndOffset)
+            throw new InvalidOperationException($"offset {entry.BaseOffset} after {EndOffset}");
         _entries.Add(entry);
     }
 
@@ -78,7 +83,8 @@ internal sealed class MemoryLog : ILogView
 
     public void TrimTo(LogIndex boundary)
     {
-        if (boundary <= Boundary) return;
+        if (boundary <= Boundary)
+            return;
         var last = Find(boundary);
         (BoundaryTerm, BoundaryOffset) = (last.Term, last.EndOffset);
         _entries.RemoveAll(entry => entry.Index <= boundary);
@@ -96,7 +102,8 @@ internal sealed class MemoryLog : ILogView
     {
         foreach (var entry in _entries)
         {
-            if (entry.Index <= index && entry.LastIndex >= index) return entry;
+            if (entry.Index <= index && entry.LastIndex >= index)
+                return entry;
         }
 
         throw new ArgumentOutOfRangeException(nameof(index), index, $"log holds {FirstIndex}..{LastIndex}");
@@ -108,8 +115,18 @@ internal sealed class MemoryLog : ILogView
         var gaps = new List<LogEntry>();
         for (var index = after + 1; index <= last; index += 1)
         {
-            if (gaps.Count > 0 && gaps[^1].Term == TermAt(index)) gaps[^1] = gaps[^1] with { IndexSpan = gaps[^1].IndexSpan + 1 };
-            else gaps.Add(new LogEntry { Kind = EntryKind.Gap, Index = index, Term = TermAt(index), BaseOffset = Offset.Zero });
+            if (gaps.Count > 0 && gaps[^1].Term == TermAt(index))
+                gaps[^1] = gaps[^1] with { IndexSpan = gaps[^1].IndexSpan + 1 };
+            else
+                gaps.Add(
+                    new LogEntry
+                    {
+                        Kind = EntryKind.Gap,
+                        Index = index,
+                        Term = TermAt(index),
+                        BaseOffset = Offset.Zero,
+                    }
+                );
         }
 
         return [.. gaps];
@@ -121,7 +138,8 @@ internal sealed class MemoryLog : ILogView
         var read = new List<LogEntry>();
         foreach (var entry in _entries)
         {
-            if (entry.LastIndex > after && entry.Index <= last) read.Add(entry);
+            if (entry.LastIndex > after && entry.Index <= last)
+                read.Add(entry);
         }
 
         return [.. read];

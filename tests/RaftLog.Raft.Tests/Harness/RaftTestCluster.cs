@@ -13,16 +13,26 @@ internal sealed class RaftTestCluster
     private readonly ulong _seed;
     private long _sequence;
 
-    /// <summary>Replicas 1 to <paramref name="voters"/> vote; with <paramref name="hasWitness"/> the last of them is a witness.</summary>
+    /// <summary>
+    /// Replicas 1 to <paramref name="voters"/> vote; with <paramref name="hasWitness"/> the last of them is a witness.
+    /// </summary>
     public RaftTestCluster(
-        int voters, int learners = 0, ulong seed = 1, Func<RaftOptions, RaftOptions>? configure = null, int nonMembers = 0, bool hasWitness = false)
+        int voters,
+        int learners = 0,
+        ulong seed = 1,
+        Func<RaftOptions, RaftOptions>? configure = null,
+        int nonMembers = 0,
+        bool hasWitness = false
+    )
     {
         _seed = seed;
         _configure = configure ?? (options => options);
         Member[] initial = [.. Members(1, voters)];
-        if (hasWitness) initial[^1] = initial[^1] with { ReplicaUuid = WitnessId.Of(initial[^1].ReplicaUuid) };
+        if (hasWitness)
+            initial[^1] = initial[^1] with { ReplicaUuid = WitnessId.Of(initial[^1].ReplicaUuid) };
         Initial = RaftConfiguration.Create(initial, learners: Members(voters + 1, learners));
-        for (var id = 1; id <= voters + learners + nonMembers; id++) Replicas.Add(Create(id, Initial.Find(new NodeId(id))?.ReplicaUuid ?? UuidOf(id)));
+        for (var id = 1; id <= voters + learners + nonMembers; id++)
+            Replicas.Add(Create(id, Initial.Find(new NodeId(id))?.ReplicaUuid ?? UuidOf(id)));
     }
 
     public RaftConfiguration Initial { get; }
@@ -36,13 +46,15 @@ internal sealed class RaftTestCluster
 
     public TestReplica this[int id] => Replicas[id - 1];
 
-    public TestReplica? Leader => Replicas.Where(replica => replica.IsUp && replica.Node.IsLeader).MaxBy(replica => replica.Node.Term);
+    public TestReplica? Leader =>
+        Replicas.Where(replica => replica.IsUp && replica.Node.IsLeader).MaxBy(replica => replica.Node.Term);
 
     public static Guid UuidOf(int id, int incarnation = 0) => new(id, (short)incarnation, 0, new byte[8]);
 
     public static Member MemberOf(int id, int incarnation = 0) => new(new NodeId(id), UuidOf(id, incarnation));
 
-    public static IEnumerable<Member> Members(int first, int count) => Enumerable.Range(first, count).Select(id => MemberOf(id));
+    public static IEnumerable<Member> Members(int first, int count) =>
+        Enumerable.Range(first, count).Select(id => MemberOf(id));
 
     /// <summary>Lets every replica act and puts what it sends on the network.</summary>
     public void Pump()
@@ -64,7 +76,8 @@ internal sealed class RaftTestCluster
 
     public void Isolate(int id)
     {
-        foreach (var other in Replicas) CutBoth(id, other.Id.Value);
+        foreach (var other in Replicas)
+            CutBoth(id, other.Id.Value);
     }
 
     public void Heal() => _cut.Clear();
@@ -80,9 +93,11 @@ internal sealed class RaftTestCluster
     /// <summary>Delivers and keeps it under way.</summary>
     public void Duplicate(Packet packet)
     {
-        if (IsCut(packet.Message)) return;
+        if (IsCut(packet.Message))
+            return;
         var to = Replicas.Find(replica => replica.Id == packet.Message.To);
-        if (to is null || !to.IsUp) return;
+        if (to is null || !to.IsUp)
+            return;
         to.Receive(packet.Message, packet.Entries);
         to.Pump();
         Collect(to);
@@ -95,7 +110,8 @@ internal sealed class RaftTestCluster
         for (var round = 0; round < 10_000; round++)
         {
             var next = Network.Find(packet => only?.Invoke(packet.Message) ?? true);
-            if (next is null) return;
+            if (next is null)
+                return;
             Deliver(next);
         }
 
@@ -108,11 +124,13 @@ internal sealed class RaftTestCluster
         {
             foreach (var replica in Replicas)
             {
-                if (replica.IsUp) replica.Node.Tick();
+                if (replica.IsUp)
+                    replica.Node.Tick();
             }
 
             Pump();
-            if (settle) Settle();
+            if (settle)
+                Settle();
         }
     }
 
@@ -130,7 +148,8 @@ internal sealed class RaftTestCluster
     {
         foreach (var id in ids)
         {
-            for (var tick = 0; tick < 12 && this[id].IsUp; tick++) this[id].Node.Tick();
+            for (var tick = 0; tick < 12 && this[id].IsUp; tick++)
+                this[id].Node.Tick();
             this[id].Pump();
         }
 
@@ -140,7 +159,8 @@ internal sealed class RaftTestCluster
 
     public void Propose(int id, params string[] texts)
     {
-        foreach (var text in texts) Assert.Equal(ProposeResult.Accepted, this[id].Propose(text, out _));
+        foreach (var text in texts)
+            Assert.Equal(ProposeResult.Accepted, this[id].Propose(text, out _));
         Pump();
     }
 
@@ -163,34 +183,40 @@ internal sealed class RaftTestCluster
     }
 
     public Packet Find(RaftMessageKind kind, int from, int to) =>
-        Network.First(packet => packet.Message.Kind == kind && packet.Message.From.Value == from && packet.Message.To.Value == to);
+        Network.First(packet =>
+            packet.Message.Kind == kind && packet.Message.From.Value == from && packet.Message.To.Value == to
+        );
 
-    public IEnumerable<RaftMessage> To(int id) => Network.Select(packet => packet.Message).Where(message => message.To.Value == id);
+    public IEnumerable<RaftMessage> To(int id) =>
+        Network.Select(packet => packet.Message).Where(message => message.To.Value == id);
 
     /// <summary>A message between two members of the first configuration, of the sender's term.</summary>
-    public RaftMessage From(int from, RaftMessageKind kind, int to) => new()
-    {
-        Kind = kind,
-        From = new NodeId(from),
-        To = new NodeId(to),
-        FromReplica = this[from].Member.ReplicaUuid,
-        ToReplica = this[to].Member.ReplicaUuid,
-        Term = this[from].Node.Term,
-        Sequence = 1,
-    };
+    public RaftMessage From(int from, RaftMessageKind kind, int to) =>
+        new()
+        {
+            Kind = kind,
+            From = new NodeId(from),
+            To = new NodeId(to),
+            FromReplica = this[from].Member.ReplicaUuid,
+            ToReplica = this[to].Member.ReplicaUuid,
+            Term = this[from].Node.Term,
+            Sequence = 1,
+        };
 
-    public static RaftMessage Compose(RaftMessageKind kind, int from, int to, int term) => new()
-    {
-        Kind = kind,
-        From = new NodeId(from),
-        To = new NodeId(to),
-        FromReplica = UuidOf(from),
-        ToReplica = UuidOf(to),
-        Term = new Term(term),
-    };
+    public static RaftMessage Compose(RaftMessageKind kind, int from, int to, int term) =>
+        new()
+        {
+            Kind = kind,
+            From = new NodeId(from),
+            To = new NodeId(to),
+            FromReplica = UuidOf(from),
+            ToReplica = UuidOf(to),
+            Term = new Term(term),
+        };
 
     /// <summary>Lets a follower hear of a leader, so that the term is durable there before entries come.</summary>
-    public void Contact(int from, int to, int term) => Give(Compose(RaftMessageKind.Heartbeat, from, to, term) with { Sequence = ++_sequence });
+    public void Contact(int from, int to, int term) =>
+        Give(Compose(RaftMessageKind.Heartbeat, from, to, term) with { Sequence = ++_sequence });
 
     /// <summary>An AppendEntries as a leader would send it, entries included.</summary>
     public void Append(int from, int to, int term, (long Index, int Term) prev, int commit, params int[] terms)
@@ -199,15 +225,17 @@ internal sealed class RaftTestCluster
         for (var i = 0; i < terms.Length; i++)
         {
             var index = prev.Index + 1 + i;
-            entries.Add(new LogEntry
-            {
-                Kind = EntryKind.Data,
-                Index = new LogIndex(index),
-                Term = new Term(terms[i]),
-                BaseOffset = new Offset(index - 1),
-                RecordSpan = 1,
-                Payload = new PayloadPool(0).Copy(System.Text.Encoding.UTF8.GetBytes($"{index}@{terms[i]}")),
-            });
+            entries.Add(
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = new LogIndex(index),
+                    Term = new Term(terms[i]),
+                    BaseOffset = new Offset(index - 1),
+                    RecordSpan = 1,
+                    Payload = new PayloadPool(0).Copy(System.Text.Encoding.UTF8.GetBytes($"{index}@{terms[i]}")),
+                }
+            );
         }
 
         var message = Compose(RaftMessageKind.AppendEntries, from, to, term) with
@@ -233,14 +261,21 @@ internal sealed class RaftTestCluster
     /// <summary>Takes the last message from one node to another off the network.</summary>
     public RaftMessage TakeLast(RaftMessageKind kind, int from, int to)
     {
-        var packet = Network.FindLast(each => each.Message.Kind == kind && each.Message.From.Value == from && each.Message.To.Value == to);
-        Assert.True(packet is not null, $"no {kind} from n{from} to n{to}: {string.Join(", ", Network.Select(each => each.Message.Kind))}");
+        var packet = Network.FindLast(each =>
+            each.Message.Kind == kind && each.Message.From.Value == from && each.Message.To.Value == to
+        );
+        Assert.True(
+            packet is not null,
+            $"no {kind} from n{from} to n{to}: {string.Join(", ", Network.Select(each => each.Message.Kind))}"
+        );
         Network.Remove(packet);
         return packet.Message;
     }
 
-    public bool HasMessage(RaftMessageKind kind, int from, int to) => Network.Exists(
-        each => each.Message.Kind == kind && each.Message.From.Value == from && each.Message.To.Value == to);
+    public bool HasMessage(RaftMessageKind kind, int from, int to) =>
+        Network.Exists(each =>
+            each.Message.Kind == kind && each.Message.From.Value == from && each.Message.To.Value == to
+        );
 
     public void Collect(TestReplica replica)
     {
@@ -254,20 +289,30 @@ internal sealed class RaftTestCluster
             }
 
             // A range is read only while its sender still leads the term of the message.
-            if (!replica.Node.IsLeader || replica.Node.Term != message.Term) continue;
+            if (!replica.Node.IsLeader || replica.Node.Term != message.Term)
+                continue;
             var isForWitness = WitnessId.IsWitness(message.ToReplica);
-            Network.Add(new Packet(message, isForWitness
-                ? replica.Log.ReadTerms(message.PrevIndex, message.LastIndex)
-                : replica.Log.Read(message.PrevIndex, message.LastIndex)));
+            Network.Add(
+                new Packet(
+                    message,
+                    isForWitness
+                        ? replica.Log.ReadTerms(message.PrevIndex, message.LastIndex)
+                        : replica.Log.Read(message.PrevIndex, message.LastIndex)
+                )
+            );
         }
 
         replica.Outbox.Clear();
     }
 
-    private static RaftMessage WithChunk(in RaftMessage message) => message.Kind == RaftMessageKind.InstallSnapshot
-        ? message with { Chunk = new PayloadPool(0).Copy(new byte[message.SnapshotLength]) }
-        : message;
+    private static RaftMessage WithChunk(in RaftMessage message) =>
+        message.Kind == RaftMessageKind.InstallSnapshot
+            ? message with
+            {
+                Chunk = new PayloadPool(0).Copy(new byte[message.SnapshotLength]),
+            }
+            : message;
 
-    private TestReplica Create(int id, Guid uuid) => new(
-        _configure(new RaftOptions { SelfId = new NodeId(id) }), uuid, Initial, (_seed * 100) + (ulong)id);
+    private TestReplica Create(int id, Guid uuid) =>
+        new(_configure(new RaftOptions { SelfId = new NodeId(id) }), uuid, Initial, (_seed * 100) + (ulong)id);
 }

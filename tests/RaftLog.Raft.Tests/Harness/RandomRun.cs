@@ -3,7 +3,9 @@ using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests.Harness;
 
-/// <summary>One seeded run: random deliveries, losses, duplicates, flushes, crashes and operations; then peace, and convergence.</summary>
+/// <summary>
+/// One seeded run: random deliveries, losses, duplicates, flushes, crashes and operations; then peace, and convergence.
+/// </summary>
 internal sealed class RandomRun
 {
     private readonly SeededRandom _random;
@@ -17,16 +19,23 @@ internal sealed class RandomRun
         _random = new SeededRandom(seed * 7919);
         _membership = membership;
         var isEager = _random.Chance(50);
-        _cluster = new RaftTestCluster(voters, seed: seed, nonMembers: others, hasWitness: hasWitness, configure: options => options with
-        {
-            ElectionTimeoutTicks = 8,
-            HeartbeatTicks = 2,
-            MaxInflightMessages = isEager ? 1 + _random.Next(4) : 64,
-            MaxAppendBytes = isEager ? 100 : 1 << 20,
-            SnapshotChunkBytes = 4,
-            PreVote = seed % 5 != 0,
-            Priority = _random.Chance(80) ? RaftOptions.PriorityMax : _random.Next(RaftOptions.PriorityMax),
-        });
+        _cluster = new RaftTestCluster(
+            voters,
+            seed: seed,
+            nonMembers: others,
+            hasWitness: hasWitness,
+            configure: options =>
+                options with
+                {
+                    ElectionTimeoutTicks = 8,
+                    HeartbeatTicks = 2,
+                    MaxInflightMessages = isEager ? 1 + _random.Next(4) : 64,
+                    MaxAppendBytes = isEager ? 100 : 1 << 20,
+                    SnapshotChunkBytes = 4,
+                    PreVote = seed % 5 != 0,
+                    Priority = _random.Chance(80) ? RaftOptions.PriorityMax : _random.Next(RaftOptions.PriorityMax),
+                }
+        );
         Checker = new SafetyChecker(_cluster);
     }
 
@@ -34,13 +43,15 @@ internal sealed class RandomRun
 
     public void Run(int steps)
     {
-        foreach (var replica in _cluster.Replicas) replica.AutoFlush = replica.AutoPersist = replica.AutoInstall = false;
+        foreach (var replica in _cluster.Replicas)
+            replica.AutoFlush = replica.AutoPersist = replica.AutoInstall = false;
         for (var step = 0; step < steps; step++)
         {
             Act();
             CheckReads();
             Checker.Check();
-            if (step % 50 == 0) Checker.CheckLogs();
+            if (step % 50 == 0)
+                Checker.CheckLogs();
         }
 
         Converge();
@@ -54,23 +65,56 @@ internal sealed class RandomRun
         var replica = Any();
         switch (dice)
         {
-            case < 420: DeliverOne(); break;
-            case < 520: _cluster.Tick(settle: false); break;
-            case < 640 when replica.IsUp: replica.Flush(); break;
-            case < 760 when replica.IsUp: replica.Persist(); break;
-            case < 800 when replica.IsUp: replica.FinishInstall(); break;
-            case < 870: Propose(); break;
-            case < 890: Read(replica); break;
-            case < 910: LoseOne(); break;
-            case < 930: CutOrHeal(); break;
-            case < 942: CrashOrRestart(replica); break;
-            case < 950: CompactOne(replica); break;
-            case < 956 when replica.IsUp: replica.Node.TransferLeadership(Any().Id); break;
-            case < 962 when replica.IsUp: replica.Node.PeerUnreachable(Any().Id); break;
-            case < 975 when _membership: ChangeMembers(); break;
-            case < 985: Lease(replica); break;
-            case < 988 when replica.IsUp: replica.Node.BrokerLost(Any().Id); break;
-            default: break;
+            case < 420:
+                DeliverOne();
+                break;
+            case < 520:
+                _cluster.Tick(settle: false);
+                break;
+            case < 640 when replica.IsUp:
+                replica.Flush();
+                break;
+            case < 760 when replica.IsUp:
+                replica.Persist();
+                break;
+            case < 800 when replica.IsUp:
+                replica.FinishInstall();
+                break;
+            case < 870:
+                Propose();
+                break;
+            case < 890:
+                Read(replica);
+                break;
+            case < 910:
+                LoseOne();
+                break;
+            case < 930:
+                CutOrHeal();
+                break;
+            case < 942:
+                CrashOrRestart(replica);
+                break;
+            case < 950:
+                CompactOne(replica);
+                break;
+            case < 956 when replica.IsUp:
+                replica.Node.TransferLeadership(Any().Id);
+                break;
+            case < 962 when replica.IsUp:
+                replica.Node.PeerUnreachable(Any().Id);
+                break;
+            case < 975 when _membership:
+                ChangeMembers();
+                break;
+            case < 985:
+                Lease(replica);
+                break;
+            case < 988 when replica.IsUp:
+                replica.Node.BrokerLost(Any().Id);
+                break;
+            default:
+                break;
         }
 
         _cluster.Pump();
@@ -82,27 +126,32 @@ internal sealed class RandomRun
         {
             // Mostly in order, sometimes not, sometimes twice.
             var slot = _random.Chance(70) ? 0 : _random.Next(_cluster.Network.Count);
-            if (_random.Chance(5)) _cluster.Duplicate(_cluster.Network[slot]);
-            else _cluster.Deliver(_cluster.Network[slot]);
+            if (_random.Chance(5))
+                _cluster.Duplicate(_cluster.Network[slot]);
+            else
+                _cluster.Deliver(_cluster.Network[slot]);
         }
     }
 
     private void LoseOne()
     {
-        if (_cluster.Network.Count > 0) _cluster.Network.RemoveAt(_random.Next(_cluster.Network.Count));
+        if (_cluster.Network.Count > 0)
+            _cluster.Network.RemoveAt(_random.Next(_cluster.Network.Count));
     }
 
     private void Propose()
     {
         foreach (var replica in _cluster.Replicas)
         {
-            if (replica.IsUp && replica.Node.IsLeader) replica.Propose($"v{_proposals++}", out _);
+            if (replica.IsUp && replica.Node.IsLeader)
+                replica.Propose($"v{_proposals++}", out _);
         }
     }
 
     private void Read(TestReplica replica)
     {
-        if (replica.IsUp) _reads[(replica.Node.ReplicaUuid, replica.Node, replica.Node.RequestRead())] = Checker.HighestCommit;
+        if (replica.IsUp)
+            _reads[(replica.Node.ReplicaUuid, replica.Node, replica.Node.RequestRead())] = Checker.HighestCommit;
     }
 
     private void CheckReads()
@@ -111,7 +160,8 @@ internal sealed class RandomRun
         {
             foreach (var read in replica.Reads)
             {
-                if (!_reads.Remove((replica.Node.ReplicaUuid, replica.Node, read.RequestId), out var floor)) continue;
+                if (!_reads.Remove((replica.Node.ReplicaUuid, replica.Node, read.RequestId), out var floor))
+                    continue;
                 Assert.True(read.Failed || read.Index >= floor, $"stale read on n{replica.Id}: {read.Index} < {floor}");
             }
 
@@ -119,10 +169,13 @@ internal sealed class RandomRun
         }
     }
 
-    /// <summary>All clocks tick together here, so a lease read must never miss an entry that any replica has committed.</summary>
+    /// <summary>
+    /// All clocks tick together here, so a lease read must never miss an entry that any replica has committed.
+    /// </summary>
     private void Lease(TestReplica replica)
     {
-        if (!replica.IsUp || !replica.Node.TryLeaseRead(out var index)) return;
+        if (!replica.IsUp || !replica.Node.TryLeaseRead(out var index))
+            return;
         Assert.True(index >= Checker.HighestCommit, $"stale lease on n{replica.Id}: {index} < {Checker.HighestCommit}");
     }
 
@@ -135,25 +188,31 @@ internal sealed class RandomRun
         }
 
         _cluster.Cut(Any().Id.Value, Any().Id.Value);
-        if (_random.Chance(30)) _cluster.Isolate(Any().Id.Value);
+        if (_random.Chance(30))
+            _cluster.Isolate(Any().Id.Value);
     }
 
     private void CrashOrRestart(TestReplica replica)
     {
-        if (replica.IsUp && _random.Chance(60)) _cluster.Crash(replica.Id.Value, loseUnflushed: _random.Chance(70));
-        else if (!replica.IsUp) _cluster.Restart(replica.Id.Value);
+        if (replica.IsUp && _random.Chance(60))
+            _cluster.Crash(replica.Id.Value, loseUnflushed: _random.Chance(70));
+        else if (!replica.IsUp)
+            _cluster.Restart(replica.Id.Value);
     }
 
     private void CompactOne(TestReplica replica)
     {
-        if (!replica.IsUp || replica.InstallPending is not null || replica.Member.IsWitness) return;
+        if (!replica.IsUp || replica.InstallPending is not null || replica.Member.IsWitness)
+            return;
         var upTo = LogIndex.Min(replica.Applied, replica.Log.Durable);
-        if (upTo > replica.Log.Boundary + 2) replica.Compact(upTo - _random.Next(2));
+        if (upTo > replica.Log.Boundary + 2)
+            replica.Compact(upTo - _random.Next(2));
     }
 
     private void ChangeMembers()
     {
-        if (_cluster.Leader is not { } leader) return;
+        if (_cluster.Leader is not { } leader)
+            return;
         var configuration = leader.Node.Configuration;
         var other = Any();
         RaftConfigurationChange change;
@@ -180,7 +239,8 @@ internal sealed class RandomRun
         _cluster.Heal();
         foreach (var replica in _cluster.Replicas)
         {
-            if (!replica.IsUp) replica.Restart();
+            if (!replica.IsUp)
+                replica.Restart();
             replica.AutoFlush = replica.AutoPersist = replica.AutoInstall = true;
             replica.Persist();
             replica.FinishInstall();
@@ -193,8 +253,10 @@ internal sealed class RandomRun
             _cluster.Tick();
             CheckReads();
             Checker.Check();
-            if (IsConverged()) break;
-            if (round % 40 == 20) Propose();
+            if (IsConverged())
+                break;
+            if (round % 40 == 20)
+                Propose();
         }
 
         Checker.CheckLogs();
@@ -203,12 +265,16 @@ internal sealed class RandomRun
 
     private bool IsConverged()
     {
-        if (_cluster.Leader is not { } leader || !leader.Node.HasCommittedOwnTerm || leader.Node.Configuration.IsJoint) return false;
-        if (leader.Node.CommitIndex != leader.Node.LastIndex) return false;
+        if (_cluster.Leader is not { } leader || !leader.Node.HasCommittedOwnTerm || leader.Node.Configuration.IsJoint)
+            return false;
+        if (leader.Node.CommitIndex != leader.Node.LastIndex)
+            return false;
         foreach (var replica in _cluster.Replicas)
         {
-            if (!leader.Node.Configuration.IsMember(replica.Member)) continue;
-            if (replica.Node.LastIndex != leader.Node.LastIndex || replica.Node.CommitIndex != leader.Node.CommitIndex) return false;
+            if (!leader.Node.Configuration.IsMember(replica.Member))
+                continue;
+            if (replica.Node.LastIndex != leader.Node.LastIndex || replica.Node.CommitIndex != leader.Node.CommitIndex)
+                return false;
         }
 
         return true;

@@ -4,7 +4,10 @@ using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests.Harness;
 
-/// <summary>One replica with its disk: the driver's duties in their simplest correct form, with every completion under the test's control.</summary>
+/// <summary>
+/// One replica with its disk: the driver's duties in their simplest correct form, with every completion under the
+/// test's control.
+/// </summary>
 internal sealed class TestReplica
 {
     private static readonly PayloadPool Pool = new(retainedBytesMax: 0);
@@ -73,13 +76,20 @@ internal sealed class TestReplica
 
     public ProposeResult Propose(string text, out LogEntry entry)
     {
-        var result = Node.Propose(EntryKind.Data, recordSpan: 1, appendTimeMs: 0, Pool.Copy(Encoding.UTF8.GetBytes(text)), out entry);
+        var result = Node.Propose(
+            EntryKind.Data,
+            recordSpan: 1,
+            appendTimeMs: 0,
+            Pool.Copy(Encoding.UTF8.GetBytes(text)),
+            out entry
+        );
         return result;
     }
 
     public void Receive(in RaftMessage message, LogEntry[] entries)
     {
-        if (IsUp) Node.Step(message, entries);
+        if (IsUp)
+            Node.Step(message, entries);
     }
 
     public void Pump()
@@ -115,7 +125,8 @@ internal sealed class TestReplica
 
     public void FinishInstall()
     {
-        if (InstallPending is not { } snapshot) return;
+        if (InstallPending is not { } snapshot)
+            return;
         InstallPending = null;
         Install(snapshot);
         Pump();
@@ -137,8 +148,10 @@ internal sealed class TestReplica
         _chunks.Clear();
         _hardStatesToPersist.Clear();
         InstallPending = null;
-        if (loseUnflushed) Log.LoseUnflushed();
-        else Log.Flush();
+        if (loseUnflushed)
+            Log.LoseUnflushed();
+        else
+            Log.Flush();
     }
 
     public void Restart()
@@ -159,20 +172,24 @@ internal sealed class TestReplica
         Applied = LogIndex.Zero;
     }
 
-    /// <summary>A replica that comes up with a durable log of these terms, one entry each, and this term on record.</summary>
+    /// <summary>
+    /// A replica that comes up with a durable log of these terms, one entry each, and this term on record.
+    /// </summary>
     public void Preload(int term, params int[] terms)
     {
         foreach (var of in terms)
         {
-            Log.Append(new LogEntry
-            {
-                Kind = EntryKind.Data,
-                Index = Log.LastIndex + 1,
-                Term = new Term(of),
-                BaseOffset = Log.EndOffset,
-                RecordSpan = 1,
-                Payload = Pool.Copy(Encoding.UTF8.GetBytes($"{Log.LastIndex + 1}@{of}")),
-            });
+            Log.Append(
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = Log.LastIndex + 1,
+                    Term = new Term(of),
+                    BaseOffset = Log.EndOffset,
+                    RecordSpan = 1,
+                    Payload = Pool.Copy(Encoding.UTF8.GetBytes($"{Log.LastIndex + 1}@{of}")),
+                }
+            );
         }
 
         DurableHardState = DurableHardState with { Term = new Term(term) };
@@ -190,10 +207,12 @@ internal sealed class TestReplica
     public string LogText()
     {
         var text = new StringBuilder();
-        if (Log.Boundary > LogIndex.Zero) text.Append($"[{Log.Boundary}@{Log.BoundaryTerm}]");
+        if (Log.Boundary > LogIndex.Zero)
+            text.Append($"[{Log.Boundary}@{Log.BoundaryTerm}]");
         foreach (var entry in Log.Entries)
         {
-            if (text.Length > 0) text.Append(' ');
+            if (text.Length > 0)
+                text.Append(' ');
             text.Append($"{entry.Index}@{entry.Term}");
         }
 
@@ -204,7 +223,8 @@ internal sealed class TestReplica
     {
         foreach (var entry in Log.Entries)
         {
-            if (entry.LastIndex <= Applied && entry.Kind == EntryKind.Data) yield return Encoding.UTF8.GetString(entry.PayloadSpan);
+            if (entry.LastIndex <= Applied && entry.Kind == EntryKind.Data)
+                yield return Encoding.UTF8.GetString(entry.PayloadSpan);
         }
     }
 
@@ -213,7 +233,8 @@ internal sealed class TestReplica
         var configuration = Snapshot?.Configuration ?? _initial;
         foreach (var (at, later) in LaterConfigurations())
         {
-            if (at <= index) configuration = later;
+            if (at <= index)
+                configuration = later;
         }
 
         return configuration;
@@ -224,7 +245,8 @@ internal sealed class TestReplica
         var later = new List<(LogIndex, RaftConfiguration)>();
         foreach (var entry in Log.Entries)
         {
-            if (entry.Kind != EntryKind.Configuration) continue;
+            if (entry.Kind != EntryKind.Configuration)
+                continue;
             Assert.True(RaftConfiguration.TryRead(entry.PayloadSpan, out var configuration));
             later.Add((entry.Index, configuration!));
         }
@@ -254,29 +276,37 @@ internal sealed class TestReplica
 
     private void CarryOut(in Ready ready)
     {
-        if (ready.HardState is { } hardState) _hardStatesToPersist.Add(hardState);
-        if (ready.InstallSnapshot is { } install) InstallPending = install;
+        if (ready.HardState is { } hardState)
+            _hardStatesToPersist.Add(hardState);
+        if (ready.InstallSnapshot is { } install)
+            InstallPending = install;
         if (ready.TruncateFrom is { } from)
         {
             Truncations.Add(from);
             Log.TruncateFrom(from);
         }
 
-        foreach (var entry in ready.Entries) Log.Append(entry);
+        foreach (var entry in ready.Entries)
+            Log.Append(entry);
         Generation = ready.LogGeneration;
-        foreach (var chunk in ready.SnapshotChunks) _chunks.Add((chunk.Snapshot, chunk));
-        foreach (var message in ready.Messages) _held.Add(message);
+        foreach (var chunk in ready.SnapshotChunks)
+            _chunks.Add((chunk.Snapshot, chunk));
+        foreach (var message in ready.Messages)
+            _held.Add(message);
         ReleaseMessages();
         Assert.True(ready.CommitIndex >= Applied, "commit went back");
         Applied = ready.CommitIndex;
-        foreach (var read in ready.ReadStates) Reads.Add(read);
+        foreach (var read in ready.ReadStates)
+            Reads.Add(read);
         SnapshotWanted |= ready.SnapshotWanted;
     }
 
     private void Complete()
     {
-        if (AutoPersist) CompleteHardStates();
-        foreach (var (_, chunk) in _chunks) Node.SnapshotChunkWritten(chunk);
+        if (AutoPersist)
+            CompleteHardStates();
+        foreach (var (_, chunk) in _chunks)
+            Node.SnapshotChunkWritten(chunk);
         _chunks.Clear();
         if (AutoInstall && InstallPending is { } snapshot)
         {
@@ -284,7 +314,8 @@ internal sealed class TestReplica
             Install(snapshot);
         }
 
-        if (!AutoFlush) return;
+        if (!AutoFlush)
+            return;
         Log.Flush();
         ReportFlushed();
     }
@@ -312,14 +343,17 @@ internal sealed class TestReplica
 
     private void ReportFlushed()
     {
-        if (Log.Durable >= Log.Boundary && Log.Durable <= Log.LastIndex) Node.EntriesAckable(Log.Durable, Log.TermAt(Log.Durable), Generation);
+        if (Log.Durable >= Log.Boundary && Log.Durable <= Log.LastIndex)
+            Node.EntriesAckable(Log.Durable, Log.TermAt(Log.Durable), Generation);
     }
 
     /// <summary>No message leaves while a hard state is not durable.</summary>
     private void ReleaseMessages()
     {
-        if (_hardStatesToPersist.Count > 0) return;
-        foreach (var message in _held) Assert.True(message.Term <= DurableHardState.Term, "a message ahead of the durable term");
+        if (_hardStatesToPersist.Count > 0)
+            return;
+        foreach (var message in _held)
+            Assert.True(message.Term <= DurableHardState.Term, "a message ahead of the durable term");
         Outbox.AddRange(_held);
         _held.Clear();
     }

@@ -7,10 +7,14 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Damaged logs that cannot be used stay closed until they are repaired or refilled (docs/operating/corruption.md).</summary>
+/// <summary>
+/// Damaged logs that cannot be used stay closed until they are repaired or refilled (docs/operating/corruption.md).
+/// </summary>
 public sealed class ClosedLogTests
 {
-    /// <summary>By the voters that its log still knows, the others are a majority. That does not make them hold what it holds.</summary>
+    /// <summary>
+    /// By the voters that its log still knows, the others are a majority. That does not make them hold what it holds.
+    /// </summary>
     [Fact]
     public void A_log_that_may_hide_a_change_of_members_stays_closed_until_another_replica_repairs_it()
     {
@@ -18,16 +22,25 @@ public sealed class ClosedLogTests
         cluster.Open(settings: new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 10);
-        cluster.Leader()!.Partition().ChangeConfigurationAsync(new RaftConfigurationChange { Remove = [new NodeId(4)] });
-        cluster.RunUntil(() => cluster[1].Partition().Replica.Node.CommittedConfiguration is { IsJoint: false, Voters.Count: 3 }, 3000, "three vote");
+        cluster
+            .Leader()!
+            .Partition()
+            .ChangeConfigurationAsync(new RaftConfigurationChange { Remove = [new NodeId(4)] });
+        cluster.RunUntil(
+            () => cluster[1].Partition().Replica.Node.CommittedConfiguration is { IsJoint: false, Voters.Count: 3 },
+            3000,
+            "three vote"
+        );
         Fill(cluster, 20);
         cluster.Run(500);
         HideMembers(cluster[1]);
-        foreach (var node in cluster.Nodes.Skip(1)) node.Kill(isNoticed: true);
+        foreach (var node in cluster.Nodes.Skip(1))
+            node.Kill(isNoticed: true);
 
         for (var starts = 0; starts < 2; starts++)
         {
-            if (starts > 0) cluster[1].Kill();
+            if (starts > 0)
+                cluster[1].Kill();
             cluster[1].Start();
             cluster.Run(5000);
             Assert.Equal(ReplicaHealth.Damaged, cluster[1].Partition().Status.Health);
@@ -39,11 +52,19 @@ public sealed class ClosedLogTests
         cluster.RunUntil(() => IsWhole(cluster[1]), 9000, "repaired");
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 9000, "a leader");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
-        Assert.Equal((31, 3), (cluster[1].Partition().Status.LogEndOffset.Value, cluster[1].Partition().Replica.Node.Configuration.Voters.Count));
+        Assert.Equal(
+            (31, 3),
+            (
+                cluster[1].Partition().Status.LogEndOffset.Value,
+                cluster[1].Partition().Replica.Node.Configuration.Voters.Count
+            )
+        );
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
-    /// <summary>Kills the node, and puts zeros in the place of the header of the entry that says who the members are.</summary>
+    /// <summary>
+    /// Kills the node, and puts zeros in the place of the header of the entry that says who the members are.
+    /// </summary>
     private static void HideMembers(TestNode node)
     {
         const int headerBytes = 64;

@@ -7,7 +7,9 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>The disk does not give back the end of a log, and nothing says what it held (docs/operating/corruption.md).</summary>
+/// <summary>
+/// The disk does not give back the end of a log, and nothing says what it held (docs/operating/corruption.md).
+/// </summary>
 public sealed class CorruptTailTests
 {
     [Fact]
@@ -89,7 +91,10 @@ public sealed class CorruptTailTests
 
     private static ReplicationTestCluster Ready(int nodes)
     {
-        var cluster = new ReplicationTestCluster(nodes, new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
+        var cluster = new ReplicationTestCluster(
+            nodes,
+            new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) }
+        );
         cluster.Open(settings: new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 20);

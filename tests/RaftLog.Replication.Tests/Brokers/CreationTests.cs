@@ -27,7 +27,8 @@ public sealed class CreationTests
         cluster.Run(700);
         Assert.Null(cluster.Leader());
 
-        foreach (var id in (int[])[2, 3]) cluster[id].Open(0, [cluster[1].Member, cluster[2].Member, cluster[3].Member], new PartitionSettings());
+        foreach (var id in (int[])[2, 3])
+            cluster[id].Open(0, [cluster[1].Member, cluster[2].Member, cluster[3].Member], new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader() is not null, 650, "a leader");
 
         Assert.Equal(1, cluster.Leader()!.Partition().Status.LeaderEpoch.Value);
@@ -39,7 +40,8 @@ public sealed class CreationTests
         using var cluster = new ReplicationTestCluster();
         cluster[1].Kill();
 
-        foreach (var id in (int[])[2, 3]) cluster[id].Open(0, [cluster[1].Member, cluster[2].Member, cluster[3].Member], new PartitionSettings());
+        foreach (var id in (int[])[2, 3])
+            cluster[id].Open(0, [cluster[1].Member, cluster[2].Member, cluster[3].Member], new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader() is not null, 3000, "a leader");
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -66,12 +68,18 @@ public sealed class CreationTests
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var watch = Stopwatch.StartNew();
-        for (var p = 0; p < 300; p++) cluster.Open(p, nodes: [1 + (p % 3), 1 + ((p + 1) % 3), 1 + ((p + 2) % 3)]);
+        for (var p = 0; p < 300; p++)
+            cluster.Open(p, nodes: [1 + (p % 3), 1 + ((p + 1) % 3), 1 + ((p + 2) % 3)]);
 
         cluster.RunUntil(() => Enumerable.Range(0, 300).All(p => cluster.Leader(p) is not null), 200, "leaders of all");
 
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30));
-        Assert.All(Enumerable.Range(0, 300), p => Assert.Equal((1 + (p % 3), 1), (cluster.Leader(p)!.Id.Value, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value)));
+        Assert.All(Enumerable.Range(0, 300), p =>
+            Assert.Equal(
+                (1 + (p % 3), 1),
+                (cluster.Leader(p)!.Id.Value, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value)
+            )
+        );
         cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 300), 8000, "all asleep");
     }
 }

@@ -28,8 +28,10 @@ public sealed class DurabilityTests
         cluster.RunUntil(() => cluster.Leader()?.Partition().Report is not null, 3000, "a report");
         var term = cluster.Leader()!.Partition().Report!.Term;
 
-        foreach (var node in cluster.Nodes) node.Kill(mode: CrashMode.LosingAllUnsynced);
-        foreach (var node in cluster.Nodes) node.Start();
+        foreach (var node in cluster.Nodes)
+            node.Kill(mode: CrashMode.LosingAllUnsynced);
+        foreach (var node in cluster.Nodes)
+            node.Start();
 
         Assert.InRange(cluster.Nodes.Count(node => node.Partition().Replica.Store.LastTerm == term), 2, 3);
     }
@@ -50,7 +52,10 @@ public sealed class DurabilityTests
         // What was appended before the trim is committed; the trim itself nobody else has.
         (cluster[2].Flushes, cluster[3].Flushes) = (true, true);
         cluster.Settle();
-        Assert.Equal((2L, 0L), (cluster[1].Partition().Status.HighWatermark.Value, cluster[1].Partition().Status.LogStartOffset.Value));
+        Assert.Equal(
+            (2L, 0L),
+            (cluster[1].Partition().Status.HighWatermark.Value, cluster[1].Partition().Status.LogStartOffset.Value)
+        );
 
         cluster.Heal();
         cluster.Run(3000);
@@ -79,7 +84,10 @@ public sealed class DurabilityTests
         Assert.InRange((await read)!.Value.Value, 2, 3);
     }
 
-    /// <summary>The entry up to which a restarted replica does not know what is committed may never be: it is truncated, and all before it is.</summary>
+    /// <summary>
+    /// The entry up to which a restarted replica does not know what is committed may never be: it is truncated, and all
+    /// before it is.
+    /// </summary>
     [Fact]
     public async Task Trap_17_a_read_that_waits_for_a_truncated_entry_covers_all_earlier_entries()
     {
@@ -99,7 +107,8 @@ public sealed class DurabilityTests
         // It hears of the next leader's first entry before that is committed, and cannot lead itself.
         cluster.Cut(3, 1);
         cluster.Cut(3, 2);
-        foreach (var node in new[] { cluster[1], cluster[2] }) node.Kill(mode: CrashMode.LosingAllUnsynced);
+        foreach (var node in new[] { cluster[1], cluster[2] })
+            node.Kill(mode: CrashMode.LosingAllUnsynced);
         foreach (var node in new[] { cluster[1], cluster[2] })
         {
             node.Flushes = true;
@@ -114,9 +123,18 @@ public sealed class DurabilityTests
     [Theory]
     [InlineData(4000, long.MaxValue)]
     [InlineData(long.MaxValue, 6000)]
-    public void A_follower_whose_disk_hangs_takes_in_a_bounded_amount_and_catches_up_when_it_goes_on(long ofGroup, long ofBroker)
+    public void A_follower_whose_disk_hangs_takes_in_a_bounded_amount_and_catches_up_when_it_goes_on(
+        long ofGroup,
+        long ofBroker
+    )
     {
-        using var cluster = Ready(LittleMemory with { UncommittedBytesMax = ofGroup, UnwrittenBytesTotalMax = ofBroker });
+        using var cluster = Ready(
+            LittleMemory with
+            {
+                UncommittedBytesMax = ofGroup,
+                UnwrittenBytesTotalMax = ofBroker,
+            }
+        );
         cluster[3].Flushes = false;
 
         for (var i = 0; i < 100; i++)
@@ -135,7 +153,13 @@ public sealed class DurabilityTests
     [InlineData(long.MaxValue, 4000)]
     public void A_leader_whose_disk_hangs_lets_producers_wait_although_the_others_commit(long ofGroup, long ofBroker)
     {
-        using var cluster = Ready(LittleMemory with { UncommittedBytesMax = ofGroup, UncommittedBytesTotalMax = ofBroker });
+        using var cluster = Ready(
+            LittleMemory with
+            {
+                UncommittedBytesMax = ofGroup,
+                UncommittedBytesTotalMax = ofBroker,
+            }
+        );
         cluster[1].Flushes = false;
         var responses = Produce(cluster, 100);
 
@@ -145,7 +169,9 @@ public sealed class DurabilityTests
         cluster[1].Flushes = true;
 
         cluster.RunUntil(() => responses.Count == 100, 3000, "all answers");
-        Assert.All(Enumerable.Range(0, 100), i => Assert.Equal((ProduceStatus.Ok, i), (responses[i].Status, responses[i].BaseOffset.Value)));
+        Assert.All(Enumerable.Range(0, 100), i =>
+            Assert.Equal((ProduceStatus.Ok, i), (responses[i].Status, responses[i].BaseOffset.Value))
+        );
     }
 
     [Fact]
@@ -170,7 +196,8 @@ public sealed class DurabilityTests
     private static RecordingProduceObserver Produce(ReplicationTestCluster cluster, int batches)
     {
         var responses = new RecordingProduceObserver();
-        for (var i = 0; i < batches; i++) cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, i);
+        for (var i = 0; i < batches; i++)
+            cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, i);
         return responses;
     }
 

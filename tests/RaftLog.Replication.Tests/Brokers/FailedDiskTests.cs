@@ -5,7 +5,9 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>A replica that a failed sync has stopped comes back while the broker runs, and as safely as by a restart (trap 22).</summary>
+/// <summary>
+/// A replica that a failed sync has stopped comes back while the broker runs, and as safely as by a restart (trap 22).
+/// </summary>
 public sealed class FailedDiskTests
 {
     private static readonly ReplicationOptions Caring = new() { MaintenanceInterval = TimeSpan.FromSeconds(1) };
@@ -18,7 +20,8 @@ public sealed class FailedDiskTests
     {
         using var cluster = Ready(3);
         var node = cluster[victim];
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         var old = FailSync(cluster, node, isMarked);
         cluster.RunUntil(() => node.Partition() != old, 5000, "opened anew");
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 3000, "a leader");
@@ -32,7 +35,10 @@ public sealed class FailedDiskTests
         node.Kill(isNoticed: true, CrashMode.LosingAllUnsynced);
         node.Start();
 
-        Assert.Equal((flushed, term), (node.Partition().Replica.Store.LastIndex, node.Partition().Replica.Store.LastTerm));
+        Assert.Equal(
+            (flushed, term),
+            (node.Partition().Replica.Store.LastIndex, node.Partition().Replica.Store.LastTerm)
+        );
         Assert.False(node.Partition().IsRefilling);
     }
 
@@ -40,16 +46,26 @@ public sealed class FailedDiskTests
     public void A_failed_sync_is_remembered_while_the_disk_does_not_give_the_log_back()
     {
         using var cluster = Ready(3);
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(500);
         FailSync(cluster, cluster[3], isMarked: false);
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
-        cluster[3].Disk.LoseSector(CorruptTailTests.LogOf(cluster[3]), sector: 3); // where nothing else is than the batch that was not synced
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Damaged, 5000, "opened anew, and unreadable");
+        // where nothing else is than the batch that was not synced
+        cluster[3].Disk.LoseSector(CorruptTailTests.LogOf(cluster[3]), sector: 3);
+        cluster.RunUntil(
+            () => cluster[3].Partition().Status.Health == ReplicaHealth.Damaged,
+            5000,
+            "opened anew, and unreadable"
+        );
 
         cluster[3].Disk.ReturnSectors();
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Healthy, 10_000, "opened once more");
+        cluster.RunUntil(
+            () => cluster[3].Partition().Status.Health == ReplicaHealth.Healthy,
+            10_000,
+            "opened once more"
+        );
         var flushed = cluster[3].Partition().Replica.Store.AckableIndex;
         cluster[3].Kill(isNoticed: true, CrashMode.LosingAllUnsynced);
         cluster[3].Start();
@@ -61,10 +77,15 @@ public sealed class FailedDiskTests
     public void The_only_replica_of_a_partition_serves_again_with_everything_it_had_acknowledged()
     {
         using var cluster = Ready(1);
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         var old = FailSync(cluster, cluster[1], isMarked: true);
 
-        cluster.RunUntil(() => cluster[1].Partition() != old && cluster[1].Partition().Status.CanServe, 5000, "serves again");
+        cluster.RunUntil(
+            () => cluster[1].Partition() != old && cluster[1].Partition().Status.CanServe,
+            5000,
+            "serves again"
+        );
 
         Assert.InRange(cluster[1].Partition().Status.HighWatermark.Value, 5, 6);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -74,7 +95,8 @@ public sealed class FailedDiskTests
     public void A_replica_that_acknowledged_from_memory_is_suspect_until_its_leader_confirms_that_nothing_is_missing()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         var old = cluster[3].Partition();
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
         cluster.RunUntil(() => old.Status.Health == ReplicaHealth.Failed, 120_000, "failed in the background");
@@ -95,9 +117,14 @@ public sealed class FailedDiskTests
     public void A_replica_that_acknowledged_from_memory_stays_suspect_across_a_restart_after_a_failed_fsync()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Failed, 120_000, "failed in the background");
+        cluster.RunUntil(
+            () => cluster[3].Partition().Status.Health == ReplicaHealth.Failed,
+            120_000,
+            "failed in the background"
+        );
 
         cluster[3].Kill();
         cluster[3].Start();
@@ -106,20 +133,26 @@ public sealed class FailedDiskTests
         cluster.RunUntil(() => !cluster[3].Partition().Replica.Node.IsSuspect, 20_000, "trusted again");
     }
 
-    /// <summary>The mark says why the replica is not to be trusted, and goes when its log is opened anew. The process may end right after that.</summary>
+    /// <summary>
+    /// The mark says why the replica is not to be trusted, and goes when its log is opened anew. The process may end
+    /// right after that.
+    /// </summary>
     [Fact]
     public void The_suspicion_is_on_record_before_the_mark_of_the_failed_sync_goes()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         var disk = cluster[3].Disk;
         string? mark = null;
         SimulatedDisk? left = null;
         disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
         disk.BeforeChange = (operation, path) =>
         {
-            if (mark is not null) left ??= disk.Clone();
-            if (operation == DiskOperation.Delete && path.EndsWith(".log.sync-failed", StringComparison.Ordinal)) mark = path;
+            if (mark is not null)
+                left ??= disk.Clone();
+            if (operation == DiskOperation.Delete && path.EndsWith(".log.sync-failed", StringComparison.Ordinal))
+                mark = path;
         };
         cluster.RunUntil(() => left is not null, 120_000, "opened anew after a failure in the background");
         disk.BeforeChange = null;
@@ -140,7 +173,13 @@ public sealed class FailedDiskTests
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         var old = cluster[3].Partition();
         var written = old.Replica.Store.AckableIndex;
-        cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.Write, "state.journal", Times: int.MaxValue) { Failure = DiskFailure.Full });
+        cluster[3]
+            .Disk.Inject(
+                new SimulatedFault(DiskOperation.Write, "state.journal", Times: int.MaxValue)
+                {
+                    Failure = DiskFailure.Full,
+                }
+            );
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
         cluster[1].Partition().TransferLeadershipAsync(new NodeId(2));
         cluster.RunUntil(() => cluster.Leader() == cluster[2], 2000, "handed over");
@@ -151,7 +190,11 @@ public sealed class FailedDiskTests
         Assert.Equal(written, cluster[3].Partition().Replica.Store.AckableIndex);
 
         cluster[3].Disk.HealFaults();
-        cluster.RunUntil(() => cluster[3].Partition().Replica.Store.AckableIndex == cluster[2].Partition().Replica.Store.LastIndex, 5000, "has caught up");
+        cluster.RunUntil(
+            () => cluster[3].Partition().Replica.Store.AckableIndex == cluster[2].Partition().Replica.Store.LastIndex,
+            5000,
+            "has caught up"
+        );
     }
 
     [Fact]
@@ -167,7 +210,11 @@ public sealed class FailedDiskTests
         cluster.Run(500);
         cluster[1].Partition().TransferLeadershipAsync(new NodeId(2));
 
-        cluster.RunUntil(() => cluster.Leader() == cluster[2] && cluster[2].Partition().Replica.Node.Configuration.Voters.Count == 2, 5000, "moved");
+        cluster.RunUntil(
+            () => cluster.Leader() == cluster[2] && cluster[2].Partition().Replica.Node.Configuration.Voters.Count == 2,
+            5000,
+            "moved"
+        );
     }
 
     [Fact]
@@ -180,7 +227,11 @@ public sealed class FailedDiskTests
         cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 8000, "asleep");
 
         cluster[3].Flushes = true;
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Failed, 120_000, "failed in the background");
+        cluster.RunUntil(
+            () => cluster[3].Partition().Status.Health == ReplicaHealth.Failed,
+            120_000,
+            "failed in the background"
+        );
 
         cluster.RunUntil(() => cluster.Leader()!.Host!.QuiescedCount == 0, 300, "awake");
     }
@@ -208,15 +259,25 @@ public sealed class FailedDiskTests
         return cluster;
     }
 
-    /// <summary>Has the next sync of the partition's log fail, of a batch that ends in a sector of its own; without its mark when the disk refuses that too.</summary>
+    /// <summary>
+    /// Has the next sync of the partition's log fail, of a batch that ends in a sector of its own; without its mark
+    /// when the disk refuses that too.
+    /// </summary>
     private static Partition FailSync(ReplicationTestCluster cluster, TestNode node, bool isMarked)
     {
         var partition = node.Partition();
-        if (!isMarked) node.Disk.Inject(new SimulatedFault(DiskOperation.Open, ".sync-failed"));
+        if (!isMarked)
+            node.Disk.Inject(new SimulatedFault(DiskOperation.Open, ".sync-failed"));
         node.Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
-        cluster.Leader()!.Partition().Produce(cluster.Batch(valueBytes: 1000), AckLevel.Quorum, new RecordingProduceObserver(), 0);
+        cluster
+            .Leader()!
+            .Partition()
+            .Produce(cluster.Batch(valueBytes: 1000), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         cluster.Settle();
-        Assert.Equal((ReplicaHealth.Failed, false, NodeId.None), (partition.Status.Health, partition.Status.IsLeader, partition.Status.Leader));
+        Assert.Equal(
+            (ReplicaHealth.Failed, false, NodeId.None),
+            (partition.Status.Health, partition.Status.IsLeader, partition.Status.Leader)
+        );
         return partition;
     }
 }

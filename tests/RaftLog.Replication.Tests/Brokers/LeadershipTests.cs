@@ -11,14 +11,17 @@ public sealed class LeadershipTests
     public async Task A_broker_that_drains_hands_everything_over_and_takes_nothing_back(bool sleeps)
     {
         using var cluster = Ready(partitions: 12);
-        if (sleeps) cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 12), 5000, "asleep");
+        if (sleeps)
+            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 12), 5000, "asleep");
 
         var drained = cluster[1].Host!.DrainAsync(TimeSpan.FromSeconds(5));
         cluster.RunUntil(() => drained.IsCompleted, 1000, "drained");
 
         Assert.Equal(0, await drained);
         Assert.All(Enumerable.Range(0, 12), p => Assert.NotEqual(1, cluster.Leader(p)!.Id.Value));
-        Assert.All(Enumerable.Range(0, 12), p => Assert.Equal(2, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value));
+        Assert.All(Enumerable.Range(0, 12), p =>
+            Assert.Equal(2, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value)
+        );
         cluster[2].Kill(isNoticed: true);
         cluster.RunUntil(() => Enumerable.Range(0, 12).All(p => cluster.Leader(p) is not null), 4000, "led");
         cluster.Run(2000);
@@ -52,7 +55,8 @@ public sealed class LeadershipTests
             var responses = new RecordingProduceObserver();
             cluster.Leader()?.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
             cluster.Run(10);
-            if (!responses.Has(0) || responses[0].Status != ProduceStatus.Ok) continue;
+            if (!responses.Has(0) || responses[0].Status != ProduceStatus.Ok)
+                continue;
             gap = TimeSpan.FromTicks(Math.Max(gap.Ticks, cluster.Time.GetElapsedTime(last).Ticks));
             last = cluster.Time.GetTimestamp();
         }
@@ -76,7 +80,10 @@ public sealed class LeadershipTests
         cluster[2].Flushes = true;
         cluster.RunUntil(() => responses.Has(0), 100, "an answer");
 
-        Assert.Equal((ProduceStatus.NotLeader, 2, 2), (responses[0].Status, responses[0].Leader.Value, responses[0].LeaderEpoch.Value));
+        Assert.Equal(
+            (ProduceStatus.NotLeader, 2, 2),
+            (responses[0].Status, responses[0].Leader.Value, responses[0].LeaderEpoch.Value)
+        );
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }
 
@@ -89,7 +96,8 @@ public sealed class LeadershipTests
         cluster.Run(50);
         var responses = new RecordingProduceObserver();
 
-        for (var i = 0; i < 5; i++) cluster[1].Partition().Produce(cluster.Batch(1, 7, i), AckLevel.Quorum, responses, i);
+        for (var i = 0; i < 5; i++)
+            cluster[1].Partition().Produce(cluster.Batch(1, 7, i), AckLevel.Quorum, responses, i);
         Assert.False(responses.Has(0));
         cluster.RunUntil(() => responses.Has(4), 1000, "answers");
 
@@ -113,7 +121,10 @@ public sealed class LeadershipTests
         cluster.RunUntil(() => responses.Has(0), 100, "an answer");
 
         Assert.Equal((ProduceStatus.NotLeader, 2), (responses[0].Status, responses[0].Leader.Value));
-        Assert.Equal((ProduceStatus.Ok, 0), (cluster.Produce(0, 7, 0).Status, cluster.Produce(0, 7, 0).BaseOffset.Value));
+        Assert.Equal(
+            (ProduceStatus.Ok, 0),
+            (cluster.Produce(0, 7, 0).Status, cluster.Produce(0, 7, 0).BaseOffset.Value)
+        );
         Assert.Equal(1, cluster.Produce(0, 7, 1).BaseOffset.Value);
     }
 
@@ -147,7 +158,11 @@ public sealed class LeadershipTests
         Prefer(cluster, 1);
         cluster.Run(cluster.Options.PreferredLeaderDelay);
         Assert.All(Enumerable.Range(0, 3), p => Assert.NotEqual(1, cluster.Leader(p)!.Id.Value));
-        cluster.RunUntil(() => Enumerable.Range(0, 3).All(p => cluster.Leader(p)!.Id.Value == 1), 7000, "led by the preferred");
+        cluster.RunUntil(
+            () => Enumerable.Range(0, 3).All(p => cluster.Leader(p)!.Id.Value == 1),
+            7000,
+            "led by the preferred"
+        );
 
         cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 3), 5000, "asleep again");
     }
@@ -200,15 +215,20 @@ public sealed class LeadershipTests
     [InlineData("election", 200)]
     [InlineData("drain", 200)]
     [InlineData("reassignment", 5500)]
-    public void An_operator_request_waits_neither_for_a_stable_broker_nor_for_a_deferral(string request, int millisecondsMax)
+    public void An_operator_request_waits_neither_for_a_stable_broker_nor_for_a_deferral(
+        string request,
+        int millisecondsMax
+    )
     {
         using var cluster = WithPreferredBrokerJustRestarted();
         var leader = cluster.Leader()!;
         leader.Partition().DeferPreferredLeader = true;
         cluster.Run(500);
 
-        if (request == "election") leader.Partition().TransferLeadershipAsync(cluster[1].Id);
-        if (request == "drain") leader.Host!.DrainAsync(TimeSpan.FromSeconds(5));
+        if (request == "election")
+            leader.Partition().TransferLeadershipAsync(cluster[1].Id);
+        if (request == "drain")
+            leader.Host!.DrainAsync(TimeSpan.FromSeconds(5));
         if (request == "reassignment")
         {
             Prefer(cluster, leader.Id.Value);
@@ -266,7 +286,8 @@ public sealed class LeadershipTests
     public void When_all_disks_are_full_the_leader_stays_and_refuses_with_a_retriable_error()
     {
         using var cluster = Ready(partitions: 1);
-        foreach (var node in cluster.Nodes) node.Disk.CapacityBytes = node.Disk.UsedBytes;
+        foreach (var node in cluster.Nodes)
+            node.Disk.CapacityBytes = node.Disk.UsedBytes;
         var responses = new RecordingProduceObserver();
 
         cluster[1].Partition().Produce(cluster.Batch(valueBytes: 4000), AckLevel.Quorum, responses, 0);
@@ -288,7 +309,10 @@ public sealed class LeadershipTests
     [Theory]
     [InlineData(true, 700)]
     [InlineData(false, 1600)]
-    public void A_busy_partition_is_acknowledged_again_soon_after_its_leader_was_killed(bool connectionsBreak, int millisecondsMax)
+    public void A_busy_partition_is_acknowledged_again_soon_after_its_leader_was_killed(
+        bool connectionsBreak,
+        int millisecondsMax
+    )
     {
         using var cluster = Ready(partitions: 1);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -307,11 +331,17 @@ public sealed class LeadershipTests
 
         for (var i = 0; i < 50; i++)
         {
-            foreach (var node in cluster.Nodes) node.Host!.PeerUnreachable(new NodeId(1));
+            foreach (var node in cluster.Nodes)
+                node.Host!.PeerUnreachable(new NodeId(1));
             cluster.Run(100);
         }
 
-        Assert.All(Enumerable.Range(0, 4), p => Assert.Equal((1, 1), (cluster.Leader(p)!.Id.Value, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value)));
+        Assert.All(Enumerable.Range(0, 4), p =>
+            Assert.Equal(
+                (1, 1),
+                (cluster.Leader(p)!.Id.Value, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value)
+            )
+        );
     }
 
     [Fact]
@@ -352,7 +382,8 @@ public sealed class LeadershipTests
     {
         foreach (var node in cluster.Nodes.Where(n => n.IsUp))
         {
-            foreach (var partition in node.Host!.Partitions) partition.PreferLeader(new NodeId(id));
+            foreach (var partition in node.Host!.Partitions)
+                partition.PreferLeader(new NodeId(id));
         }
     }
 
@@ -360,8 +391,13 @@ public sealed class LeadershipTests
     {
         var cluster = new ReplicationTestCluster();
         cluster.Run(300);
-        for (var p = 0; p < partitions; p++) cluster.Open(p);
-        cluster.RunUntil(() => Enumerable.Range(0, partitions).All(p => cluster.Leader(p)?.Partition(p).Status.CanServe == true), 300, "leaders");
+        for (var p = 0; p < partitions; p++)
+            cluster.Open(p);
+        cluster.RunUntil(
+            () => Enumerable.Range(0, partitions).All(p => cluster.Leader(p)?.Partition(p).Status.CanServe == true),
+            300,
+            "leaders"
+        );
         return cluster;
     }
 }

@@ -23,16 +23,27 @@ public sealed class LostTailTests
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 60);
         cluster.Run(500);
-        foreach (var node in cluster.Nodes) LoseEnd(node, 3000 + (1000 * node.Id.Value));
+        foreach (var node in cluster.Nodes)
+            LoseEnd(node, 3000 + (1000 * node.Id.Value));
 
-        foreach (var node in cluster.Nodes.Skip(isOneGone ? 1 : 0)) node.Start();
+        foreach (var node in cluster.Nodes.Skip(isOneGone ? 1 : 0))
+            node.Start();
         if (isOneGone)
         {
-            // The third replica may have more entries. The operator must confirm that it is lost, and is warned of the possible data loss.
+            // The third replica may have more entries. The operator must confirm that it is lost, and is warned of the
+            // possible data loss.
             cluster.Run(10_000);
             Assert.Null(cluster.Leader());
-            var logs = cluster.Nodes.Skip(1).Select(n => n.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), n.Partition().Name, Term.Zero).Single()).ToList();
-            Assert.All(logs, static log => Assert.Equal((false, false, false), (log.IsCorrupt, log.IsClosed, log.IsRefilling)));
+            var logs = cluster
+                .Nodes.Skip(1)
+                .Select(n =>
+                    n.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), n.Partition().Name, Term.Zero)
+                        .Single()
+                )
+                .ToList();
+            Assert.All(logs, static log =>
+                Assert.Equal((false, false, false), (log.IsCorrupt, log.IsClosed, log.IsRefilling))
+            );
             Assert.InRange(logs[0].EndOffset.Value, 5, logs[1].EndOffset.Value - 1);
             return;
         }
@@ -54,11 +65,17 @@ public sealed class LostTailTests
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 20);
         cluster.Run(500);
-        foreach (var node in cluster.Nodes) LoseEnd(node, node.Id.Value == 1 ? null : HeaderBytes);
+        foreach (var node in cluster.Nodes)
+            LoseEnd(node, node.Id.Value == 1 ? null : HeaderBytes);
 
-        foreach (var node in cluster.Nodes) node.Start();
+        foreach (var node in cluster.Nodes)
+            node.Start();
 
-        cluster.RunUntil(() => cluster.Leader() == cluster[1] && cluster[1].Partition().Status.CanServe, 9000, "the first leads");
+        cluster.RunUntil(
+            () => cluster.Leader() == cluster[1] && cluster[1].Partition().Status.CanServe,
+            9000,
+            "the first leads"
+        );
         Assert.Equal(20, cluster[1].Partition().Status.HighWatermark.Value);
         cluster.RunUntil(() => cluster.Nodes.All(IsWhole), 5000, "all are trusted again");
         cluster.Run(500);
@@ -84,7 +101,10 @@ public sealed class LostTailTests
 
         cluster[1].Start();
         cluster.Run(10_000);
-        Assert.Equal((false, true), (cluster[1].Partition().Status.IsLeader, cluster[1].Partition().Replica.Node.IsSuspect));
+        Assert.Equal(
+            (false, true),
+            (cluster[1].Partition().Status.IsLeader, cluster[1].Partition().Replica.Node.IsSuspect)
+        );
 
         cluster.Heal();
         cluster.RunUntil(() => cluster.Nodes.All(IsWhole), 9000, "all are trusted again");
@@ -121,12 +141,16 @@ public sealed class LostTailTests
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
-    /// <summary>Kills the node, and cuts its log to so many bytes, which its checkpoint knows to be too few; with null it only kills.</summary>
+    /// <summary>
+    /// Kills the node, and cuts its log to so many bytes, which its checkpoint knows to be too few; with null it only
+    /// kills.
+    /// </summary>
     private static void LoseEnd(TestNode node, int? bytes)
     {
         node.Checkpoint!.Write(node.Host!.TakeCheckpoints(), clean: false);
         node.Kill(isNoticed: true);
-        if (bytes is null) return;
+        if (bytes is null)
+            return;
         using var file = node.Disk.Open($"{FolderOf(node)}/00000000000000000001.log", DiskOpenMode.ReadWrite);
         file.SetLength(bytes.Value);
     }

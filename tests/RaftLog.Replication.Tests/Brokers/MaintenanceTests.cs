@@ -6,7 +6,11 @@ namespace RaftLog.Replication.Tests.Brokers;
 /// <summary>What a broker keeps beside its groups: the recovery checkpoint, and what it counts.</summary>
 public sealed class MaintenanceTests
 {
-    private static readonly ReplicationOptions Caring = new() { MaintenanceInterval = TimeSpan.FromSeconds(1), CheckpointInterval = TimeSpan.FromSeconds(5) };
+    private static readonly ReplicationOptions Caring = new()
+    {
+        MaintenanceInterval = TimeSpan.FromSeconds(1),
+        CheckpointInterval = TimeSpan.FromSeconds(5),
+    };
 
     [Fact]
     public void The_checkpoint_follows_what_is_durable_and_is_not_rewritten_while_nothing_is_new()
@@ -18,7 +22,8 @@ public sealed class MaintenanceTests
         Assert.Equal(cluster[1].Partition().Replica.Store.LastIndex, entry.SyncedIndex);
 
         var writes = 0;
-        cluster[1].Disk.BeforeChange = (_, path) => writes += path.StartsWith(RecoveryCheckpoint.Path, StringComparison.Ordinal) ? 1 : 0;
+        cluster[1].Disk.BeforeChange = (_, path) =>
+            writes += path.StartsWith(RecoveryCheckpoint.Path, StringComparison.Ordinal) ? 1 : 0;
         cluster.Run(20_000);
         Assert.Equal(0, writes);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -30,7 +35,8 @@ public sealed class MaintenanceTests
     public void A_log_that_was_refilled_or_removed_and_came_back_is_not_held_to_what_the_checkpoint_said_before()
     {
         using var cluster = Ready();
-        for (var i = 0; i < 20; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 20; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(6000);
 
         cluster[3].Host!.DeletePartition(ReplicationTestCluster.Group());
@@ -46,11 +52,17 @@ public sealed class MaintenanceTests
     public void An_entry_the_checkpoint_vouches_for_and_that_is_gone_is_corruption_also_after_an_unclean_stop()
     {
         using var cluster = Ready();
-        for (var i = 0; i < 20; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 20; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(6000);
         cluster[3].Kill();
-        var folder = cluster[3].Disk.ListDirectories("").Single(d => d.StartsWith("orders-0.", StringComparison.Ordinal));
-        using (var file = cluster[3].Disk.Open($"{folder}/00000000000000000001.log", Storage.Disks.DiskOpenMode.ReadWrite)) file.SetLength(file.Length / 2);
+        var folder = cluster[3]
+            .Disk.ListDirectories("")
+            .Single(d => d.StartsWith("orders-0.", StringComparison.Ordinal));
+        using (
+            var file = cluster[3].Disk.Open($"{folder}/00000000000000000001.log", Storage.Disks.DiskOpenMode.ReadWrite)
+        )
+            file.SetLength(file.Length / 2);
 
         cluster[3].Start();
 
@@ -73,7 +85,9 @@ public sealed class MaintenanceTests
         cluster.Run(200);
 
         var leader = cluster.Leader()!.Id;
-        Assert.All(cluster.Nodes.Skip(1), n => Assert.Equal([1, leader.Value], n.Observed.Leaders.Select(l => l.Value)));
+        Assert.All(cluster.Nodes.Skip(1), n =>
+            Assert.Equal([1, leader.Value], n.Observed.Leaders.Select(l => l.Value))
+        );
         Assert.Equal(1, cluster[2].Observed.Won + cluster[3].Observed.Won);
     }
 

@@ -14,7 +14,11 @@ public sealed class MissingSegmentTests
     [InlineData(1, 1, 0)]
     [InlineData(1, 2, 0)]
     [InlineData(0, 2, 1)]
-    public void Replicas_are_refilled_from_one_that_has_the_oldest_segment(int missingOn1, int missingOn2, int missingOn3)
+    public void Replicas_are_refilled_from_one_that_has_the_oldest_segment(
+        int missingOn1,
+        int missingOn2,
+        int missingOn3
+    )
     {
         using var cluster = Filled();
         foreach (var (node, missing) in cluster.Nodes.Zip([missingOn1, missingOn2, missingOn3]))
@@ -23,7 +27,8 @@ public sealed class MissingSegmentTests
             DeleteOldestSegments(node, missing);
         }
 
-        foreach (var node in cluster.Nodes) node.Start();
+        foreach (var node in cluster.Nodes)
+            node.Start();
 
         cluster.RunUntil(() => cluster.Nodes.All(IsComplete), 120_000, "complete logs");
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 9000, "a leader");
@@ -36,7 +41,8 @@ public sealed class MissingSegmentTests
     public void Idle_replicas_are_refilled_when_the_one_with_the_oldest_segment_returns()
     {
         using var cluster = Filled();
-        foreach (var node in cluster.Nodes) node.Kill(isNoticed: true);
+        foreach (var node in cluster.Nodes)
+            node.Kill(isNoticed: true);
         foreach (var node in cluster.Nodes.Take(2))
         {
             DeleteOldestSegments(node, 1);
@@ -54,27 +60,39 @@ public sealed class MissingSegmentTests
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 0)]
-    public void Leader_reports_once_that_its_oldest_segment_is_missing_unless_it_was_trimmed(bool isDeletedByHand, int expected)
+    public void Leader_reports_once_that_its_oldest_segment_is_missing_unless_it_was_trimmed(
+        bool isDeletedByHand,
+        int expected
+    )
     {
         using var cluster = Filled();
         using var errors = new RecordingLogs();
-        if (!isDeletedByHand) _ = cluster.Leader()!.Partition().TrimAsync(new Offset(70));
+        if (!isDeletedByHand)
+            _ = cluster.Leader()!.Partition().TrimAsync(new Offset(70));
         cluster.Run(500);
         foreach (var node in cluster.Nodes)
         {
             node.Kill(isNoticed: true);
-            if (isDeletedByHand) DeleteOldestSegments(node, 1);
+            if (isDeletedByHand)
+                DeleteOldestSegments(node, 1);
             node.Loggers = errors;
         }
 
-        foreach (var node in cluster.Nodes) node.Start();
+        foreach (var node in cluster.Nodes)
+            node.Start();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 9000, "a leader");
         Fill(cluster, 5);
         cluster.Run(20_000);
 
         Assert.All(cluster.Nodes, AssertNeverRefilled);
         Assert.True(cluster.Leader()!.Partition().Replica.Store.FirstOffset > Offset.Zero);
-        Assert.Equal(expected, errors.Lines.Count(static line => line.Level >= LogLevel.Error && line.Text.StartsWith("Missing segments in orders-0", StringComparison.Ordinal)));
+        Assert.Equal(
+            expected,
+            errors.Lines.Count(static line =>
+                line.Level >= LogLevel.Error
+                && line.Text.StartsWith("Missing segments in orders-0", StringComparison.Ordinal)
+            )
+        );
     }
 
     private static ReplicationTestCluster Filled()
@@ -90,11 +108,17 @@ public sealed class MissingSegmentTests
     private static void DeleteOldestSegments(TestNode node, int count)
     {
         var folder = FolderOf(node);
-        var segments = node.Disk.ListFiles(folder).Where(static file => file.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
-        foreach (var segment in segments.Take(count)) node.Disk.DeleteFile($"{folder}/{segment}");
+        var segments = node
+            .Disk.ListFiles(folder)
+            .Where(static file => file.EndsWith(".log", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal);
+        foreach (var segment in segments.Take(count))
+            node.Disk.DeleteFile($"{folder}/{segment}");
     }
 
-    private static bool IsComplete(TestNode node) => IsWhole(node) && node.Partition().Replica.Store is { FirstOffset.Value: 0, EndOffset.Value: 100 };
+    private static bool IsComplete(TestNode node) =>
+        IsWhole(node) && node.Partition().Replica.Store is { FirstOffset.Value: 0, EndOffset.Value: 100 };
 
-    private static void AssertNeverRefilled(TestNode node) => Assert.DoesNotContain(DataDirectory.QuarantineDirectory, node.Disk.ListDirectories(""));
+    private static void AssertNeverRefilled(TestNode node) =>
+        Assert.DoesNotContain(DataDirectory.QuarantineDirectory, node.Disk.ListDirectories(""));
 }

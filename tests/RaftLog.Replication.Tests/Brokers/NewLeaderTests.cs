@@ -3,8 +3,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// What an idempotent producer sends to a leader that has just begun. Found by a chaos run: librdkafka sent a new batch to the new leader
-/// before the one that the old leader had refused, took the gap for the loss of its state, and wrote records of other partitions twice.
+/// What an idempotent producer sends to a leader that has just begun. Found by a chaos run: librdkafka sent a new batch
+/// to the new leader before the one that the old leader had refused, took the gap for the loss of its state, and wrote
+/// records of other partitions twice.
 /// </summary>
 public sealed class NewLeaderTests
 {
@@ -30,8 +31,13 @@ public sealed class NewLeaderTests
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 0));
         var successor = cluster.Nodes.First(node => node != cluster.Leader());
-        foreach (var node in cluster.Nodes) node.Partition().SetTarget([successor.Member]);
-        cluster.RunUntil(() => successor.Partition() is { Status.CanServe: true, Report.Voters.Length: 1 }, 8000, "the successor leads alone");
+        foreach (var node in cluster.Nodes)
+            node.Partition().SetTarget([successor.Member]);
+        cluster.RunUntil(
+            () => successor.Partition() is { Status.CanServe: true, Report.Voters.Length: 1 },
+            8000,
+            "the successor leads alone"
+        );
 
         Assert.Equal(ProduceStatus.NotLeader, Produce(cluster, 7, 2));
         Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 1));
@@ -96,12 +102,20 @@ public sealed class NewLeaderTests
 
         cluster.CutBoth(others[0].Id.Value, others[1].Id.Value);
         dead.Kill();
-        cluster.RunUntil(() => others.Exists(node => node.Partition().Status.Leader.IsNone), 5000, "a follower without a leader");
+        cluster.RunUntil(
+            () => others.Exists(node => node.Partition().Status.Leader.IsNone),
+            5000,
+            "a follower without a leader"
+        );
 
         var lost = others.First(node => node.Partition().Status.Leader.IsNone).Partition().Status;
         Assert.Equal((dead.Id, epoch), (lost.NewestLeader, lost.NewestLeaderEpoch));
         cluster.Heal();
-        cluster.RunUntil(() => others.All(node => node.Partition().Status.NewestLeader != dead.Id), 5000, "another leader");
+        cluster.RunUntil(
+            () => others.All(node => node.Partition().Status.NewestLeader != dead.Id),
+            5000,
+            "another leader"
+        );
         Assert.All(others, node => Assert.True(node.Partition().Status.NewestLeaderEpoch > epoch));
     }
 
@@ -115,11 +129,16 @@ public sealed class NewLeaderTests
         Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 0));
         var before = cluster.Leader()!.Id;
         var drained = cluster[before.Value].Host!.DrainAsync(TimeSpan.FromSeconds(5));
-        cluster.RunUntil(() => drained.IsCompleted && cluster.Leader(0)?.Partition(0).Status.CanServe == true, 2000, "another leader");
+        cluster.RunUntil(
+            () => drained.IsCompleted && cluster.Leader(0)?.Partition(0).Status.CanServe == true,
+            2000,
+            "another leader"
+        );
         Assert.Equal(0, await drained);
         Assert.NotEqual(before, cluster.Leader()!.Id);
         return cluster;
     }
 
-    private static ProduceStatus Produce(ReplicationTestCluster cluster, long producer, int sequence) => cluster.Produce(0, producer, sequence).Status;
+    private static ProduceStatus Produce(ReplicationTestCluster cluster, long producer, int sequence) =>
+        cluster.Produce(0, producer, sequence).Status;
 }

@@ -15,8 +15,10 @@ internal sealed class Observed : IReplicationObserver
 
     public void ElectionEnded(RaftGroupId group, bool isWon)
     {
-        if (isWon) Won++;
-        else Lost++;
+        if (isWon)
+            Won++;
+        else
+            Lost++;
     }
 
     internal int SnapshotsSent { get; private set; }

@@ -62,13 +62,20 @@ public sealed class QuiescenceTests
     [Theory]
     [InlineData(true, 700)]
     [InlineData(false, 1500)]
-    public void When_the_leaders_broker_dies_its_sleeping_groups_elect_others_soon_and_once(bool connectionsBreak, int millisecondsMax)
+    public void When_the_leaders_broker_dies_its_sleeping_groups_elect_others_soon_and_once(
+        bool connectionsBreak,
+        int millisecondsMax
+    )
     {
         using var cluster = Asleep(partitions: 30);
         var victim = cluster.Leader()!;
 
         victim.Kill(connectionsBreak);
-        cluster.RunUntil(() => Partitions(30).All(p => cluster.Leader(p) is not null), millisecondsMax, "a leader for every partition");
+        cluster.RunUntil(
+            () => Partitions(30).All(p => cluster.Leader(p) is not null),
+            millisecondsMax,
+            "a leader for every partition"
+        );
 
         Assert.All(Partitions(30), p => Assert.Equal(2, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value));
         Assert.All(Partitions(30), p => Assert.Equal(ProduceStatus.Ok, cluster.Produce(p).Status));
@@ -82,7 +89,11 @@ public sealed class QuiescenceTests
 
         victim.Kill();
         victim.Start();
-        cluster.RunUntil(() => Partitions(5).All(p => cluster.Leader(p) is not null), 2500, "a leader for every partition");
+        cluster.RunUntil(
+            () => Partitions(5).All(p => cluster.Leader(p) is not null),
+            2500,
+            "a leader for every partition"
+        );
 
         Assert.All(Partitions(5), p => Assert.True(cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value > 1));
         AssertFallsAsleepAgain(cluster, 5);
@@ -93,7 +104,8 @@ public sealed class QuiescenceTests
     {
         using var cluster = Asleep();
         var old = cluster.Leader()!;
-        foreach (var other in cluster.Nodes) cluster.Cut(old.Id.Value, other.Id.Value);
+        foreach (var other in cluster.Nodes)
+            cluster.Cut(old.Id.Value, other.Id.Value);
 
         cluster.RunUntil(() => cluster.Leader() != old, 2000, "another leader");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -140,14 +152,19 @@ public sealed class QuiescenceTests
     {
         using var cluster = Asleep(partitions: 20);
         var follower = cluster.Nodes.First(n => n != cluster.Leader(0));
-        foreach (var p in Partitions(20)) Assert.NotEqual(follower, cluster.Leader(p));
+        foreach (var p in Partitions(20))
+            Assert.NotEqual(follower, cluster.Leader(p));
 
         follower.Kill(isNoticed: true);
         cluster.Run(5000);
         Assert.All(cluster.Nodes.Where(n => n.IsUp), n => Assert.Equal(20, n.Host!.QuiescedCount));
         cluster.ForgetTraffic();
         follower.Start();
-        cluster.RunUntil(() => Partitions(20).All(p => !follower.Partition(p).Status.Leader.IsNone), 300, "the follower knows its leaders");
+        cluster.RunUntil(
+            () => Partitions(20).All(p => !follower.Partition(p).Status.Leader.IsNone),
+            300,
+            "the follower knows its leaders"
+        );
 
         Assert.False(cluster.Traffic.ContainsKey("PreVoteRequest"));
         AssertFallsAsleepAgain(cluster, 20);
@@ -166,7 +183,11 @@ public sealed class QuiescenceTests
         Assert.Equal(1, cluster.Leader()!.Host!.QuiescedCount);
 
         follower.Start();
-        cluster.RunUntil(() => follower.Partition().Status.HighWatermark.Value == 1, 500, "the follower holds what it missed");
+        cluster.RunUntil(
+            () => follower.Partition().Status.HighWatermark.Value == 1,
+            500,
+            "the follower holds what it missed"
+        );
 
         AssertFallsAsleepAgain(cluster);
     }
@@ -192,7 +213,8 @@ public sealed class QuiescenceTests
                 LastIndex = new LogIndex(1),
                 Sequence = 1,
             },
-            []);
+            []
+        );
         cluster.Run(4000);
 
         Assert.InRange(cluster.Traffic["Woke"], 1, 2); // The leader, once awake, wakes the other follower.
@@ -204,19 +226,28 @@ public sealed class QuiescenceTests
     [Fact]
     public void A_group_never_falls_asleep_on_a_minority()
     {
-        using var cluster = new ReplicationTestCluster(5, new ReplicationOptions { QuiesceAfter = TimeSpan.FromMilliseconds(200), MaintenanceInterval = TimeSpan.FromHours(1) });
+        using var cluster = new ReplicationTestCluster(
+            5,
+            new ReplicationOptions
+            {
+                QuiesceAfter = TimeSpan.FromMilliseconds(200),
+                MaintenanceInterval = TimeSpan.FromHours(1),
+            }
+        );
         cluster.Run(300);
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader() is not null, 300, "a leader");
 
-        // Kept awake for longer than a leadership has to last before it may sleep; then it is idle before it notices that its quorum is gone.
+        // Kept awake for longer than a leadership has to last before it may sleep; then it is idle before it notices
+        // that its quorum is gone.
         for (var i = 0; i < 10; i++)
         {
             Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
             cluster.Run(100);
         }
 
-        foreach (var node in cluster.Nodes.Skip(2)) node.Kill(isNoticed: true);
+        foreach (var node in cluster.Nodes.Skip(2))
+            node.Kill(isNoticed: true);
 
         for (var i = 0; i < 300; i++)
         {
@@ -233,7 +264,8 @@ public sealed class QuiescenceTests
     {
         var cluster = new ReplicationTestCluster();
         cluster.Run(300);
-        foreach (var p in Partitions(partitions)) cluster.Open(p);
+        foreach (var p in Partitions(partitions))
+            cluster.Open(p);
         AssertFallsAsleepAgain(cluster, partitions);
         return cluster;
     }
@@ -243,6 +275,7 @@ public sealed class QuiescenceTests
 
     private static void CutOff(ReplicationTestCluster cluster, TestNode node)
     {
-        foreach (var other in cluster.Nodes) cluster.CutBoth(node.Id.Value, other.Id.Value);
+        foreach (var other in cluster.Nodes)
+            cluster.CutBoth(node.Id.Value, other.Id.Value);
     }
 }

@@ -5,7 +5,9 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Partitions that move to other brokers: learner first, then joint consensus, then removal (ADR 0008).</summary>
+/// <summary>
+/// Partitions that move to other brokers: learner first, then joint consensus, then removal (ADR 0008).
+/// </summary>
 public sealed class ReassignmentTests
 {
     private static readonly PartitionSettings SmallSegments = new() { SegmentBytes = 8192 };
@@ -28,7 +30,11 @@ public sealed class ReassignmentTests
         Assert.Equal(0, cluster[1].Host!.ReassignmentsInProgress);
         var report = cluster[1].Partition().Report!;
         Assert.Equal([1, 2, 4], report.Voters.Select(v => v.Node.Value));
-        cluster.RunUntil(() => new[] { 1, 2, 4 }.All(id => cluster[id].Host!.QuiescedCount == 1), 8000, "asleep after the move");
+        cluster.RunUntil(
+            () => new[] { 1, 2, 4 }.All(id => cluster[id].Host!.QuiescedCount == 1),
+            8000,
+            "asleep after the move"
+        );
     }
 
     [Fact]
@@ -63,7 +69,8 @@ public sealed class ReassignmentTests
 
         Assert.Equal([1, 2, 3], Voters(cluster));
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
-        if (isCancelled) cluster[1].Partition().SetTarget(null);
+        if (isCancelled)
+            cluster[1].Partition().SetTarget(null);
         cluster[2].Start();
         cluster.Run(5000);
         Assert.Equal(isCancelled ? [1, 2, 3] : [1, 2], Voters(cluster));
@@ -75,7 +82,8 @@ public sealed class ReassignmentTests
     {
         using var cluster = Ready(nodes: 5, replicas: 2);
         Fill(cluster, 10);
-        foreach (var id in (int[])[3, 4, 5]) cluster.OpenOn(id);
+        foreach (var id in (int[])[3, 4, 5])
+            cluster.OpenOn(id);
 
         SetTarget(cluster, 3, 4, 5);
         cluster.RunUntil(() => Voters(cluster) is [3, 4, 5] && !IsJoint(cluster), 5000, "moved");
@@ -105,9 +113,17 @@ public sealed class ReassignmentTests
     public void A_partition_that_moves_to_fewer_or_more_replicas_takes_acks_all_all_the_while()
     {
         using var cluster = Ready(nodes: 4, settings: new PartitionSettings { MinInSyncReplicas = 3 });
-        foreach (var target in (int[][])[[1], [1, 4], [1, 2, 4]])
+        foreach (
+            var target in (int[][])
+                [
+                    [1],
+                    [1, 4],
+                    [1, 2, 4],
+                ]
+        )
         {
-            foreach (var id in target.Where(id => !cluster[id].Has(0))) cluster.OpenOn(id);
+            foreach (var id in target.Where(id => !cluster[id].Has(0)))
+                cluster.OpenOn(id);
             SetTarget(cluster, target);
             while (!Voters(cluster).SequenceEqual(target) || IsJoint(cluster))
             {
@@ -124,14 +140,26 @@ public sealed class ReassignmentTests
     [Fact]
     public void A_move_whose_leader_dies_goes_on_under_the_next_one()
     {
-        using var cluster = Ready(nodes: 4, new ReplicationOptions { CatchUpBytesPerSecond = 20_000, MaintenanceInterval = TimeSpan.FromHours(1), TuneRaft = o => o with { MaxAppendBytes = 500 } });
+        using var cluster = Ready(
+            nodes: 4,
+            new ReplicationOptions
+            {
+                CatchUpBytesPerSecond = 20_000,
+                MaintenanceInterval = TimeSpan.FromHours(1),
+                TuneRaft = o => o with { MaxAppendBytes = 500 },
+            }
+        );
         Fill(cluster, 100);
         cluster.OpenOn(4);
         SetTarget(cluster, 2, 3, 4);
         cluster.RunUntil(() => Configuration(cluster).Learners.Count == 1, 500, "a learner");
 
         cluster[1].Kill(isNoticed: true);
-        cluster.RunUntil(() => cluster.Leader() is not null && Voters(cluster) is [2, 3, 4] && !IsJoint(cluster), 8000, "moved");
+        cluster.RunUntil(
+            () => cluster.Leader() is not null && Voters(cluster) is [2, 3, 4] && !IsJoint(cluster),
+            8000,
+            "moved"
+        );
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }
@@ -161,7 +189,8 @@ public sealed class ReassignmentTests
         cluster.Run(2000);
         Assert.Equal(1, cluster[1].Host!.ReassignmentsInProgress);
 
-        foreach (var node in cluster.Nodes.Take(3)) node.Partition().SetTarget(null);
+        foreach (var node in cluster.Nodes.Take(3))
+            node.Partition().SetTarget(null);
         cluster.RunUntil(() => Configuration(cluster).Learners.Count == 0, 500, "no learner");
         cluster.Run(100);
 
@@ -189,7 +218,15 @@ public sealed class ReassignmentTests
     [Fact]
     public async Task Catching_up_is_throttled_and_its_progress_shows_while_present_writes_go_on()
     {
-        using var cluster = Ready(nodes: 4, new ReplicationOptions { CatchUpBytesPerSecond = 20_000, MaintenanceInterval = TimeSpan.FromHours(1), TuneRaft = o => o with { MaxAppendBytes = 1000 } });
+        using var cluster = Ready(
+            nodes: 4,
+            new ReplicationOptions
+            {
+                CatchUpBytesPerSecond = 20_000,
+                MaintenanceInterval = TimeSpan.FromHours(1),
+                TuneRaft = o => o with { MaxAppendBytes = 1000 },
+            }
+        );
         Fill(cluster, 200); // About 40 kB.
         cluster.OpenOn(4);
         SetTarget(cluster, 1, 2, 3, 4);
@@ -208,7 +245,8 @@ public sealed class ReassignmentTests
     public async Task The_throttle_can_be_set_and_lifted_while_a_replica_catches_up()
     {
         using var cluster = Ready(nodes: 4);
-        for (var i = 0; i < 20; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce(valueBytes: 900_000).Status);
+        for (var i = 0; i < 20; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce(valueBytes: 900_000).Status);
         cluster[1].Host!.ThrottleCatchUp(1_000_000);
         cluster.OpenOn(4);
         SetTarget(cluster, 1, 2, 3, 4);
@@ -248,8 +286,13 @@ public sealed class ReassignmentTests
         Fill(cluster, 10);
         var fresh = new Member(new NodeId(3), Guid.NewGuid());
 
-        foreach (var node in cluster.Nodes.Take(2)) node.Partition().SetTarget([cluster[1].Member, cluster[2].Member, fresh]);
-        cluster.RunUntil(() => Configuration(cluster).Learners is [var learner] && learner == fresh, 2000, "a learner under the new uuid");
+        foreach (var node in cluster.Nodes.Take(2))
+            node.Partition().SetTarget([cluster[1].Member, cluster[2].Member, fresh]);
+        cluster.RunUntil(
+            () => Configuration(cluster).Learners is [var learner] && learner == fresh,
+            2000,
+            "a learner under the new uuid"
+        );
 
         Assert.Equal([1, 2], Voters(cluster));
     }
@@ -285,9 +328,15 @@ public sealed class ReassignmentTests
         using var cluster = Ready(nodes: 6);
         Fill(cluster, 10);
         Replace(cluster, [1, 2, 3], [4, 5, 6]);
-        foreach (var (old, present) in from old in (int[])[1, 2, 3] from present in (int[])[4, 5, 6] select (old, present)) cluster.CutBoth(old, present);
+        foreach (
+            var (old, present) in from old in (int[])[1, 2, 3]
+            from present in (int[])[4, 5, 6]
+            select (old, present)
+        )
+            cluster.CutBoth(old, present);
 
-        foreach (var id in (int[])[1, 2, 3]) cluster.OpenOn(id);
+        foreach (var id in (int[])[1, 2, 3])
+            cluster.OpenOn(id);
         cluster.Run(10_000);
         Assert.DoesNotContain(cluster.Nodes.Take(3), n => n.Partition().Status.IsLeader);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -329,7 +378,10 @@ public sealed class ReassignmentTests
         Assert.Equal([ReplicationTestCluster.Group()], cluster[1].Host!.ListLeftovers());
         cluster.OpenOn(1);
 
-        Assert.Equal((ReplicaHealth.Healthy, true), (cluster[1].Partition().Status.Health, cluster[1].Partition().IsRefilling));
+        Assert.Equal(
+            (ReplicaHealth.Healthy, true),
+            (cluster[1].Partition().Status.Health, cluster[1].Partition().IsRefilling)
+        );
         Assert.True(cluster[1].DeleteExcluded(report));
         Assert.Empty(cluster[1].Host!.ListLeftovers());
     }
@@ -352,18 +404,29 @@ public sealed class ReassignmentTests
     /// <summary>Moves the partition, and has the brokers that it leaves throw their replicas away.</summary>
     private static void Replace(ReplicationTestCluster cluster, int[] from, int[] to)
     {
-        foreach (var id in to) cluster.OpenOn(id);
+        foreach (var id in to)
+            cluster.OpenOn(id);
         SetTarget(cluster, to);
         cluster.RunUntil(
-            () => Voters(cluster).SequenceEqual(to) && !IsJoint(cluster) && cluster.Leader()!.Partition().Report is { } report && report.Voters.Length == to.Length,
+            () =>
+                Voters(cluster).SequenceEqual(to)
+                && !IsJoint(cluster)
+                && cluster.Leader()!.Partition().Report is { } report
+                && report.Voters.Length == to.Length,
             8000,
-            "moved");
+            "moved"
+        );
         cluster.Run(100);
         Assert.All(from, id => Assert.True(cluster[id].DeleteExcluded(cluster.Leader()!.Partition().Report!)));
         cluster.Settle();
     }
 
-    private static ReplicationTestCluster Ready(int nodes, ReplicationOptions? options = null, PartitionSettings? settings = null, int replicas = 3)
+    private static ReplicationTestCluster Ready(
+        int nodes,
+        ReplicationOptions? options = null,
+        PartitionSettings? settings = null,
+        int replicas = 3
+    )
     {
         var cluster = new ReplicationTestCluster(nodes, options);
         cluster.Run(300);
@@ -375,19 +438,24 @@ public sealed class ReassignmentTests
     private static void Fill(ReplicationTestCluster cluster, int batches)
     {
         var responses = new RecordingProduceObserver();
-        for (var i = 0; i < batches; i++) cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, i);
+        for (var i = 0; i < batches; i++)
+            cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, i);
         cluster.RunUntil(() => responses.Count == batches, 3000, "filled");
     }
 
     private static void SetTarget(ReplicationTestCluster cluster, params int[] ids)
     {
         ImmutableArray<Member> target = [.. ids.Select(id => cluster[id].Member)];
-        foreach (var node in cluster.Nodes.Where(n => n.Has(0))) node.Partition().SetTarget(target);
+        foreach (var node in cluster.Nodes.Where(n => n.Has(0)))
+            node.Partition().SetTarget(target);
     }
 
-    private static RaftConfiguration Configuration(ReplicationTestCluster cluster) => cluster.Leader()!.Partition().Replica.Node.Configuration;
+    private static RaftConfiguration Configuration(ReplicationTestCluster cluster) =>
+        cluster.Leader()!.Partition().Replica.Node.Configuration;
 
-    private static int[] Voters(ReplicationTestCluster cluster) => cluster.Leader() is null ? [] : [.. Configuration(cluster).Voters.Select(v => v.Node.Value)];
+    private static int[] Voters(ReplicationTestCluster cluster) =>
+        cluster.Leader() is null ? [] : [.. Configuration(cluster).Voters.Select(v => v.Node.Value)];
 
-    private static bool IsJoint(ReplicationTestCluster cluster) => cluster.Leader() is null || Configuration(cluster).IsJoint;
+    private static bool IsJoint(ReplicationTestCluster cluster) =>
+        cluster.Leader() is null || Configuration(cluster).IsJoint;
 }

@@ -11,7 +11,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Replicas with a lost or corrupt log become complete again. A refilling replica does not count towards a majority.</summary>
+/// <summary>
+/// Replicas with a lost or corrupt log become complete again. A refilling replica does not count towards a majority.
+/// </summary>
 public sealed class RefillTests
 {
     private static readonly PartitionSettings SmallSegments = new() { SegmentBytes = 8192 };
@@ -26,8 +28,10 @@ public sealed class RefillTests
         cluster.Run(2000);
         cluster.Run(100);
         cluster[3].Kill(isNoticed: true);
-        if (isMissing) cluster[3].Disk.DeleteDirectory(FolderOf(cluster[3]));
-        else Damage(cluster[3]);
+        if (isMissing)
+            cluster[3].Disk.DeleteDirectory(FolderOf(cluster[3]));
+        else
+            Damage(cluster[3]);
 
         cluster[3].Start();
         Assert.Equal(isMissing, cluster[3].Partition().IsRefilling);
@@ -167,7 +171,11 @@ public sealed class RefillTests
         Damage(rotten);
 
         cluster[3].Start();
-        cluster.RunUntil(() => IsWhole(rotten) && cluster[3].Partition().Status.HighWatermark.Value == 80, 6000, "all are full");
+        cluster.RunUntil(
+            () => IsWhole(rotten) && cluster[3].Partition().Status.HighWatermark.Value == 80,
+            6000,
+            "all are full"
+        );
 
         cluster.Run(500);
         AssertEqualLogs(cluster);
@@ -207,14 +215,22 @@ public sealed class RefillTests
         cluster.Leader()!.Partition().TrimAsync(cluster.Leader()!.Partition().Status.HighWatermark);
         cluster.Run(500);
         var folder = FolderOf(rotten);
-        var snapshot = rotten.Disk.ListFiles(folder).Where(f => f.EndsWith(".snapshot", StringComparison.Ordinal)).Order(StringComparer.Ordinal).First();
+        var snapshot = rotten
+            .Disk.ListFiles(folder)
+            .Where(f => f.EndsWith(".snapshot", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal)
+            .First();
         rotten.Disk.FlipBit($"{folder}/{snapshot}", 60, 3);
         cluster.Leader()!.Partition().TransferLeadershipAsync(rotten.Id);
         cluster.RunUntil(() => cluster.Leader() == rotten, 2000, "handed over");
 
         cluster[3].Start();
         cluster.RunUntil(() => cluster.Leader() is { } leader && leader != rotten, 6000, "another leader");
-        cluster.RunUntil(() => IsWhole(rotten) && cluster[3].Partition().Status.HighWatermark.Value == 120, 6000, "all are full");
+        cluster.RunUntil(
+            () => IsWhole(rotten) && cluster[3].Partition().Status.HighWatermark.Value == 120,
+            6000,
+            "all are full"
+        );
 
         cluster.Run(500);
         AssertEqualLogs(cluster);
@@ -231,7 +247,11 @@ public sealed class RefillTests
 
         cluster[1].Start();
         RequireRefill(cluster[1]);
-        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 6000, "a leader with the damaged replica's vote");
+        cluster.RunUntil(
+            () => cluster.Leader()?.Partition().Status.CanServe == true,
+            6000,
+            "a leader with the damaged replica's vote"
+        );
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(3000);
         Assert.Equal((cluster[3], ReplicaHealth.Healthy), (cluster.Leader(), cluster[1].Partition().Status.Health));
@@ -252,21 +272,27 @@ public sealed class RefillTests
         Fill(cluster, 80);
         cluster.Run(500);
         TestNode[] rotten = [.. cluster.Nodes.Where(node => node != cluster.Leader())];
-        if (isFoundAtStart) Array.ForEach(rotten, static node => node.Kill(isNoticed: true));
+        if (isFoundAtStart)
+            Array.ForEach(rotten, static node => node.Kill(isNoticed: true));
         foreach (var node in rotten)
         {
-            if (isFoundAtStart) node.Start();
+            if (isFoundAtStart)
+                node.Start();
             RequireRefill(node);
         }
 
         cluster.RunUntil(
             () =>
             {
-                Assert.True(rotten.Count(static node => node.Partition().IsRefilling) < 2, "two logs are set aside, and one copy is left");
+                Assert.True(
+                    rotten.Count(static node => node.Partition().IsRefilling) < 2,
+                    "two logs are set aside, and one copy is left"
+                );
                 return rotten.All(IsWhole);
             },
             30_000,
-            "both are refilled");
+            "both are refilled"
+        );
 
         cluster.Run(500);
         AssertEqualLogs(cluster);
@@ -303,12 +329,19 @@ public sealed class RefillTests
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 60);
         cluster.Run(500);
-        if (!isFoundByReader) cluster[1].Kill(isNoticed: true);
+        if (!isFoundByReader)
+            cluster[1].Kill(isNoticed: true);
         Damage(cluster[1]);
-        if (isFoundByReader) Assert.Equal(ReadStatus.StorageError, cluster[1].Partition().ReadFromDisk(default, 1, true, false).Status);
-        else cluster[1].Start();
+        if (isFoundByReader)
+            Assert.Equal(ReadStatus.StorageError, cluster[1].Partition().ReadFromDisk(default, 1, true, false).Status);
+        else
+            cluster[1].Start();
 
-        cluster.RunUntil(() => IsWhole(cluster[1]) && cluster.Leader()?.Partition().Status.CanServe == true, 6000, "repaired");
+        cluster.RunUntil(
+            () => IsWhole(cluster[1]) && cluster.Leader()?.Partition().Status.CanServe == true,
+            6000,
+            "repaired"
+        );
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(3000);
 
@@ -325,10 +358,15 @@ public sealed class RefillTests
         Fill(cluster, 60);
         cluster.Run(500);
         cluster[1].Checkpoint!.Write(cluster[1].Host!.TakeCheckpoints(), clean: false);
-        foreach (var node in cluster.Nodes) node.Kill(isNoticed: true);
-        using (var file = cluster[1].Disk.Open($"{FolderOf(cluster[1])}/00000000000000000001.log", DiskOpenMode.ReadWrite)) file.SetLength(5000);
+        foreach (var node in cluster.Nodes)
+            node.Kill(isNoticed: true);
+        using (
+            var file = cluster[1].Disk.Open($"{FolderOf(cluster[1])}/00000000000000000001.log", DiskOpenMode.ReadWrite)
+        )
+            file.SetLength(5000);
 
-        foreach (var node in cluster.Nodes) node.Start();
+        foreach (var node in cluster.Nodes)
+            node.Start();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 9000, "a leader");
 
         Assert.Equal((cluster[2], 60L), (cluster.Leader(), cluster[2].Partition().Status.HighWatermark.Value));
@@ -370,7 +408,10 @@ public sealed class RefillTests
             (disk.BeforeChange, disk.IsDown) = (null, false);
 
             node.Start();
-            Assert.True(node.Partition().Replica.Node.IsSuspect, $"trusted after a start that broke off at change {changes} of the disk");
+            Assert.True(
+                node.Partition().Replica.Node.IsSuspect,
+                $"trusted after a start that broke off at change {changes} of the disk"
+            );
             node.Kill();
         }
     }
@@ -389,7 +430,11 @@ public sealed class RefillTests
 
         cluster.OpenOn(2);
         cluster.OpenOn(3);
-        cluster[1].Partition().ChangeConfigurationAsync(new RaftConfigurationChange { AddLearners = [cluster[2].Member, cluster[3].Member] });
+        cluster[1]
+            .Partition()
+            .ChangeConfigurationAsync(
+                new RaftConfigurationChange { AddLearners = [cluster[2].Member, cluster[3].Member] }
+            );
         cluster.Run(3000);
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -399,7 +444,11 @@ public sealed class RefillTests
         Assert.True(cluster[2].Partition().Status.LogEndOffset.Value < 60);
 
         cluster[1].Partition().TrimAsync(new Offset(-1));
-        cluster.RunUntil(() => cluster[2].Partition().Status.LogEndOffset.Value == 61, 3000, "the learners get past it");
+        cluster.RunUntil(
+            () => cluster[2].Partition().Status.LogEndOffset.Value == 61,
+            3000,
+            "the learners get past it"
+        );
     }
 
     [Fact]
@@ -419,7 +468,8 @@ public sealed class RefillTests
     }
 
     internal static bool IsWhole(TestNode node) =>
-        node.Partition() is { IsRefilling: false, Corruption: null } partition && partition.Status.Health == ReplicaHealth.Healthy;
+        node.Partition() is { IsRefilling: false, Corruption: null } partition
+        && partition.Status.Health == ReplicaHealth.Healthy;
 
     private static ReplicationTestCluster Ready(ReplicationOptions? options = null)
     {
@@ -436,7 +486,8 @@ public sealed class RefillTests
         for (var i = 0; i < batches; i++)
         {
             cluster.Leader()!.Partition().Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, responses, i);
-            if (i % 5 == 0) cluster.Settle();
+            if (i % 5 == 0)
+                cluster.Settle();
         }
 
         cluster.RunUntil(() => responses.Count == batches, 3000, "filled");
@@ -446,19 +497,27 @@ public sealed class RefillTests
     internal static string FolderOf(TestNode node) =>
         node.Disk.ListDirectories("").Single(d => d.StartsWith("orders-0.", StringComparison.Ordinal));
 
-    /// <summary>Flips a bit in the first third of the active segment, before entries that prove that it was flushed.</summary>
+    /// <summary>
+    /// Flips a bit in the first third of the active segment, before entries that prove that it was flushed.
+    /// </summary>
     private static void Damage(TestNode node)
     {
         var folder = FolderOf(node);
-        var files = node.Disk.ListFiles(folder).Where(f => f.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
-        foreach (var file in files) node.Disk.FlipBit($"{folder}/{file}", 400, 3);
+        var files = node
+            .Disk.ListFiles(folder)
+            .Where(f => f.EndsWith(".log", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal);
+        foreach (var file in files)
+            node.Disk.FlipBit($"{folder}/{file}", 400, 3);
     }
 
     /// <summary>Reports corruption that no range repair can fix.</summary>
     private static void RequireRefill(TestNode node)
     {
         var replica = node.Partition().Replica;
-        replica.ReportCorruption(new LogCorruption(CorruptionKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted"));
+        replica.ReportCorruption(
+            new LogCorruption(CorruptionKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted")
+        );
     }
 
     internal static void AssertEqualLogs(ReplicationTestCluster cluster) => AssertEqualLogs(cluster.Nodes);

@@ -5,8 +5,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// Several brokers' replication layers in one thread: real hosts over simulated disks, one fake clock, and a network that delivers in order
-/// unless a direction is cut. Everything that is due happens within <see cref="Run(int)"/>.
+/// Several brokers' replication layers in one thread: real hosts over simulated disks, one fake clock, and a network
+/// that delivers in order unless a direction is cut. Everything that is due happens within <see cref="Run(int)"/>.
 /// </summary>
 internal sealed class ReplicationTestCluster : IDisposable
 {
@@ -25,7 +25,8 @@ internal sealed class ReplicationTestCluster : IDisposable
         Options = options ?? new ReplicationOptions { MaintenanceInterval = TimeSpan.FromHours(1) };
         TestNode[] all = [.. Enumerable.Range(1, nodes).Select(id => new TestNode(this, new NodeId(id)))];
         Nodes = all;
-        foreach (var node in Nodes) node.Start();
+        foreach (var node in Nodes)
+            node.Start();
     }
 
     internal FakeTimeProvider Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
@@ -44,15 +45,18 @@ internal sealed class ReplicationTestCluster : IDisposable
 
     internal TestNode this[int id] => Nodes[id - 1];
 
-    internal static RaftGroupId Group(int partition = 0) => new(new Guid("11111111-2222-3333-4444-555555555555"), partition);
+    internal static RaftGroupId Group(int partition = 0) =>
+        new(new Guid("11111111-2222-3333-4444-555555555555"), partition);
 
     /// <summary>Opens a partition on the nodes given, the first of which campaigns; all of them by default.</summary>
     internal void Open(int partition = 0, PartitionSettings? settings = null, params int[] nodes)
     {
-        if (nodes.Length == 0) nodes = [.. Nodes.Select(n => n.Id.Value)];
+        if (nodes.Length == 0)
+            nodes = [.. Nodes.Select(n => n.Id.Value)];
         Member[] voters = [.. nodes.Select(id => this[id].Member)];
         _created[partition] = (voters, settings ?? new PartitionSettings());
-        foreach (var id in nodes) OpenOn(id, partition);
+        foreach (var id in nodes)
+            OpenOn(id, partition);
     }
 
     /// <summary>Opens a partition with a copy on each node but the last, which has its witness.</summary>
@@ -60,21 +64,32 @@ internal sealed class ReplicationTestCluster : IDisposable
     {
         Member[] voters = [.. Nodes.SkipLast(1).Select(n => n.Member), Nodes[^1].Witness];
         _created[partition] = (voters, settings ?? new PartitionSettings());
-        foreach (var node in Nodes.SkipLast(1)) OpenOn(node.Id.Value, partition);
+        foreach (var node in Nodes.SkipLast(1))
+            OpenOn(node.Id.Value, partition);
         Nodes[^1].OpenWitness(partition, voters);
     }
 
-    /// <summary>Opens the partition on one more node, with the voters it was created with, as every broker does.</summary>
-    internal void OpenOn(int node, int partition = 0) => this[node].Open(partition, _created[partition].Voters, _created[partition].Settings);
+    /// <summary>
+    /// Opens the partition on one more node, with the voters it was created with, as every broker does.
+    /// </summary>
+    internal void OpenOn(int node, int partition = 0) =>
+        this[node].Open(partition, _created[partition].Voters, _created[partition].Settings);
 
-    /// <summary>The node that leads the partition in the highest term, of those that are up; null when none does.</summary>
+    /// <summary>
+    /// The node that leads the partition in the highest term, of those that are up; null when none does.
+    /// </summary>
     internal TestNode? Leader(int partition = 0)
     {
         TestNode? found = null;
         foreach (var node in Nodes)
         {
-            if (!node.IsUp || !node.Has(partition) || !node.Partition(partition).Status.IsLeader) continue;
-            if (found is null || node.Partition(partition).Status.LeaderEpoch > found.Partition(partition).Status.LeaderEpoch) found = node;
+            if (!node.IsUp || !node.Has(partition) || !node.Partition(partition).Status.IsLeader)
+                continue;
+            if (
+                found is null
+                || node.Partition(partition).Status.LeaderEpoch > found.Partition(partition).Status.LeaderEpoch
+            )
+                found = node;
         }
 
         return found;
@@ -101,7 +116,8 @@ internal sealed class ReplicationTestCluster : IDisposable
     internal void Hasten()
     {
         _slow = null;
-        while (_late.TryDequeue(out var message)) _inFlight.Enqueue(message);
+        while (_late.TryDequeue(out var message))
+            _inFlight.Enqueue(message);
     }
 
     internal void ForgetTraffic() => Traffic.Clear();
@@ -126,7 +142,10 @@ internal sealed class ReplicationTestCluster : IDisposable
         while (!claim())
         {
             var passed = Time.GetElapsedTime(start);
-            Assert.True(passed < TimeSpan.FromMilliseconds(millisecondsMax), $"{what}: not within {millisecondsMax} ms");
+            Assert.True(
+                passed < TimeSpan.FromMilliseconds(millisecondsMax),
+                $"{what}: not within {millisecondsMax} ms"
+            );
             Run(Step);
         }
 
@@ -150,35 +169,47 @@ internal sealed class ReplicationTestCluster : IDisposable
             while (_inFlight.TryDequeue(out var next))
             {
                 worked = true;
-                if (this[next.To.Value].Host is { } host) next.Deliver(host);
+                if (this[next.To.Value].Host is { } host)
+                    next.Deliver(host);
             }
 
-            foreach (var node in Nodes) worked |= node.FlushOne();
-        }
-        while (worked);
+            foreach (var node in Nodes)
+                worked |= node.FlushOne();
+        } while (worked);
     }
 
     internal void Transmit(NodeId from, NodeId to, string what, Action<ReplicationHost> deliver, Action? drop = null)
     {
         Sending?.Invoke(from, to, what);
         Traffic[what] = Traffic.GetValueOrDefault(what) + 1;
-        if (to.Value > Nodes.Count || _cuts.Contains((from, to)) || !this[to.Value].IsUp) drop?.Invoke();
-        else if (_slow == (from, to)) _late.Enqueue((to, deliver));
-        else _inFlight.Enqueue((to, deliver));
+        if (to.Value > Nodes.Count || _cuts.Contains((from, to)) || !this[to.Value].IsUp)
+            drop?.Invoke();
+        else if (_slow == (from, to))
+            _late.Enqueue((to, deliver));
+        else
+            _inFlight.Enqueue((to, deliver));
     }
 
     internal ProducedBatch Batch(
-        int records = 1, long producerId = -1, int sequence = -1, int valueBytes = 100, long timestampMs = 1_700_000_000_000)
+        int records = 1,
+        long producerId = -1,
+        int sequence = -1,
+        int valueBytes = 100,
+        long timestampMs = 1_700_000_000_000
+    )
     {
         var isIdempotent = producerId >= 0;
-        var builder = new RaftLog.Records.RecordBatchBuilder(new RaftLog.Records.RecordBatchOptions
-        {
-            ProducerId = producerId,
-            ProducerEpoch = (short)(isIdempotent ? 0 : -1),
-            BaseSequence = sequence,
-        });
+        var builder = new RaftLog.Records.RecordBatchBuilder(
+            new RaftLog.Records.RecordBatchOptions
+            {
+                ProducerId = producerId,
+                ProducerEpoch = (short)(isIdempotent ? 0 : -1),
+                BaseSequence = sequence,
+            }
+        );
         var value = new byte[valueBytes];
-        for (var i = 0; i < records; i++) builder.Append(timestampMs + i, "key"u8, value);
+        for (var i = 0; i < records; i++)
+            builder.Append(timestampMs + i, "key"u8, value);
         return new ProducedBatch
         {
             Payload = builder.ToPayload(Payloads),
@@ -190,7 +221,13 @@ internal sealed class ReplicationTestCluster : IDisposable
     }
 
     /// <summary>Produces to the leader with acks=all and waits, at most two seconds, for the answer.</summary>
-    internal ProduceOutcome Produce(int partition = 0, long producerId = -1, int sequence = -1, int valueBytes = 100, bool takesAppendTime = false)
+    internal ProduceOutcome Produce(
+        int partition = 0,
+        long producerId = -1,
+        int sequence = -1,
+        int valueBytes = 100,
+        bool takesAppendTime = false
+    )
     {
         var responses = new RecordingProduceObserver();
         var batch = Batch(1, producerId, sequence, valueBytes) with { UsesLogAppendTime = takesAppendTime };
@@ -201,6 +238,7 @@ internal sealed class ReplicationTestCluster : IDisposable
 
     public void Dispose()
     {
-        foreach (var node in Nodes) node.Stop();
+        foreach (var node in Nodes)
+            node.Stop();
     }
 }

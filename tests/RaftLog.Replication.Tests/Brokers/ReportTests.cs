@@ -39,7 +39,8 @@ public sealed class ReportTests
     public void A_broker_that_dies_leaves_the_in_sync_set_and_comes_back_to_it_even_of_a_sleeping_group(bool sleeps)
     {
         using var cluster = Ready(out _);
-        if (sleeps) cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
+        if (sleeps)
+            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
 
         cluster[3].Kill();
         cluster.Run(900);
@@ -63,7 +64,8 @@ public sealed class ReportTests
             cluster.Run(millisecondsAway);
             cluster[3].Start();
             cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
-            if (cluster[1].Partition().InSyncCount != 3) lost.Add(millisecondsAway);
+            if (cluster[1].Partition().InSyncCount != 3)
+                lost.Add(millisecondsAway);
         }
 
         Assert.Empty(lost);
@@ -83,12 +85,15 @@ public sealed class ReportTests
             cluster.RunUntil(() => cluster[1].Host!.AlivePeers.Contains(cluster[3].Id), 200, "it is heard");
             cluster.Slow(3, 1);
             cluster.ForgetTraffic();
-            for (var i = 0; i < 15 && cluster.Traffic.GetValueOrDefault("Agreed") < 2; i++) cluster.Run(10);
+            for (var i = 0; i < 15 && cluster.Traffic.GetValueOrDefault("Agreed") < 2; i++)
+                cluster.Run(10);
             cluster.Hasten();
             cluster.Settle(); // No time passes.
-            if (cluster[1].Host!.QuiescedCount == 0) continue;
+            if (cluster[1].Host!.QuiescedCount == 0)
+                continue;
             slept++;
-            if (cluster[1].Partition().InSyncCount != 3) lost.Add(millisecondsAway);
+            if (cluster[1].Partition().InSyncCount != 3)
+                lost.Add(millisecondsAway);
         }
 
         Assert.NotEqual(0, slept);
@@ -107,7 +112,8 @@ public sealed class ReportTests
         cluster.Sending = (from, to, what) =>
         {
             // The thread has woken both partitions, and has yet to say why. Meanwhile the first one falls asleep again.
-            if (from != cluster[1].Id || to != cluster[3].Id || what != "Heartbeat" || ++awake < 2) return;
+            if (from != cluster[1].Id || to != cluster[3].Id || what != "Heartbeat" || ++awake < 2)
+                return;
             cluster.Sending = null;
             cluster.RunUntil(() => cluster[1].Host!.QuiescedCount == 1, 5000, "asleep again");
         };
@@ -125,12 +131,15 @@ public sealed class ReportTests
     [Theory]
     [InlineData(100)]
     [InlineData(5000)]
-    public void A_follower_that_comes_back_far_behind_is_in_sync_once_it_has_caught_up_and_not_before(int millisecondsAway)
+    public void A_follower_that_comes_back_far_behind_is_in_sync_once_it_has_caught_up_and_not_before(
+        int millisecondsAway
+    )
     {
         using var cluster = Ready(out _);
         cluster[3].Kill();
         cluster.Run(millisecondsAway);
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
 
         cluster[3].Flushes = false;
         cluster[3].Start();
@@ -171,7 +180,14 @@ public sealed class ReportTests
     [Fact]
     public void A_follower_that_responds_and_makes_nothing_durable_falls_out_of_sync_after_the_lag_allowed()
     {
-        using var cluster = Ready(out _, new ReplicationOptions { ReplicaLagMax = TimeSpan.FromSeconds(2), MaintenanceInterval = TimeSpan.FromHours(1) });
+        using var cluster = Ready(
+            out _,
+            new ReplicationOptions
+            {
+                ReplicaLagMax = TimeSpan.FromSeconds(2),
+                MaintenanceInterval = TimeSpan.FromHours(1),
+            }
+        );
         cluster[3].Flushes = false;
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
 
@@ -188,7 +204,14 @@ public sealed class ReportTests
     [Fact]
     public void A_follower_that_is_always_a_little_behind_under_load_stays_in_sync()
     {
-        using var cluster = Ready(out _, new ReplicationOptions { ReplicaLagMax = TimeSpan.FromSeconds(1), MaintenanceInterval = TimeSpan.FromHours(1) });
+        using var cluster = Ready(
+            out _,
+            new ReplicationOptions
+            {
+                ReplicaLagMax = TimeSpan.FromSeconds(1),
+                MaintenanceInterval = TimeSpan.FromHours(1),
+            }
+        );
         var partition = cluster[1].Partition();
 
         // A flush of node 3 is always followed by more entries, so that no tick ever finds it at the end.
@@ -208,9 +231,14 @@ public sealed class ReportTests
     {
         using var cluster = Ready(out _);
         cluster[3].Flushes = false;
-        for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster[1].Partition().TransferLeadershipAsync(cluster[2].Id);
-        cluster.RunUntil(() => cluster.Leader() == cluster[2] && cluster[2].Partition().Status.CanServe, 1000, "the other leads");
+        cluster.RunUntil(
+            () => cluster.Leader() == cluster[2] && cluster[2].Partition().Status.CanServe,
+            1000,
+            "the other leads"
+        );
 
         cluster.Run(1000);
 
@@ -252,11 +280,16 @@ public sealed class ReportTests
     public void Append_times_do_not_run_backwards_under_a_new_leader_whose_clock_is_behind()
     {
         using var cluster = Ready(out _);
-        foreach (var node in cluster.Nodes.Skip(1)) node.ClockOffset = TimeSpan.FromMinutes(-5);
+        foreach (var node in cluster.Nodes.Skip(1))
+            node.ClockOffset = TimeSpan.FromMinutes(-5);
         var before = cluster.Produce(takesAppendTime: true).LogAppendTimeMs;
 
         cluster[1].Kill(isNoticed: true);
-        cluster.RunUntil(() => cluster.Leader() is { } leader && leader.Partition().Status.CanServe, 4000, "another leader");
+        cluster.RunUntil(
+            () => cluster.Leader() is { } leader && leader.Partition().Status.CanServe,
+            4000,
+            "another leader"
+        );
 
         Assert.Equal(before, cluster.Produce(takesAppendTime: true).LogAppendTimeMs);
     }
@@ -268,7 +301,8 @@ public sealed class ReportTests
         var raised = 0;
         cluster[1].Host!.ReportsPending += () => raised++;
 
-        foreach (var node in cluster.Nodes) node.Host!.ReportAll();
+        foreach (var node in cluster.Nodes)
+            node.Host!.ReportAll();
 
         var reports = new List<PartitionReport>();
         Assert.True(cluster[1].Host!.TakeReports(reports));
@@ -290,7 +324,11 @@ public sealed class ReportTests
         Assert.Equal((2, 2), (report.Leader.Value, report.Term.Value));
     }
 
-    private static ReplicationTestCluster Ready(out List<PartitionReport> reports, ReplicationOptions? options = null, PartitionSettings? settings = null)
+    private static ReplicationTestCluster Ready(
+        out List<PartitionReport> reports,
+        ReplicationOptions? options = null,
+        PartitionSettings? settings = null
+    )
     {
         var cluster = new ReplicationTestCluster(options: options);
         cluster.Run(300);

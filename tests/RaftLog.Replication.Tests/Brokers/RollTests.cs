@@ -1,6 +1,6 @@
 using System.Buffers;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
@@ -20,7 +20,15 @@ public sealed class RollTests
         cluster.CutBoth(3, 2);
         var nowMs = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
         for (var day = 30; day >= 0; day -= 5)
-            cluster.Leader()!.Partition().Produce(cluster.Batch(timestampMs: nowMs - (day * DayMs)), AckLevel.Quorum, new RecordingProduceObserver(), 0);
+            cluster
+                .Leader()!
+                .Partition()
+                .Produce(
+                    cluster.Batch(timestampMs: nowMs - (day * DayMs)),
+                    AckLevel.Quorum,
+                    new RecordingProduceObserver(),
+                    0
+                );
         cluster.RunUntil(() => cluster.Leader()!.Partition().Status.HighWatermark.Value == 7, 300, "committed by two");
 
         cluster.Heal();
@@ -55,28 +63,42 @@ public sealed class RollTests
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var id = new RaftGroupId(new Guid("99999999-2222-3333-4444-555555555555"), 0);
-        var groups = cluster.Nodes.Select(node => node.Host!.OpenStateMachine(
-            id, "words", [.. cluster.Nodes.Select(static other => other.Member)], new NoState(), new StateMachineReplicaSettings())).ToList();
+        var groups = cluster
+            .Nodes.Select(node =>
+                node.Host!.OpenStateMachine(
+                    id,
+                    "words",
+                    [.. cluster.Nodes.Select(static other => other.Member)],
+                    new NoState(),
+                    new StateMachineReplicaSettings()
+                )
+            )
+            .ToList();
         cluster.RunUntil(() => groups[0].Status.CanServe, 300, "a leader");
         Command(cluster, groups[0], 2);
         cluster.CutBoth(3, 1);
         cluster.CutBoth(3, 2);
-        foreach (var node in cluster.Nodes) node.ClockOffset = TimeSpan.FromDays(8);
+        foreach (var node in cluster.Nodes)
+            node.ClockOffset = TimeSpan.FromDays(8);
         Command(cluster, groups[0], 20);
-        foreach (var node in cluster.Nodes) node.ClockOffset = TimeSpan.FromDays(30);
+        foreach (var node in cluster.Nodes)
+            node.ClockOffset = TimeSpan.FromDays(30);
 
         cluster.Heal();
         cluster.RunUntil(() => groups[2].Status.CommitIndex == groups[0].Status.CommitIndex, 4000, "the third follows");
 
         // Two segments are kept: nothing has gone as long as there are no more.
-        Assert.All(groups, static group => Assert.Equal((1, 2), (group.Replica.Store.FirstIndex.Value, group.Replica.Store.SegmentBoundaries.Length)));
+        Assert.All(groups, static group =>
+            Assert.Equal((1, 2), (group.Replica.Store.FirstIndex.Value, group.Replica.Store.SegmentBoundaries.Length))
+        );
     }
 
     private static void ProduceUntimed(ReplicationTestCluster cluster, int count)
     {
         var partition = cluster.Leader()!.Partition();
         var responses = new RecordingProduceObserver();
-        for (var i = 0; i < count; i++) partition.Produce(cluster.Batch(timestampMs: -1), AckLevel.Quorum, responses, i);
+        for (var i = 0; i < count; i++)
+            partition.Produce(cluster.Batch(timestampMs: -1), AckLevel.Quorum, responses, i);
         cluster.RunUntil(() => responses.Count == count, 300, "committed by two");
     }
 

@@ -10,7 +10,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>The replica of a state machine of our own is filled again like a partition's: while the broker runs.</summary>
+/// <summary>
+/// The replica of a state machine of our own is filled again like a partition's: while the broker runs.
+/// </summary>
 public sealed class StateMachineReplicaRefillTests
 {
     private static readonly RaftGroupId Id = new(new Guid("99999999-2222-3333-4444-555555555555"), 0);
@@ -24,13 +26,26 @@ public sealed class StateMachineReplicaRefillTests
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
-        for (var i = 0; i < commands; i++) Say(cluster, groups, words, $"word {i}");
+        for (var i = 0; i < commands; i++)
+            Say(cluster, groups, words, $"word {i}");
         var stopped = groups[victim - 1].Replica;
 
-        stopped.ReportCorruption(new LogCorruption(CorruptionKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted"));
-        cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped, 3000, "a leader, and a replica opened anew");
+        stopped.ReportCorruption(
+            new LogCorruption(CorruptionKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted")
+        );
+        cluster.RunUntil(
+            () => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped,
+            3000,
+            "a leader, and a replica opened anew"
+        );
         Say(cluster, groups, words, "the last word");
-        cluster.RunUntil(() => groups[victim - 1].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex == groups[victim % 3].Status.CommitIndex, 3000, "filled again");
+        cluster.RunUntil(
+            () =>
+                groups[victim - 1].Status is { Health: ReplicaHealth.Healthy } s
+                && s.CommitIndex == groups[victim % 3].Status.CommitIndex,
+            3000,
+            "filled again"
+        );
 
         cluster.Run(500);
         Assert.Equal(commands + 1, words[victim - 1].Said.Count);
@@ -46,7 +61,8 @@ public sealed class StateMachineReplicaRefillTests
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
-        for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
+        for (var i = 0; i < 8; i++)
+            Say(cluster, groups, words, $"word {i}");
         cluster.Run(500);
         cluster[3].Kill(isNoticed: true);
         const string path = "words/00000000000000000001.log";
@@ -61,7 +77,13 @@ public sealed class StateMachineReplicaRefillTests
         Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
 
         cluster.Heal();
-        cluster.RunUntil(() => groups[2].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex >= groups[0].Status.CommitIndex, 5000, "filled again");
+        cluster.RunUntil(
+            () =>
+                groups[2].Status is { Health: ReplicaHealth.Healthy } s
+                && s.CommitIndex >= groups[0].Status.CommitIndex,
+            5000,
+            "filled again"
+        );
         cluster.Run(500);
         Assert.All(words, w => Assert.Equal(words[0].Said, w.Said));
         Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
@@ -70,26 +92,45 @@ public sealed class StateMachineReplicaRefillTests
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void Replicas_that_are_closed_for_corruption_in_different_entries_repair_each_other_without_a_leader(int corrupt)
+    public void Replicas_that_are_closed_for_corruption_in_different_entries_repair_each_other_without_a_leader(
+        int corrupt
+    )
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
-        for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
+        for (var i = 0; i < 8; i++)
+            Say(cluster, groups, words, $"word {i}");
         cluster.Run(500);
         const string path = "words/00000000000000000001.log";
-        foreach (var node in cluster.Nodes) node.Kill(isNoticed: true);
+        foreach (var node in cluster.Nodes)
+            node.Kill(isNoticed: true);
         foreach (var node in cluster.Nodes.Take(corrupt))
-            node.Disk.FlipBit(path, Corruption.ReadAll(node.Disk, path).AsSpan().IndexOf(Encoding.UTF8.GetBytes($"word {node.Id}")), 3);
+            node.Disk.FlipBit(
+                path,
+                Corruption.ReadAll(node.Disk, path).AsSpan().IndexOf(Encoding.UTF8.GetBytes($"word {node.Id}")),
+                3
+            );
 
-        foreach (var node in cluster.Nodes) node.Start();
+        foreach (var node in cluster.Nodes)
+            node.Start();
         groups = [.. cluster.Nodes.Select((node, i) => OpenOn(cluster, node, words[i]))];
-        cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups.TrueForAll(g => g.Status.Health == ReplicaHealth.Healthy), 10_000, "a leader");
+        cluster.RunUntil(
+            () =>
+                groups.Exists(g => g.Status.CanServe)
+                && groups.TrueForAll(g => g.Status.Health == ReplicaHealth.Healthy),
+            10_000,
+            "a leader"
+        );
 
         Say(cluster, groups, words, "the last word");
         cluster.Run(500);
-        Assert.All(words, w => Assert.Equal([.. Enumerable.Range(0, 8).Select(static i => $"word {i}"), "the last word"], w.Said));
-        Assert.All(cluster.Nodes, static node => Assert.Empty(node.Disk.ListDirectories(DataDirectory.QuarantineDirectory)));
+        Assert.All(words, w =>
+            Assert.Equal([.. Enumerable.Range(0, 8).Select(static i => $"word {i}"), "the last word"], w.Said)
+        );
+        Assert.All(cluster.Nodes, static node =>
+            Assert.Empty(node.Disk.ListDirectories(DataDirectory.QuarantineDirectory))
+        );
     }
 
     /// <summary>Only the checkpoint says that there was more, and it is written anew while the log waits.</summary>
@@ -101,11 +142,13 @@ public sealed class StateMachineReplicaRefillTests
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
-        for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
+        for (var i = 0; i < 8; i++)
+            Say(cluster, groups, words, $"word {i}");
         cluster.Run(500);
         cluster[3].Checkpoint!.Write(cluster[3].Host!.TakeCheckpoints(), clean: false);
         cluster[3].Kill(isNoticed: true);
-        using (var file = cluster[3].Disk.Open("words/00000000000000000001.log", DiskOpenMode.ReadWrite)) file.SetLength(400);
+        using (var file = cluster[3].Disk.Open("words/00000000000000000001.log", DiskOpenMode.ReadWrite))
+            file.SetLength(400);
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
 
@@ -115,7 +158,9 @@ public sealed class StateMachineReplicaRefillTests
             groups[2] = OpenOn(cluster, cluster[3], words[2]);
             cluster.Run(500);
             Assert.Equal((ReplicaHealth.Damaged, true), (groups[2].Status.Health, groups[2].Status.AwaitsLeader));
-            var logs = isStopped ? cluster[3].Host!.Stop().Select(static log => (log.Key, log.Value)) : cluster[3].Host!.TakeCheckpoints();
+            var logs = isStopped
+                ? cluster[3].Host!.Stop().Select(static log => (log.Key, log.Value))
+                : cluster[3].Host!.TakeCheckpoints();
             cluster[3].Checkpoint!.Write(logs, clean: false);
             cluster[3].Kill(isNoticed: true);
         }
@@ -129,7 +174,11 @@ public sealed class StateMachineReplicaRefillTests
         var (words, groups) = Open(cluster, voters: 2);
         Say(cluster, groups, words, "the first word");
         groups[0].ChangeConfigurationAsync(new RaftConfigurationChange { AddVoters = [cluster[3].Member] });
-        cluster.RunUntil(() => groups[0].Status is { ChangesVoters: false, Configuration.Voters.Count: 3 }, 3000, "three vote");
+        cluster.RunUntil(
+            () => groups[0].Status is { ChangesVoters: false, Configuration.Voters.Count: 3 },
+            3000,
+            "three vote"
+        );
         Say(cluster, groups, words, "the last word");
         cluster.Run(500);
         cluster[1].Kill(isNoticed: true);
@@ -144,7 +193,13 @@ public sealed class StateMachineReplicaRefillTests
         cluster[1].Start();
         groups[0] = OpenOn(cluster, cluster[1], words[0], voters: 2);
         Assert.Equal(ReplicaHealth.Damaged, groups[0].Status.Health);
-        cluster.RunUntil(() => groups[0].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex >= groups[2].Status.CommitIndex, 6000, "filled again");
+        cluster.RunUntil(
+            () =>
+                groups[0].Status is { Health: ReplicaHealth.Healthy } s
+                && s.CommitIndex >= groups[2].Status.CommitIndex,
+            6000,
+            "filled again"
+        );
 
         Assert.Equal(["the first word", "the last word"], words[0].Said);
     }
@@ -154,15 +209,22 @@ public sealed class StateMachineReplicaRefillTests
     [InlineData(3)]
     public void A_replica_that_a_failed_sync_has_stopped_goes_on_from_its_own_log(int victim)
     {
-        using var cluster = new ReplicationTestCluster(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
+        using var cluster = new ReplicationTestCluster(
+            options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) }
+        );
         cluster.Run(300);
         var (words, groups) = Open(cluster);
-        for (var i = 0; i < 300; i++) Say(cluster, groups, words, $"word {i}");
+        for (var i = 0; i < 300; i++)
+            Say(cluster, groups, words, $"word {i}");
         var stopped = groups[victim - 1].Replica;
 
         cluster[victim].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
         groups[0].Submit(new AppendWordCommand("lost or not"));
-        cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped, 8000, "a leader, and a replica opened anew");
+        cluster.RunUntil(
+            () => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped,
+            8000,
+            "a leader, and a replica opened anew"
+        );
         Say(cluster, groups, words, "the last word");
         cluster.Run(1000);
 
@@ -179,7 +241,8 @@ public sealed class StateMachineReplicaRefillTests
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
-        for (var i = 0; i < 5; i++) Say(cluster, groups, words, $"word {i}");
+        for (var i = 0; i < 5; i++)
+            Say(cluster, groups, words, $"word {i}");
         var deposed = groups[0].Replica;
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
@@ -189,12 +252,21 @@ public sealed class StateMachineReplicaRefillTests
 
         cluster.Heal();
         cluster.RunUntil(() => groups[0].Replica != deposed, 6000, "opened anew");
-        cluster.RunUntil(() => groups[0].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex == groups[1].Status.CommitIndex, 6000, "filled again");
+        cluster.RunUntil(
+            () =>
+                groups[0].Status is { Health: ReplicaHealth.Healthy } s
+                && s.CommitIndex == groups[1].Status.CommitIndex,
+            6000,
+            "filled again"
+        );
 
         Assert.Equal(["word 0", "word 1", "word 2", "word 3", "word 4"], words[0].Said);
     }
 
-    private static (List<WordListState> Words, List<StateMachineReplica> Groups) Open(ReplicationTestCluster cluster, int voters = 3)
+    private static (List<WordListState> Words, List<StateMachineReplica> Groups) Open(
+        ReplicationTestCluster cluster,
+        int voters = 3
+    )
     {
         var words = cluster.Nodes.Select(_ => new WordListState()).ToList();
         var groups = cluster.Nodes.Select((n, i) => OpenOn(cluster, n, words[i], voters)).ToList();
@@ -202,10 +274,26 @@ public sealed class StateMachineReplicaRefillTests
         return (words, groups);
     }
 
-    private static StateMachineReplica OpenOn(ReplicationTestCluster cluster, TestNode node, WordListState words, int voters = 3) => node.Host!.OpenStateMachine(
-        Id, "words", [.. cluster.Nodes.Take(voters).Select(m => m.Member)], words, new StateMachineReplicaSettings { SegmentBytes = 4096 });
+    private static StateMachineReplica OpenOn(
+        ReplicationTestCluster cluster,
+        TestNode node,
+        WordListState words,
+        int voters = 3
+    ) =>
+        node.Host!.OpenStateMachine(
+            Id,
+            "words",
+            [.. cluster.Nodes.Take(voters).Select(m => m.Member)],
+            words,
+            new StateMachineReplicaSettings { SegmentBytes = 4096 }
+        );
 
-    private static void Say(ReplicationTestCluster cluster, List<StateMachineReplica> groups, List<WordListState> words, string word)
+    private static void Say(
+        ReplicationTestCluster cluster,
+        List<StateMachineReplica> groups,
+        List<WordListState> words,
+        string word
+    )
     {
         var leader = groups.FindIndex(g => g.Status.CanServe);
         var said = new AppendWordCommand(word);
@@ -234,7 +322,8 @@ public sealed class StateMachineReplicaRefillTests
 
         public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
         {
-            if (entry.Kind == EntryKind.Command) Said.Add(Encoding.UTF8.GetString(payload));
+            if (entry.Kind == EntryKind.Command)
+                Said.Add(Encoding.UTF8.GetString(payload));
         }
 
         public void Committed(LogIndex index)
@@ -242,13 +331,15 @@ public sealed class StateMachineReplicaRefillTests
             // What is said is shown at once.
         }
 
-        public void WriteSnapshot(IBufferWriter<byte> output) => output.Write(Encoding.UTF8.GetBytes(string.Join('\n', Said)));
+        public void WriteSnapshot(IBufferWriter<byte> output) =>
+            output.Write(Encoding.UTF8.GetBytes(string.Join('\n', Said)));
 
         public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
         {
             Restores++;
             Said.Clear();
-            if (!snapshot.IsEmpty) Said.AddRange(Encoding.UTF8.GetString(snapshot).Split('\n'));
+            if (!snapshot.IsEmpty)
+                Said.AddRange(Encoding.UTF8.GetString(snapshot).Split('\n'));
         }
     }
 }

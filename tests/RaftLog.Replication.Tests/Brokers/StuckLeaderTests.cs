@@ -3,18 +3,26 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>A leader that cannot read what a follower needs, while nothing can be committed without that follower.</summary>
+/// <summary>
+/// A leader that cannot read what a follower needs, while nothing can be committed without that follower.
+/// </summary>
 public sealed class StuckLeaderTests
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_new_leader_that_cannot_bring_anybody_up_to_date_repairs_its_log_or_leaves_it_to_one_that_can(bool canRepair)
+    public void A_new_leader_that_cannot_bring_anybody_up_to_date_repairs_its_log_or_leaves_it_to_one_that_can(
+        bool canRepair
+    )
     {
         using var cluster = new ReplicationTestCluster(4);
         cluster.Run(300);
         cluster.Open(0, new PartitionSettings { SegmentBytes = 8192 }, 2, 1, 3, 4);
-        cluster.RunUntil(() => cluster.Leader() == cluster[2] && cluster[2].Partition().Status.CanServe, 500, "a leader");
+        cluster.RunUntil(
+            () => cluster.Leader() == cluster[2] && cluster[2].Partition().Status.CanServe,
+            500,
+            "a leader"
+        );
         cluster.CutBoth(2, 3);
         cluster.CutBoth(4, 3);
         RefillTests.Fill(cluster, 80);
@@ -26,7 +34,8 @@ public sealed class StuckLeaderTests
         cluster[1].Start();
         cluster.Run(500);
         Assert.Null(cluster[1].Partition().Corruption);
-        if (!canRepair) cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.Write, ".swap", Times: int.MaxValue));
+        if (!canRepair)
+            cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.Write, ".swap", Times: int.MaxValue));
         cluster[4].Kill(isNoticed: true);
         cluster[2].Partition().TransferLeadershipAsync(cluster[1].Id);
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the next leader");
@@ -47,9 +56,13 @@ public sealed class StuckLeaderTests
         cluster.Run(100);
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
-        for (var i = 0; i < 80; i++) cluster[1].Partition().Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 0; i < 80; i++)
+            cluster[1]
+                .Partition()
+                .Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, new RecordingProduceObserver(), i);
         cluster.Run(100);
-        foreach (var node in cluster.Nodes) node.Kill(isNoticed: true);
+        foreach (var node in cluster.Nodes)
+            node.Kill(isNoticed: true);
         cluster[1].Disk.FlipBit($"{RefillTests.FolderOf(cluster[1])}/00000000000000000001.log", 4000, 3);
         cluster.Heal();
         cluster[1].Start();
@@ -57,7 +70,10 @@ public sealed class StuckLeaderTests
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 9000, "the longest log as leader");
         var term = cluster[1].Partition().Status.LeaderEpoch;
         cluster.Run(10_000);
-        Assert.Equal((term, false), (cluster[1].Partition().Status.LeaderEpoch, cluster[1].Partition().Status.CanServe));
+        Assert.Equal(
+            (term, false),
+            (cluster[1].Partition().Status.LeaderEpoch, cluster[1].Partition().Status.CanServe)
+        );
 
         cluster[3].Start();
 

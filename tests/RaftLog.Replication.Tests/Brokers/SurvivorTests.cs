@@ -5,7 +5,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>ADR 0013: what replicas do when their partition goes on from one of them, because the majority is lost.</summary>
+/// <summary>
+/// ADR 0013: what replicas do when their partition goes on from one of them, because the majority is lost.
+/// </summary>
 public class SurvivorTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -20,7 +22,9 @@ public class SurvivorTests
         cluster.Run(3000);
         Assert.Null(cluster.Leader());
 
-        Assert.True(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
+        Assert.True(
+            cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart)
+        );
         Open(cluster, 1);
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the survivor leads");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -29,20 +33,41 @@ public class SurvivorTests
         foreach (var id in new[] { 2, 3 })
         {
             cluster[id].Start(opens: false);
-            cluster[id].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), Orders, Restart, hasLeader: true, isAssigned: true);
+            cluster[id]
+                .Host!.UncleanRecovery.Follow(
+                    ReplicationTestCluster.Group(),
+                    Orders,
+                    Restart,
+                    hasLeader: true,
+                    isAssigned: true
+                );
             Open(cluster, id);
         }
 
         cluster[1].Partition().SetTarget([.. cluster.Nodes.Select(static n => n.Member)]);
-        cluster.RunUntil(() => cluster[1].Partition().Report is { Voters.Length: 3, InSync.Length: 3 }, 30_000, "three replicas");
-        cluster.RunUntil(() => cluster.Nodes.All(static n => n.Partition().Status.HighWatermark.Value == 6), 5000, "all have all records");
-        Assert.All([cluster[2], cluster[3]], static n => Assert.Single(n.Disk.ListDirectories(DataDirectory.QuarantineDirectory)));
+        cluster.RunUntil(
+            () => cluster[1].Partition().Report is { Voters.Length: 3, InSync.Length: 3 },
+            30_000,
+            "three replicas"
+        );
+        cluster.RunUntil(
+            () => cluster.Nodes.All(static n => n.Partition().Status.HighWatermark.Value == 6),
+            5000,
+            "all have all records"
+        );
+        Assert.All([cluster[2], cluster[3]], static n =>
+            Assert.Single(n.Disk.ListDirectories(DataDirectory.QuarantineDirectory))
+        );
     }
 
     [Theory]
     [InlineData(false, true, "")]
     [InlineData(true, false, "7@0")]
-    public void A_transaction_whose_marker_the_survivor_lacks_gets_the_outcome_of_the_producer_s_next_one(bool commitsFirst, bool commitsNext, string aborted)
+    public void A_transaction_whose_marker_the_survivor_lacks_gets_the_outcome_of_the_producer_s_next_one(
+        bool commitsFirst,
+        bool commitsNext,
+        string aborted
+    )
     {
         using var cluster = WithRecords(0);
         var before = new TransactionSteps(cluster[1].Partition(), () => cluster.Run(20));
@@ -51,7 +76,9 @@ public class SurvivorTests
         Assert.Equal(ProduceStatus.Ok, before.End(7, commitsFirst).Status);
         cluster[1].Kill();
         cluster[2].Kill();
-        Assert.True(cluster[3].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
+        Assert.True(
+            cluster[3].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart)
+        );
         Open(cluster, 3);
         cluster.RunUntil(() => cluster[3].Partition().Status.CanServe, 2000, "the survivor leads");
         var after = new TransactionSteps(cluster[3].Partition(), () => cluster.Run(20));
@@ -68,13 +95,23 @@ public class SurvivorTests
     {
         using var cluster = WithRecords(5);
         cluster[1].Kill();
-        foreach (var id in new[] { 2, 3 }) cluster[id].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), Orders, Restart, hasLeader: false, isAssigned: true);
+        foreach (var id in new[] { 2, 3 })
+            cluster[id]
+                .Host!.UncleanRecovery.Follow(
+                    ReplicationTestCluster.Group(),
+                    Orders,
+                    Restart,
+                    hasLeader: false,
+                    isAssigned: true
+                );
 
         cluster.Run(5000);
 
         Assert.Null(cluster.Leader());
         Assert.All([cluster[2], cluster[3]], static n => Assert.False(n.Has(0)));
-        Assert.All([cluster[2], cluster[3]], static n => Assert.True(n.Host!.UncleanRecovery.IsOutdated(ReplicationTestCluster.Group(), Restart)));
+        Assert.All([cluster[2], cluster[3]], static n =>
+            Assert.True(n.Host!.UncleanRecovery.IsOutdated(ReplicationTestCluster.Group(), Restart))
+        );
     }
 
     [Fact]
@@ -83,8 +120,13 @@ public class SurvivorTests
         using var cluster = WithRecords(5);
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
-        cluster.RunUntil(() => cluster.Leader() is { } leader && leader != cluster[1] && leader.Partition().Status.CanServe, 5000, "a leader of two");
-        for (var i = 0; i < 3; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        cluster.RunUntil(
+            () => cluster.Leader() is { } leader && leader != cluster[1] && leader.Partition().Status.CanServe,
+            5000,
+            "a leader of two"
+        );
+        for (var i = 0; i < 3; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(500);
         cluster[2].Kill();
         cluster[3].Kill();
@@ -103,9 +145,20 @@ public class SurvivorTests
 
         // The metadata arrive.
         Assert.True(cluster[2].Host!.UncleanRecovery.IsOutdated(ReplicationTestCluster.Group(), Restart));
-        cluster[2].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), Orders, Restart, hasLeader: true, isAssigned: true);
+        cluster[2]
+            .Host!.UncleanRecovery.Follow(
+                ReplicationTestCluster.Group(),
+                Orders,
+                Restart,
+                hasLeader: true,
+                isAssigned: true
+            );
         Open(cluster, 2);
-        cluster.RunUntil(() => cluster[2].Partition().Status.HighWatermark.Value == 6, 10_000, "it has what the survivor has");
+        cluster.RunUntil(
+            () => cluster[2].Partition().Status.HighWatermark.Value == 6,
+            10_000,
+            "it has what the survivor has"
+        );
         Assert.Single(cluster[2].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
@@ -142,8 +195,12 @@ public class SurvivorTests
 
         Assert.Throws<InvalidHardStateException>(() => Open(cluster, 1));
 
-        Assert.True(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
-        Assert.False(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
+        Assert.True(
+            cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart)
+        );
+        Assert.False(
+            cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart)
+        );
         Open(cluster, 1);
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the survivor leads");
         Assert.Equal(5, cluster[1].Partition().Status.HighWatermark.Value);
@@ -157,12 +214,20 @@ public class SurvivorTests
 
         foreach (var node in cluster.Nodes)
         {
-            var log = Assert.Single(node.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), Orders, Term.Zero));
+            var log = Assert.Single(
+                node.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), Orders, Term.Zero)
+            );
             Assert.Equal((node.Member, node == leader, 2), (log.Self, log.IsLeader, log.EndOffset.Value));
             Assert.Equal((node.Partition().Status.LeaderEpoch, 3), (log.LastTerm, log.Configuration!.Voters.Count));
         }
 
-        Assert.Empty(leader.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(7), new TopicPartition("orders", 7), Term.Zero));
+        Assert.Empty(
+            leader.Host!.UncleanRecovery.Describe(
+                ReplicationTestCluster.Group(7),
+                new TopicPartition("orders", 7),
+                Term.Zero
+            )
+        );
     }
 
     [Fact]
@@ -172,10 +237,15 @@ public class SurvivorTests
         cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 30_000, "the group asleep");
         var leader = cluster.Leader()!;
 
-        foreach (var node in cluster.Nodes.Where(n => n != leader)) node.Kill();
+        foreach (var node in cluster.Nodes.Where(n => n != leader))
+            node.Kill();
         cluster.Run(5000);
 
-        Assert.False(Assert.Single(leader.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), Orders, Term.Zero)).IsLeader);
+        Assert.False(
+            Assert
+                .Single(leader.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), Orders, Term.Zero))
+                .IsLeader
+        );
     }
 
     private static ReplicationTestCluster WithRecords(int count)
@@ -183,11 +253,22 @@ public class SurvivorTests
         var cluster = new ReplicationTestCluster();
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 5000, "a leader");
-        for (var i = 0; i < count; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Partition().Status.HighWatermark.Value == count), 5000, "all have all records");
+        for (var i = 0; i < count; i++)
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        cluster.RunUntil(
+            () => cluster.Nodes.All(n => n.Partition().Status.HighWatermark.Value == count),
+            5000,
+            "all have all records"
+        );
         return cluster;
     }
 
     private static void Open(ReplicationTestCluster cluster, int node) =>
-        cluster[node].Host!.OpenPartition(ReplicationTestCluster.Group(), Orders, [.. cluster.Nodes.Select(static n => n.Member)], new PartitionSettings());
+        cluster[node]
+            .Host!.OpenPartition(
+                ReplicationTestCluster.Group(),
+                Orders,
+                [.. cluster.Nodes.Select(static n => n.Member)],
+                new PartitionSettings()
+            );
 }

@@ -27,7 +27,11 @@ public sealed class SuspectMarkerTests
         Assert.Null(cluster.Leader());
 
         cluster[1].Start();
-        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.HighWatermark.Value == 9, 20_000, "a leader with all records");
+        cluster.RunUntil(
+            () => cluster.Leader()?.Partition().Status.HighWatermark.Value == 9,
+            20_000,
+            "a leader with all records"
+        );
         cluster.RunUntil(() => !cluster[2].Partition().Replica.Node.IsSuspect, 5_000, "the copy is filled up");
         Assert.False(cluster.Leader()!.Partition().Replica.Node.ElectedBySuspects);
 
@@ -71,7 +75,14 @@ public sealed class SuspectMarkerTests
         cluster[2].Start(opens: !followsSurvivor);
         if (followsSurvivor)
         {
-            cluster[2].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), new TopicPartition("orders", 0), new Term(1), hasLeader: true, isAssigned: true);
+            cluster[2]
+                .Host!.UncleanRecovery.Follow(
+                    ReplicationTestCluster.Group(),
+                    new TopicPartition("orders", 0),
+                    new Term(1),
+                    hasLeader: true,
+                    isAssigned: true
+                );
             cluster.OpenOn(2);
         }
 
@@ -80,7 +91,11 @@ public sealed class SuspectMarkerTests
         Assert.Null(cluster.Leader());
 
         cluster[1].Start();
-        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.HighWatermark.Value == 8, 20_000, "a leader with all records");
+        cluster.RunUntil(
+            () => cluster.Leader()?.Partition().Status.HighWatermark.Value == 8,
+            20_000,
+            "a leader with all records"
+        );
     }
 
     [Fact]
@@ -96,7 +111,10 @@ public sealed class SuspectMarkerTests
         cluster[1].Start();
 
         cluster.RunUntil(() => cluster.Leader() is not null, 5_000, "a leader");
-        Assert.Equal((false, false), (cluster[1].Partition().Replica.Node.IsSuspect, cluster[1].Partition().Replica.Node.ElectedBySuspects));
+        Assert.Equal(
+            (false, false),
+            (cluster[1].Partition().Replica.Node.IsSuspect, cluster[1].Partition().Replica.Node.ElectedBySuspects)
+        );
         Assert.Equal(3, cluster[1].Partition().Status.HighWatermark.Value);
     }
 
@@ -131,7 +149,10 @@ public sealed class SuspectMarkerTests
         {
             cluster[id].Kill();
             cluster[id].Restore(disk);
-            (cluster[id].Reported, cluster[id].ReportedIndex) = (RaftConfiguration.Create([cluster[3].Member]), new LogIndex(1000));
+            (cluster[id].Reported, cluster[id].ReportedIndex) = (
+                RaftConfiguration.Create([cluster[3].Member]),
+                new LogIndex(1000)
+            );
             cluster[id].Start();
         }
 
@@ -154,10 +175,19 @@ public sealed class SuspectMarkerTests
 
         cluster[1].Kill(isNoticed: true);
         cluster.OpenOn(4);
-        foreach (var id in (int[])[2, 3, 4]) cluster[id].Partition().SetTarget([cluster[1].Member, cluster[2].Member, cluster[4].Member]);
-        cluster.RunUntil(() => cluster.Leader()?.Partition().Report is { } report && report.Voters.Any(v => v.Node.Value == 4), 20_000, "moved");
-        var (members, index) = (cluster.Leader()!.Partition().Replica.Node.Configuration, cluster.Leader()!.Partition().Report!.ConfigurationIndex);
-        foreach (var node in cluster.Nodes) node.Kill();
+        foreach (var id in (int[])[2, 3, 4])
+            cluster[id].Partition().SetTarget([cluster[1].Member, cluster[2].Member, cluster[4].Member]);
+        cluster.RunUntil(
+            () => cluster.Leader()?.Partition().Report is { } report && report.Voters.Any(v => v.Node.Value == 4),
+            20_000,
+            "moved"
+        );
+        var (members, index) = (
+            cluster.Leader()!.Partition().Replica.Node.Configuration,
+            cluster.Leader()!.Partition().Report!.ConfigurationIndex
+        );
+        foreach (var node in cluster.Nodes)
+            node.Kill();
         foreach (var id in (int[])[1, 2, 4])
         {
             cluster[id].Restore(cluster[id].Disk.Copy());
@@ -176,12 +206,20 @@ public sealed class SuspectMarkerTests
         cluster.Open();
         Produce(cluster, 3);
         cluster[1].Partition().TransferLeadershipAsync(new NodeId(1));
-        cluster.RunUntil(() => cluster.Leader() == cluster[1] && cluster[1].Partition().Report is not null, 5000, "it leads");
-        var (members, index) = (cluster[1].Partition().Replica.Node.Configuration, cluster[1].Partition().Report!.ConfigurationIndex);
+        cluster.RunUntil(
+            () => cluster.Leader() == cluster[1] && cluster[1].Partition().Report is not null,
+            5000,
+            "it leads"
+        );
+        var (members, index) = (
+            cluster[1].Partition().Replica.Node.Configuration,
+            cluster[1].Partition().Report!.ConfigurationIndex
+        );
         cluster[1].Partition().SetTarget([cluster[1].Member]);
         cluster.RunUntil(() => cluster[1].Partition().Report is { Voters.Length: 1 }, 10_000, "it is alone");
         var copy = cluster[1].Disk.Copy();
-        foreach (var node in cluster.Nodes) node.Kill();
+        foreach (var node in cluster.Nodes)
+            node.Kill();
 
         cluster[1].Restore(copy);
         (cluster[1].Reported, cluster[1].ReportedIndex) = (members, index);
@@ -203,9 +241,7 @@ public sealed class SuspectMarkerTests
         var onRecord = follower.Host!.Rollback.MarkAllSuspectAsync();
         Assert.True(follower.Partition().Replica.Node.IsSuspect);
         Assert.False(onRecord.IsCompleted);
-        while (follower.FlushOne())
-        {
-        }
+        while (follower.FlushOne()) { }
 
         Assert.True(onRecord.IsCompletedSuccessfully);
         follower.Kill(mode: CrashMode.LosingAllUnsynced);
@@ -232,7 +268,12 @@ public sealed class SuspectMarkerTests
 
     private static void Produce(ReplicationTestCluster cluster, int batches)
     {
-        cluster.RunUntil(() => cluster.Leader() is { } leader && leader.Partition().Replica.CanServe, 20_000, "a leader");
-        for (var i = 0; i < batches; i++) Assert.Equal(Partitions.ProduceStatus.Ok, cluster.Produce().Status);
+        cluster.RunUntil(
+            () => cluster.Leader() is { } leader && leader.Partition().Replica.CanServe,
+            20_000,
+            "a leader"
+        );
+        for (var i = 0; i < batches; i++)
+            Assert.Equal(Partitions.ProduceStatus.Ok, cluster.Produce().Status);
     }
 }

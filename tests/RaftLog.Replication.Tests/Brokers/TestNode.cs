@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Simulation;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
@@ -38,7 +38,9 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
 
     internal bool IsUp => Host is not null;
 
-    /// <summary>The last message with entries that was sent from here, and where a transport that is slow would read them.</summary>
+    /// <summary>
+    /// The last message with entries that was sent from here, and where a transport that is slow would read them.
+    /// </summary>
     internal (RaftMessage Message, IEntrySource Entries) LastAppend { get; private set; }
 
     /// <summary>While false nothing becomes durable here.</summary>
@@ -56,47 +58,58 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     internal bool Has(int partition) => Host is { } host && host.TryGet(ReplicationTestCluster.Group(partition), out _);
 
     internal Partition Partition(int partition = 0) =>
-        Host!.TryGet(ReplicationTestCluster.Group(partition), out var found) ? found : throw new InvalidOperationException($"{partition} is not open on {id}.");
+        Host!.TryGet(ReplicationTestCluster.Group(partition), out var found)
+            ? found
+            : throw new InvalidOperationException($"{partition} is not open on {id}.");
 
     /// <summary>Starts a process: another incarnation, with the partitions that were open before.</summary>
     internal void Start(bool opens = true)
     {
         _process = new Process(cluster, this);
         _flushes = new ManualFlushScheduler();
-        _directory = DataDirectory.Open(Disk, new DataDirectoryOptions
-        {
-            Location = $"node{id}",
-            NodeId = id,
-            BootId = "boot",
-            CreatedBy = "test",
-            NewNodeUuid = () => _uuid,
-        });
+        _directory = DataDirectory.Open(
+            Disk,
+            new DataDirectoryOptions
+            {
+                Location = $"node{id}",
+                NodeId = id,
+                BootId = "boot",
+                CreatedBy = "test",
+                NewNodeUuid = () => _uuid,
+            }
+        );
         _journal = StateJournal.Open(_directory, _flushes);
         Checkpoint = RecoveryCheckpoint.Load(Disk);
-        Host = new ReplicationHost(new ReplicationEnvironment
-        {
-            Directory = _directory,
-            Journal = _journal,
-            Flusher = _flushes,
-            Io = new InlineIoScheduler(),
-            Payloads = new PayloadPool(poisonOnReturn: true),
-            TailBudget = new TailCacheBudget(1 << 20),
-            Transport = _process,
-            Random = new RandomAdapter(new DeterministicRandom((ulong)(id.Value * 1000) + (ulong)_process.Number)),
-            Time = _process,
-            Loggers = Loggers,
-            Options = cluster.Options with { DrainRoundsMax = int.MaxValue },
-            Checkpoint = Checkpoint,
-            Checkpoints = _journal.ListReplicas()
-                .Where(r => Checkpoint.TryGet(r.Key, out _))
-                .ToDictionary(r => r.Key, r => Checkpoint.TryGet(r.Key, out var entry) ? entry : default),
-            Observer = Observed,
-        });
+        Host = new ReplicationHost(
+            new ReplicationEnvironment
+            {
+                Directory = _directory,
+                Journal = _journal,
+                Flusher = _flushes,
+                Io = new InlineIoScheduler(),
+                Payloads = new PayloadPool(poisonOnReturn: true),
+                TailBudget = new TailCacheBudget(1 << 20),
+                Transport = _process,
+                Random = new RandomAdapter(new DeterministicRandom((ulong)(id.Value * 1000) + (ulong)_process.Number)),
+                Time = _process,
+                Loggers = Loggers,
+                Options = cluster.Options with { DrainRoundsMax = int.MaxValue },
+                Checkpoint = Checkpoint,
+                Checkpoints = _journal
+                    .ListReplicas()
+                    .Where(r => Checkpoint.TryGet(r.Key, out _))
+                    .ToDictionary(r => r.Key, r => Checkpoint.TryGet(r.Key, out var entry) ? entry : default),
+                Observer = Observed,
+            }
+        );
         DistrustACopy(Host);
         Host.SetPeers([.. cluster.Nodes.Select(n => n.Id)]);
-        if (!opens) return;
-        foreach (var (partition, voters, settings) in _opened) OpenNow(partition, voters, settings);
-        foreach (var (partition, voters) in _witnessed) OpenWitnessNow(partition, voters);
+        if (!opens)
+            return;
+        foreach (var (partition, voters, settings) in _opened)
+            OpenNow(partition, voters, settings);
+        foreach (var (partition, voters) in _witnessed)
+            OpenWitnessNow(partition, voters);
     }
 
     internal void OpenWitness(int partition, IReadOnlyList<Member> voters)
@@ -114,19 +127,25 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     /// <summary>Throws a replica away that the group has left behind, as <paramref name="report"/> says.</summary>
     internal bool DeleteExcluded(PartitionReport report)
     {
-        if (!Host!.DeleteExcluded(report.Group, report.Term, report.ConfigurationIndex)) return false;
+        if (!Host!.DeleteExcluded(report.Group, report.Term, report.ConfigurationIndex))
+            return false;
         _opened.RemoveAll(o => ReplicationTestCluster.Group(o.Partition) == report.Group);
         return true;
     }
 
-    /// <summary>kill -9: what was written stays. With <paramref name="isNoticed"/> the other brokers see their connections break.</summary>
+    /// <summary>
+    /// kill -9: what was written stays. With <paramref name="isNoticed"/> the other brokers see their connections
+    /// break.
+    /// </summary>
     internal void Kill(bool isNoticed = false, CrashMode mode = CrashMode.KeepingAll)
     {
         _process!.IsAlive = false;
         Host = null;
         Disk.Crash(mode);
-        if (!isNoticed) return;
-        foreach (var other in cluster.Nodes) other.Host?.PeerUnreachable(id);
+        if (!isNoticed)
+            return;
+        foreach (var other in cluster.Nodes)
+            other.Host?.PeerUnreachable(id);
     }
 
     /// <summary>Puts another disk into the machine, which is down: an earlier state of its own.</summary>
@@ -139,7 +158,8 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
 
     internal void Stop()
     {
-        if (Host is null) return;
+        if (Host is null)
+            return;
         _process!.IsAlive = false;
         Host = null;
     }
@@ -161,7 +181,14 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     }
 
     private void OpenNow(int partition, IReadOnlyList<Member> voters, PartitionSettings settings) =>
-        Host!.OpenPartition(ReplicationTestCluster.Group(partition), new TopicPartition("orders", partition), voters, settings, Reported, ReportedIndex);
+        Host!.OpenPartition(
+            ReplicationTestCluster.Group(partition),
+            new TopicPartition("orders", partition),
+            voters,
+            settings,
+            Reported,
+            ReportedIndex
+        );
 
     private void OpenWitnessNow(int partition, IReadOnlyList<Member> voters) =>
         Host!.OpenWitness(ReplicationTestCluster.Group(partition), new TopicPartition("orders", partition), voters);
@@ -190,45 +217,63 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
             cluster.Time.CreateTimer(
                 s =>
                 {
-                    if (IsAlive) callback(s);
+                    if (IsAlive)
+                        callback(s);
                 },
                 state,
                 dueTime,
-                period);
+                period
+            );
 
         public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
         {
-            if (!IsAlive) return;
+            if (!IsAlive)
+                return;
             var copy = message;
             var list = new List<LogEntry>();
             if (message.Kind == RaftMessageKind.AppendEntries && message.LastIndex > message.PrevIndex)
             {
                 node.LastAppend = (message, entries);
-                var inMemory = entries.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, 1 << 20, list)
+                var inMemory =
+                    entries.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, 1 << 20, list)
                     || entries.TryRead(message.Term, message.PrevIndex + 1, message.LastIndex, 1 << 20, list);
-                if (!inMemory) return;
+                if (!inMemory)
+                    return;
                 copy = message with { LastIndex = list[^1].LastIndex };
             }
 
             message.Chunk?.AddReference();
             LogEntry[] taken = [.. list];
-            cluster.Transmit(node.Id, message.To, message.Kind.ToString(), host => host.Deliver(group, copy, taken), () => Release(copy, taken));
+            cluster.Transmit(
+                node.Id,
+                message.To,
+                message.Kind.ToString(),
+                host => host.Deliver(group, copy, taken),
+                () => Release(copy, taken)
+            );
         }
 
         public void SendHeartbeat(NodeId to, SleepDigest digest)
         {
-            if (IsAlive) cluster.Transmit(node.Id, to, "node heartbeat", host => host.HeartbeatReceived(node.Id, Incarnation, digest));
+            if (IsAlive)
+                cluster.Transmit(node.Id, to, "node heartbeat", host =>
+                    host.HeartbeatReceived(node.Id, Incarnation, digest)
+                );
         }
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var copy = tie;
-            if (IsAlive) cluster.Transmit(node.Id, to, step.ToString(), host => host.QuiesceReceived(node.Id, Incarnation, step, copy));
+            if (IsAlive)
+                cluster.Transmit(node.Id, to, step.ToString(), host =>
+                    host.QuiesceReceived(node.Id, Incarnation, step, copy)
+                );
         }
 
         private static void Release(in RaftMessage message, LogEntry[] entries)
         {
-            foreach (var entry in entries) entry.Payload?.Release();
+            foreach (var entry in entries)
+                entry.Payload?.Release();
             message.Chunk?.Release();
         }
     }

@@ -1,18 +1,18 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
+using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// The same hosts with real threads and a real clock: pumps, ticks, flushers and deliveries meet in every order. Short intervals make groups
-/// fall asleep and wake all the time.
+/// The same hosts with real threads and a real clock: pumps, ticks, flushers and deliveries meet in every order. Short
+/// intervals make groups fall asleep and wake all the time.
 /// </summary>
 public sealed class ThreadedClusterTests
 {
@@ -23,23 +23,32 @@ public sealed class ThreadedClusterTests
     public async Task Groups_that_sleep_and_wake_all_the_time_acknowledge_everything_once_and_in_order()
     {
         var network = new Network();
-        for (var id = 1; id <= Nodes; id++) network.Add(new Machine(network, new NodeId(id)));
-        for (var group = 0; group < Groups; group++) network.Open(group);
+        for (var id = 1; id <= Nodes; id++)
+            network.Add(new Machine(network, new NodeId(id)));
+        for (var group = 0; group < Groups; group++)
+            network.Open(group);
         using var time = new CancellationTokenSource(TimeSpan.FromSeconds(60));
 
         var acknowledged = new ConcurrentDictionary<(int Group, long Offset), int>();
-        await Parallel.ForEachAsync(Enumerable.Range(0, Groups), new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = time.Token }, async (group, token) =>
-        {
-            for (var sequence = 0; sequence < 25; sequence++)
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, Groups),
+            new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = time.Token },
+            async (group, token) =>
             {
-                var offset = await network.ProduceAsync(group, sequence, token);
-                Assert.True(acknowledged.TryAdd((group, offset), sequence));
+                for (var sequence = 0; sequence < 25; sequence++)
+                {
+                    var offset = await network.ProduceAsync(group, sequence, token);
+                    Assert.True(acknowledged.TryAdd((group, offset), sequence));
+                }
             }
-        });
+        );
 
         for (var group = 0; group < Groups; group++)
         {
-            var sequences = acknowledged.Where(a => a.Key.Group == group).OrderBy(a => a.Key.Offset).Select(a => a.Value);
+            var sequences = acknowledged
+                .Where(a => a.Key.Group == group)
+                .OrderBy(a => a.Key.Offset)
+                .Select(a => a.Value);
             Assert.Equal(Enumerable.Range(0, 25), sequences);
         }
 
@@ -59,40 +68,61 @@ public sealed class ThreadedClusterTests
 
         internal void Open(int group)
         {
-            Member[] voters = [.. Enumerable.Range(0, Nodes).Select(i => _machines[new NodeId(1 + ((group + i) % Nodes))].Member)];
+            Member[] voters =
+            [
+                .. Enumerable.Range(0, Nodes).Select(i => _machines[new NodeId(1 + ((group + i) % Nodes))].Member),
+            ];
             foreach (var (_, machine) in _machines)
-                machine.Host.OpenPartition(ReplicationTestCluster.Group(group), new TopicPartition("orders", group), voters, new PartitionSettings());
+                machine.Host.OpenPartition(
+                    ReplicationTestCluster.Group(group),
+                    new TopicPartition("orders", group),
+                    voters,
+                    new PartitionSettings()
+                );
         }
 
         internal void Post(NodeId to, Action<ReplicationHost> delivery)
         {
-            if (_machines.TryGetValue(to, out var machine)) machine.Deliveries.Writer.TryWrite(delivery);
+            if (_machines.TryGetValue(to, out var machine))
+                machine.Deliveries.Writer.TryWrite(delivery);
         }
 
-        /// <summary>An idempotent producer: it tries again, wherever the leader is by then, until it is acknowledged.</summary>
+        /// <summary>
+        /// An idempotent producer: it tries again, wherever the leader is by then, until it is acknowledged.
+        /// </summary>
         internal async Task<long> ProduceAsync(int group, int sequence, CancellationToken token)
         {
             for (var attempt = 0; ; attempt++)
             {
                 token.ThrowIfCancellationRequested();
-                var machine = _machines.Values.FirstOrDefault(m => m.Partition(group).Status.IsLeader) ?? _machines[new NodeId(1 + (attempt % Nodes))];
+                var machine = _machines.Values.FirstOrDefault(m => m.Partition(group).Status.IsLeader)
+                    ?? _machines[new NodeId(1 + (attempt % Nodes))];
                 var response = new AwaitableProduceObserver();
                 machine.Partition(group).Produce(Batch(group, sequence), AckLevel.Quorum, response, 0);
                 var outcome = await response.Task.WaitAsync(token);
                 Assert.NotEqual(ProduceStatus.OutOfOrderSequence, outcome.Status);
-                if (outcome.Status == ProduceStatus.Ok) return outcome.BaseOffset.Value;
+                if (outcome.Status == ProduceStatus.Ok)
+                    return outcome.BaseOffset.Value;
                 await Task.Yield();
             }
         }
 
         internal void Stop()
         {
-            foreach (var (_, machine) in _machines) machine.Dispose();
+            foreach (var (_, machine) in _machines)
+                machine.Dispose();
         }
 
         private ProducedBatch Batch(int group, int sequence)
         {
-            var builder = new RaftLog.Records.RecordBatchBuilder(new RaftLog.Records.RecordBatchOptions { ProducerId = group, ProducerEpoch = 0, BaseSequence = sequence });
+            var builder = new RaftLog.Records.RecordBatchBuilder(
+                new RaftLog.Records.RecordBatchOptions
+                {
+                    ProducerId = group,
+                    ProducerEpoch = 0,
+                    BaseSequence = sequence,
+                }
+            );
             builder.Append(1_700_000_000_000, "key"u8, "value"u8);
             return new ProducedBatch
             {
@@ -108,9 +138,7 @@ public sealed class ThreadedClusterTests
     private sealed class AwaitableProduceObserver : TaskCompletionSource<ProduceOutcome>, IProduceObserver
     {
         public AwaitableProduceObserver()
-            : base(TaskCreationOptions.RunContinuationsAsynchronously)
-        {
-        }
+            : base(TaskCreationOptions.RunContinuationsAsynchronously) { }
 
         public void Produced(int slot, in ProduceOutcome outcome) => TrySetResult(outcome);
     }
@@ -128,37 +156,42 @@ public sealed class ThreadedClusterTests
         internal Machine(Network network, NodeId id)
         {
             (_network, Id, _uuid) = (network, id, new Guid(id.Value, 0, 0, new byte[8]));
-            _directory = DataDirectory.Open(new MemoryDisk(), new DataDirectoryOptions
-            {
-                Location = "memory",
-                NodeId = id,
-                BootId = "boot",
-                CreatedBy = "test",
-                NewNodeUuid = () => _uuid,
-            });
+            _directory = DataDirectory.Open(
+                new MemoryDisk(),
+                new DataDirectoryOptions
+                {
+                    Location = "memory",
+                    NodeId = id,
+                    BootId = "boot",
+                    CreatedBy = "test",
+                    NewNodeUuid = () => _uuid,
+                }
+            );
             _flusher = new Flusher();
             _io = new IoWorkers();
             _journal = StateJournal.Open(_directory, _flusher);
-            Host = new ReplicationHost(new ReplicationEnvironment
-            {
-                Directory = _directory,
-                Journal = _journal,
-                Flusher = _flusher,
-                Io = _io,
-                Payloads = new PayloadPool(poisonOnReturn: true),
-                TailBudget = new TailCacheBudget(1 << 20),
-                Transport = this,
-                Random = new RandomAdapter(),
-                Time = TimeProvider.System,
-                Loggers = NullLoggerFactory.Instance,
-                Options = new ReplicationOptions
+            Host = new ReplicationHost(
+                new ReplicationEnvironment
                 {
-                    TickInterval = TimeSpan.FromMilliseconds(5),
-                    Heartbeat = TimeSpan.FromMilliseconds(10),
-                    ElectionTimeout = TimeSpan.FromMilliseconds(400),
-                    QuiesceAfter = TimeSpan.Zero,
-                },
-            });
+                    Directory = _directory,
+                    Journal = _journal,
+                    Flusher = _flusher,
+                    Io = _io,
+                    Payloads = new PayloadPool(poisonOnReturn: true),
+                    TailBudget = new TailCacheBudget(1 << 20),
+                    Transport = this,
+                    Random = new RandomAdapter(),
+                    Time = TimeProvider.System,
+                    Loggers = NullLoggerFactory.Instance,
+                    Options = new ReplicationOptions
+                    {
+                        TickInterval = TimeSpan.FromMilliseconds(5),
+                        Heartbeat = TimeSpan.FromMilliseconds(10),
+                        ElectionTimeout = TimeSpan.FromMilliseconds(400),
+                        QuiesceAfter = TimeSpan.Zero,
+                    },
+                }
+            );
             Task.Factory.StartNew(Deliver, TaskCreationOptions.LongRunning);
         }
 
@@ -168,9 +201,13 @@ public sealed class ThreadedClusterTests
 
         internal ReplicationHost Host { get; }
 
-        internal Channel<Action<ReplicationHost>> Deliveries { get; } = Channel.CreateUnbounded<Action<ReplicationHost>>();
+        internal Channel<Action<ReplicationHost>> Deliveries { get; } =
+            Channel.CreateUnbounded<Action<ReplicationHost>>();
 
-        internal Partition Partition(int group) => Host.TryGet(ReplicationTestCluster.Group(group), out var partition) ? partition : throw new InvalidOperationException();
+        internal Partition Partition(int group) =>
+            Host.TryGet(ReplicationTestCluster.Group(group), out var partition)
+                ? partition
+                : throw new InvalidOperationException();
 
         public void Dispose()
         {
@@ -188,7 +225,8 @@ public sealed class ThreadedClusterTests
             var list = new List<LogEntry>();
             if (message.Kind == RaftMessageKind.AppendEntries && message.LastIndex > message.PrevIndex)
             {
-                if (!entries.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, 1 << 20, list)) return;
+                if (!entries.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, 1 << 20, list))
+                    return;
                 copy = message with { LastIndex = list[^1].LastIndex };
             }
 
@@ -196,7 +234,8 @@ public sealed class ThreadedClusterTests
             _network.Post(message.To, host => host.Deliver(group, copy, taken));
         }
 
-        public void SendHeartbeat(NodeId to, SleepDigest digest) => _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, digest));
+        public void SendHeartbeat(NodeId to, SleepDigest digest) =>
+            _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, digest));
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
@@ -208,7 +247,8 @@ public sealed class ThreadedClusterTests
         {
             while (Deliveries.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
             {
-                while (Deliveries.Reader.TryRead(out var delivery)) delivery(Host);
+                while (Deliveries.Reader.TryRead(out var delivery))
+                    delivery(Host);
             }
         }
 

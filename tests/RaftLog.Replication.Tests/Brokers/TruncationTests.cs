@@ -6,7 +6,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>What a deposed leader appended and nobody else had is gone from everything that was made of it (trap 28).</summary>
+/// <summary>
+/// What a deposed leader appended and nobody else had is gone from everything that was made of it (trap 28).
+/// </summary>
 public sealed class TruncationTests
 {
     [Fact]
@@ -26,7 +28,11 @@ public sealed class TruncationTests
         DeposeFirst(cluster);
 
         cluster.Leader()!.Partition().TransferLeadershipAsync(new NodeId(1));
-        cluster.RunUntil(() => cluster.Leader() == cluster[1] && cluster[1].Partition().Status.CanServe, 4000, "it leads again");
+        cluster.RunUntil(
+            () => cluster.Leader() == cluster[1] && cluster[1].Partition().Status.CanServe,
+            4000,
+            "it leads again"
+        );
         var retried = cluster.Produce(producerId: 7, sequence: 0);
 
         Assert.Equal((ProduceStatus.Ok, 2L), (retried.Status, retried.BaseOffset.Value));
@@ -51,11 +57,20 @@ public sealed class TruncationTests
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
-        foreach (var other in new[] { cluster[2], cluster[3] }) other.Disk.Inject(new SimulatedFault(DiskOperation.Write, ".log", Times: int.MaxValue) { Failure = DiskFailure.Full });
+        foreach (var other in new[] { cluster[2], cluster[3] })
+            other.Disk.Inject(
+                new SimulatedFault(DiskOperation.Write, ".log", Times: int.MaxValue) { Failure = DiskFailure.Full }
+            );
         cluster.Open();
-        cluster.RunUntil(() => cluster[1].Partition().Replica.Store.AckableIndex == new LogIndex(1), 300, "only the first has the first entry");
-        foreach (var node in cluster.Nodes) node.Kill();
-        foreach (var other in new[] { cluster[2], cluster[3] }) other.Disk.HealFaults();
+        cluster.RunUntil(
+            () => cluster[1].Partition().Replica.Store.AckableIndex == new LogIndex(1),
+            300,
+            "only the first has the first entry"
+        );
+        foreach (var node in cluster.Nodes)
+            node.Kill();
+        foreach (var other in new[] { cluster[2], cluster[3] })
+            other.Disk.HealFaults();
         cluster[2].Start();
         cluster[3].Start();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 4000, "a leader of the two");
@@ -81,7 +96,10 @@ public sealed class TruncationTests
         Assert.Equal(ReplicaHealth.Healthy, cluster[1].Partition().Status.Health);
     }
 
-    /// <summary>The first broker appends a batch that nobody else gets, and then has another leader's entries in its place. Returns what the producer hears.</summary>
+    /// <summary>
+    /// The first broker appends a batch that nobody else gets, and then has another leader's entries in its place.
+    /// Returns what the producer hears.
+    /// </summary>
     private static RecordingProduceObserver DeposeFirst(ReplicationTestCluster cluster, bool decays = false)
     {
         cluster.Run(300);
@@ -95,9 +113,19 @@ public sealed class TruncationTests
         cluster[1].Partition().Produce(cluster.Batch(producerId: 7, sequence: 0), AckLevel.Quorum, responses, 0);
         cluster.RunUntil(() => cluster.Leader() is { } leader && leader != cluster[1], 4000, "another leader");
         cluster.Produce();
-        if (decays) cluster[1].Disk.FlipBit($"{cluster[1].Partition().Replica.Store.Directory}/00000000000000000001.log", 128 + 64 + 64 + 80, 3);
+        if (decays)
+            cluster[1]
+                .Disk.FlipBit(
+                    $"{cluster[1].Partition().Replica.Store.Directory}/00000000000000000001.log",
+                    128 + 64 + 64 + 80,
+                    3
+                );
         cluster.Heal();
-        cluster.RunUntil(() => cluster[1].Partition().Status.HighWatermark.Value == 2, 4000, "the deposed leader follows");
+        cluster.RunUntil(
+            () => cluster[1].Partition().Status.HighWatermark.Value == 2,
+            4000,
+            "the deposed leader follows"
+        );
         return responses;
     }
 }

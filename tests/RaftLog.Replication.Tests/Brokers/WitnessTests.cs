@@ -16,11 +16,13 @@ public sealed class WitnessTests
     public void Writes_go_on_without_any_one_of_three_and_nothing_is_lost(int lost)
     {
         using var cluster = Ready();
-        for (var i = 0; i < 20; i++) Produce(cluster);
+        for (var i = 0; i < 20; i++)
+            Produce(cluster);
         cluster[lost].Kill(isNoticed: true);
 
         cluster.RunUntil(() => cluster.Leader() is not null, 2000, "a leader");
-        for (var i = 0; i < 20; i++) Produce(cluster);
+        for (var i = 0; i < 20; i++)
+            Produce(cluster);
         cluster.Run(500);
         Assert.Equal(40, cluster.Leader()!.Partition().Status.HighWatermark.Value);
 
@@ -38,12 +40,15 @@ public sealed class WitnessTests
     public void Writes_go_on_while_any_one_of_three_is_cut_off_and_it_is_whole_again_afterwards(int lost)
     {
         using var cluster = Ready();
-        for (var i = 0; i < 5; i++) Produce(cluster);
-        foreach (var other in cluster.Nodes.Where(node => node.Id.Value != lost)) cluster.CutBoth(lost, other.Id.Value);
+        for (var i = 0; i < 5; i++)
+            Produce(cluster);
+        foreach (var other in cluster.Nodes.Where(node => node.Id.Value != lost))
+            cluster.CutBoth(lost, other.Id.Value);
 
         cluster.RunUntil(() => cluster.Leader() is { } leader && leader.Id.Value != lost, 3000, "another leader");
         var watch = cluster.Time.GetTimestamp();
-        for (var i = 0; i < 5; i++) Produce(cluster);
+        for (var i = 0; i < 5; i++)
+            Produce(cluster);
         Assert.InRange(cluster.Time.GetElapsedTime(watch), TimeSpan.Zero, TimeSpan.FromSeconds(1));
 
         cluster.Heal();
@@ -58,10 +63,15 @@ public sealed class WitnessTests
     public void Any_one_of_three_may_lose_its_log_and_is_filled_again(int lost)
     {
         using var cluster = Ready();
-        for (var i = 0; i < 20; i++) Produce(cluster);
+        for (var i = 0; i < 20; i++)
+            Produce(cluster);
         cluster.Run(2000);
         cluster[lost].Kill(isNoticed: true);
-        foreach (var folder in cluster[lost].Disk.ListDirectories("").Where(name => name.StartsWith("orders", StringComparison.Ordinal)))
+        foreach (
+            var folder in cluster[lost]
+                .Disk.ListDirectories("")
+                .Where(name => name.StartsWith("orders", StringComparison.Ordinal))
+        )
             cluster[lost].Disk.DeleteDirectory(folder);
 
         cluster[lost].Start();
@@ -78,7 +88,8 @@ public sealed class WitnessTests
     public void A_witness_whose_log_cannot_be_read_for_a_while_votes_again_afterwards()
     {
         using var cluster = Ready(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
-        for (var i = 0; i < 20; i++) Produce(cluster);
+        for (var i = 0; i < 20; i++)
+            Produce(cluster);
         cluster.Run(2000);
         cluster[3].Kill(isNoticed: true);
         cluster[cluster.Leader()!.Id.Value].Kill(isNoticed: true);
@@ -98,13 +109,18 @@ public sealed class WitnessTests
     public void A_witness_whose_log_cannot_be_read_begins_anew_when_a_copy_leads()
     {
         using var cluster = Ready();
-        for (var i = 0; i < 20; i++) Produce(cluster);
+        for (var i = 0; i < 20; i++)
+            Produce(cluster);
         cluster.Run(2000);
         cluster[3].Kill(isNoticed: true);
         CorruptTailTests.LoseEnd(cluster[3]);
 
         cluster[3].Start();
-        cluster.RunUntil(() => ReplicaOf(cluster[3]) is { Health: ReplicaHealth.Healthy, Node.IsRefilling: false }, 5000, "filled again");
+        cluster.RunUntil(
+            () => ReplicaOf(cluster[3]) is { Health: ReplicaHealth.Healthy, Node.IsRefilling: false },
+            5000,
+            "filled again"
+        );
 
         cluster[cluster.Leader()!.Id.Value].Kill(isNoticed: true);
         cluster.RunUntil(() => cluster.Leader() is not null, 3000, "the other copy leads");
@@ -175,7 +191,11 @@ public sealed class WitnessTests
         var leader = cluster.Leader()!;
         cluster[3].Kill(isNoticed: true);
         Produce(cluster);
-        cluster.RunUntil(() => leader.Host!.QuiescedCount == 1 && leader.Partition().HasUnhealthyWitness, 5000, "asleep without the witness");
+        cluster.RunUntil(
+            () => leader.Host!.QuiescedCount == 1 && leader.Partition().HasUnhealthyWitness,
+            5000,
+            "asleep without the witness"
+        );
 
         cluster[3].Start();
 
@@ -187,7 +207,8 @@ public sealed class WitnessTests
     {
         using var cluster = Ready();
         cluster[cluster.Leader()!.Id.Value == 1 ? 2 : 1].Kill(isNoticed: true);
-        for (var i = 0; i < 5000; i++) Produce(cluster);
+        for (var i = 0; i < 5000; i++)
+            Produce(cluster);
 
         var log = ReplicaOf(cluster[3]).Store;
         Assert.True(cluster.Leader()!.Partition().Replica.Store.LastIndex - log.LastIndex <= 1);
@@ -202,7 +223,8 @@ public sealed class WitnessTests
         using var cluster = Ready(new PartitionSettings { SegmentBytes = 8192 });
         var leader = cluster.Leader()!;
         cluster[3].Kill(isNoticed: true);
-        for (var i = 0; i < 200; i++) Produce(cluster);
+        for (var i = 0; i < 200; i++)
+            Produce(cluster);
         leader.Partition().TrimAsync(new Offset(190));
         cluster.Run(2000);
         Assert.True(leader.Partition().Replica.Store.FirstIndex > new LogIndex(100));
@@ -221,12 +243,16 @@ public sealed class WitnessTests
         using var cluster = Ready();
         var (away, newest) = (cluster.Nodes.First(node => node.Has(0) && node != cluster.Leader()), cluster.Leader()!);
         away.Kill(isNoticed: true);
-        for (var i = 0; i < 60; i++) Produce(cluster);
+        for (var i = 0; i < 60; i++)
+            Produce(cluster);
         cluster.Run(500);
         newest.Checkpoint!.Write(newest.Host!.TakeCheckpoints(), clean: false);
         newest.Kill(isNoticed: true);
-        var folder = newest.Disk.ListDirectories("").Single(name => name.StartsWith("orders", StringComparison.Ordinal));
-        using (var file = newest.Disk.Open($"{folder}/00000000000000000001.log", DiskOpenMode.ReadWrite)) file.SetLength(5000);
+        var folder = newest
+            .Disk.ListDirectories("")
+            .Single(name => name.StartsWith("orders", StringComparison.Ordinal));
+        using (var file = newest.Disk.Open($"{folder}/00000000000000000001.log", DiskOpenMode.ReadWrite))
+            file.SetLength(5000);
 
         newest.Start();
         away.Start();
@@ -253,21 +279,30 @@ public sealed class WitnessTests
     public void A_broker_s_witness_becomes_a_copy_and_a_copy_a_witness()
     {
         using var cluster = Ready();
-        for (var i = 0; i < 10; i++) Produce(cluster);
-        if (cluster.Leader()!.Id.Value != 1) cluster.Leader()!.Partition().TransferLeadershipAsync(new NodeId(1));
+        for (var i = 0; i < 10; i++)
+            Produce(cluster);
+        if (cluster.Leader()!.Id.Value != 1)
+            cluster.Leader()!.Partition().TransferLeadershipAsync(new NodeId(1));
         cluster.RunUntil(() => cluster.Leader()?.Id.Value == 1, 3000, "node 1 leads");
 
         cluster.OpenOn(3);
         cluster[2].OpenWitness(0, cluster.Voters());
-        foreach (var node in cluster.Nodes) node.Partition().SetTarget([cluster[1].Member, cluster[3].Member, cluster[2].Witness]);
-        cluster.RunUntil(() => IsDone(cluster, [cluster[1].Member, cluster[2].Witness, cluster[3].Member]), 5000, "moved");
+        foreach (var node in cluster.Nodes)
+            node.Partition().SetTarget([cluster[1].Member, cluster[3].Member, cluster[2].Witness]);
+        cluster.RunUntil(
+            () => IsDone(cluster, [cluster[1].Member, cluster[2].Witness, cluster[3].Member]),
+            5000,
+            "moved"
+        );
         Produce(cluster);
 
         // What the two were before goes, and leaves what they are.
         var report = cluster.Leader()!.Partition().Report!;
         Assert.True(cluster[2].DeleteExcluded(report));
         Assert.True(cluster[3].Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term));
-        Assert.False(cluster[3].Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term));
+        Assert.False(
+            cluster[3].Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term)
+        );
         Assert.Empty(cluster[3].Host!.ListWitnessLeftovers());
         cluster[1].Kill(isNoticed: true);
         cluster.RunUntil(() => cluster.Leader()?.Id.Value == 3, 3000, "the new copy leads");
@@ -302,7 +337,8 @@ public sealed class WitnessTests
         using var cluster = Ready();
         Produce(cluster);
         var leader = cluster.Leader()!;
-        if (isCounting) cluster[3 - leader.Id.Value].Kill(isNoticed: true);
+        if (isCounting)
+            cluster[3 - leader.Id.Value].Kill(isNoticed: true);
         cluster.Run(1000);
 
         // The leader appends behind the configuration before its own disk lets that commit.
@@ -334,14 +370,22 @@ public sealed class WitnessTests
         cluster.Run(100);
         Assert.Empty(host.WitnessedPartitions);
         Assert.Empty(host.ListReplicas());
-        Assert.DoesNotContain(cluster[3].Disk.ListDirectories(""), name => name.StartsWith("orders", StringComparison.Ordinal));
+        Assert.DoesNotContain(cluster[3].Disk.ListDirectories(""), name =>
+            name.StartsWith("orders", StringComparison.Ordinal)
+        );
         Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.TrashDirectory));
     }
 
     private static bool DeleteWitness(TestNode node, PartitionReport report) =>
-        node.Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term, report.ConfigurationIndex);
+        node.Host!.DeleteExcludedWitness(
+            report.Group,
+            new TopicPartition("orders", 0),
+            report.Term,
+            report.ConfigurationIndex
+        );
 
-    private static bool IsDone(ReplicationTestCluster cluster, Member[] voters) => cluster.Leader() is { } leader
+    private static bool IsDone(ReplicationTestCluster cluster, Member[] voters) =>
+        cluster.Leader() is { } leader
         && leader.Partition().Replica.Node.CommittedConfiguration.Equals(RaftConfiguration.Create(voters));
 
     private static RaftReplica ReplicaOf(TestNode node) =>
@@ -353,7 +397,9 @@ public sealed class WitnessTests
         cluster.Run(1000);
         var last = cluster.Leader()!.Partition().Replica.CommitIndex;
         Assert.All(cluster.Nodes.Where(node => node.IsUp), node => Assert.Equal(last, ReplicaOf(node).CommitIndex));
-        Assert.All(cluster.Nodes.Where(node => node.IsUp && node.Has(0)), node => Assert.Equal(records, node.Partition().Status.HighWatermark.Value));
+        Assert.All(cluster.Nodes.Where(node => node.IsUp && node.Has(0)), node =>
+            Assert.Equal(records, node.Partition().Status.HighWatermark.Value)
+        );
     }
 
     private static ReplicationTestCluster Ready(PartitionSettings? settings = null, ReplicationOptions? options = null)
@@ -364,5 +410,6 @@ public sealed class WitnessTests
         return cluster;
     }
 
-    private static void Produce(ReplicationTestCluster cluster) => Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+    private static void Produce(ReplicationTestCluster cluster) =>
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
 }

@@ -18,12 +18,14 @@ public sealed class CompactedPartitionTests : IDisposable
         Compaction = new() { MaxLagMs = 200, DeleteRetentionMs = DeleteRetentionMs },
     };
 
-    private readonly ReplicationTestCluster _cluster = new(options: new()
-    {
-        MaintenanceInterval = TimeSpan.FromMilliseconds(100),
-        Cleaner = new() { Interval = TimeSpan.Zero },
-        AbortedTransactionsMax = 1,
-    });
+    private readonly ReplicationTestCluster _cluster = new(
+        options: new()
+        {
+            MaintenanceInterval = TimeSpan.FromMilliseconds(100),
+            Cleaner = new() { Interval = TimeSpan.Zero },
+            AbortedTransactionsMax = 1,
+        }
+    );
 
     private Partition Leader => _cluster.Leader()!.Partition();
 
@@ -54,7 +56,11 @@ public sealed class CompactedPartitionTests : IDisposable
 
         AllComeToHold("2:c=1 3:a= 4:b=");
 
-        Assert.InRange(AllComeToHold("2:c=1 4:b=").TotalMilliseconds, DeleteRetentionMs - 100, DeleteRetentionMs + 1000);
+        Assert.InRange(
+            AllComeToHold("2:c=1 4:b=").TotalMilliseconds,
+            DeleteRetentionMs - 100,
+            DeleteRetentionMs + 1000
+        );
     }
 
     [Fact]
@@ -132,9 +138,12 @@ public sealed class CompactedPartitionTests : IDisposable
         _cluster.Run(500);
         Pause(1, false);
         AllComeToHold($"1:b={large} 2:a={large}");
-        foreach (var node in _cluster.Nodes) node.Kill();
-        foreach (var (node, disk) in earlier) node.Restore(disk);
-        foreach (var (node, _) in earlier) node.Start();
+        foreach (var node in _cluster.Nodes)
+            node.Kill();
+        foreach (var (node, disk) in earlier)
+            node.Restore(disk);
+        foreach (var (node, _) in earlier)
+            node.Start();
         _cluster.RunUntil(() => _cluster.Leader() is not null, 5000, "a leader");
 
         _cluster[3].Start();
@@ -173,7 +182,10 @@ public sealed class CompactedPartitionTests : IDisposable
         Write("a=1 a= b=1");
 
         _cluster.Run(3 * DeleteRetentionMs);
-        Assert.Equal(("1:a= 2:b=1", "0:a=1 1:a= 2:b=1", 1), (Holds(_cluster[1]), Holds(_cluster[3]), _cluster[3].Host!.Cleaner.PendingCount));
+        Assert.Equal(
+            ("1:a= 2:b=1", "0:a=1 1:a= 2:b=1", 1),
+            (Holds(_cluster[1]), Holds(_cluster[3]), _cluster[3].Host!.Cleaner.PendingCount)
+        );
         Pause(3, false);
 
         AllComeToHold("2:b=1");
@@ -187,8 +199,10 @@ public sealed class CompactedPartitionTests : IDisposable
         AllComeToHold("1:a= 2:b=1");
         _cluster.Run(DeleteRetentionMs - 1000);
 
-        foreach (var node in _cluster.Nodes) node.Kill();
-        foreach (var node in _cluster.Nodes) node.Start();
+        foreach (var node in _cluster.Nodes)
+            node.Kill();
+        foreach (var node in _cluster.Nodes)
+            node.Start();
 
         Assert.All(_cluster.Nodes, node => Assert.Equal(3, node.Partition().CompactionProgress.End.Value));
         Assert.InRange(AllComeToHold("2:b=1").TotalMilliseconds, 900, DeleteRetentionMs - 100);
@@ -235,7 +249,8 @@ public sealed class CompactedPartitionTests : IDisposable
     {
         Open(Compacted);
         _cluster[3].Kill();
-        for (var sequence = 0; sequence < 8; sequence++) Write("a=1", Producer(sequence));
+        for (var sequence = 0; sequence < 8; sequence++)
+            Write("a=1", Producer(sequence));
         Write("a=2");
         AllComeToHold("8:a=2");
         _cluster[3].Start();
@@ -244,7 +259,8 @@ public sealed class CompactedPartitionTests : IDisposable
         _ = Leader.TransferLeadershipAsync(_cluster[3].Id);
         _cluster.RunUntil(() => _cluster[3].Partition().Status.CanServe, 3000, "the handover");
 
-        for (var sequence = 3; sequence < 8; sequence++) Assert.Equal(sequence, Write("a=1", Producer(sequence)));
+        for (var sequence = 3; sequence < 8; sequence++)
+            Assert.Equal(sequence, Write("a=1", Producer(sequence)));
         Assert.Equal(9, Write("a=3", Producer(8)));
     }
 
@@ -287,7 +303,8 @@ public sealed class CompactedPartitionTests : IDisposable
         Open(Compacted with { SegmentBytes = 2048 });
         _cluster[2].Host!.Cleaner.Options = new CleanerOptions { KeyMapBytes = 128 };
         _cluster[3].Host!.Cleaner.Options = new CleanerOptions { BytesPerSecond = 4000 };
-        for (var i = 0; i < 60; i++) Write($"{i % 20}={i}");
+        for (var i = 0; i < 60; i++)
+            Write($"{i % 20}={i}");
 
         var taken = AllComeToHold(string.Join(' ', Enumerable.Range(40, 20).Select(i => $"{i}:{i % 20}={i}")));
 
@@ -346,12 +363,20 @@ public sealed class CompactedPartitionTests : IDisposable
         Write("c=2 d=1");
         _cluster.Run(3 * DeleteRetentionMs);
 
-        Assert.Equal("2:a= 4:c=2 5:d=1", string.Join(' ', BatchesOf(node, from: new Offset(2)).SelectMany(TextRecords.Of)));
-        Assert.Equal(DiscardOutcome.Discarded, _cluster.Await(Leader.DiscardCorruptAsync(_cluster.Await(Leader.DescribeCorruptionAsync()))));
+        Assert.Equal(
+            "2:a= 4:c=2 5:d=1",
+            string.Join(' ', BatchesOf(node, from: new Offset(2)).SelectMany(TextRecords.Of))
+        );
+        Assert.Equal(
+            DiscardOutcome.Discarded,
+            _cluster.Await(Leader.DiscardCorruptAsync(_cluster.Await(Leader.DescribeCorruptionAsync())))
+        );
         _cluster.RunUntil(() => Holds(node) == "4:c=2 5:d=1", 10_000, "the value and then its tombstone are gone");
     }
 
-    /// <summary>The first replica has removed the old value. It would keep one from the others after the tombstone has gone.</summary>
+    /// <summary>
+    /// The first replica has removed the old value. It would keep one from the others after the tombstone has gone.
+    /// </summary>
     [Fact]
     public void A_repair_takes_nothing_from_a_replica_that_is_less_compacted()
     {
@@ -374,17 +399,24 @@ public sealed class CompactedPartitionTests : IDisposable
         AllComeToHold("1:b=1 3:c=1");
     }
 
-    private static RecordBatchOptions Producer(int sequence) => new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence };
+    private static RecordBatchOptions Producer(int sequence) =>
+        new()
+        {
+            ProducerId = 7,
+            ProducerEpoch = 0,
+            BaseSequence = sequence,
+        };
 
     private static string Holds(TestNode node) => string.Join(' ', BatchesOf(node).SelectMany(TextRecords.Of));
 
     private static List<byte[]> BatchesOf(TestNode node, Offset? from = null)
     {
         var (log, batches) = (node.Partition().Replica.Store, new List<byte[]>());
-        for (var next = from ?? node.Partition().Status.LogStartOffset; next < log.EndOffset;)
+        for (var next = from ?? node.Partition().Status.LogStartOffset; next < log.EndOffset; )
         {
             using var lease = new BatchLease();
-            if (log.TryReadTail(next, log.EndOffset, 1 << 20, atLeastOne: true, lease) == LogReadStatus.NotInMemory) log.Read(next, log.EndOffset, 1 << 20, atLeastOne: true, lease);
+            if (log.TryReadTail(next, log.EndOffset, 1 << 20, atLeastOne: true, lease) == LogReadStatus.NotInMemory)
+                log.Read(next, log.EndOffset, 1 << 20, atLeastOne: true, lease);
             Assert.NotEmpty(lease.Batches);
             batches.AddRange(lease.Batches.Select(batch => batch.Span.ToArray()));
             next = lease.EndOffset;
@@ -399,11 +431,13 @@ public sealed class CompactedPartitionTests : IDisposable
         _cluster.RunUntil(() => _cluster[1].Partition().Status.CanServe, 3000, "a leader");
     }
 
-    private void Pause(int node, bool isPaused) => _cluster[node].Host!.Cleaner.Options = _cluster.Options.Cleaner with { IsPaused = isPaused };
+    private void Pause(int node, bool isPaused) =>
+        _cluster[node].Host!.Cleaner.Options = _cluster.Options.Cleaner with { IsPaused = isPaused };
 
     private void Configure(PartitionSettings settings)
     {
-        foreach (var node in _cluster.Nodes) ReplicationHost.Configure(node.Partition(), settings);
+        foreach (var node in _cluster.Nodes)
+            ReplicationHost.Configure(node.Partition(), settings);
     }
 
     private long Write(string text, RecordBatchOptions? options = null)
@@ -412,7 +446,9 @@ public sealed class CompactedPartitionTests : IDisposable
         var records = text.Split(' ');
         var batch = new ProducedBatch
         {
-            Payload = _cluster.Payloads.Copy(TextRecords.ToBatch(records, options, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds())),
+            Payload = _cluster.Payloads.Copy(
+                TextRecords.ToBatch(records, options, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds())
+            ),
             RecordSpan = records.Length,
             ProducerId = options.ProducerId,
             ProducerEpoch = options.ProducerEpoch,
@@ -423,7 +459,14 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     private void End(ControlRecordType type) =>
-        Append(responses => Leader.AppendMarker(new(type, 7, 0, 0, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds()), MarkerKind.KeepsEpoch, responses, 0));
+        Append(responses =>
+            Leader.AppendMarker(
+                new(type, 7, 0, 0, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                MarkerKind.KeepsEpoch,
+                responses,
+                0
+            )
+        );
 
     private long Append(Action<RecordingProduceObserver> append)
     {
@@ -434,7 +477,9 @@ public sealed class CompactedPartitionTests : IDisposable
         return responses[0].BaseOffset.Value;
     }
 
-    /// <summary>Lets time pass until the replicas that are up hold these records, in the same bytes; returns how long that took.</summary>
+    /// <summary>
+    /// Lets time pass until the replicas that are up hold these records, in the same bytes; returns how long that took.
+    /// </summary>
     private TimeSpan AllComeToHold(string records)
     {
         var up = _cluster.Nodes.Where(node => node.IsUp).ToList();

@@ -5,7 +5,9 @@ namespace RaftLog.Replication.Tests.Compaction;
 /// <summary>The bytes of docs/internals/log-format.md.</summary>
 public sealed class FormatTests
 {
-    private static readonly byte[] Order = Convert.FromHexString("0201" + "C801" + "14" + "02" + "64D00F" + "04" + "0A04");
+    private static readonly byte[] Order = Convert.FromHexString(
+        "0201" + "C801" + "14" + "02" + "64D00F" + "04" + "0A04"
+    );
 
     [Fact]
     public void An_order_has_these_bytes()
@@ -19,7 +21,8 @@ public sealed class FormatTests
     [Fact]
     public void An_order_that_is_shorter_longer_or_newer_is_refused()
     {
-        for (var length = 0; length < Order.Length; length++) Assert.Throws<InvalidDataException>(() => CompactionOrder.Read(Order.AsSpan(0, length)));
+        for (var length = 0; length < Order.Length; length++)
+            Assert.Throws<InvalidDataException>(() => CompactionOrder.Read(Order.AsSpan(0, length)));
         Assert.Throws<InvalidDataException>(() => CompactionOrder.Read([.. Order, 0]));
         Assert.Throws<InvalidDataException>(() => CompactionOrder.Read([2, 2, .. Order[2..]]));
     }
@@ -28,7 +31,14 @@ public sealed class FormatTests
     public void A_note_of_progress_has_these_bytes_and_an_unknown_one_means_none()
     {
         var progress = new CompactionProgress(new(9), new(2)) { NextIndex = new(5), Expiring = (new(3), new(8)) };
-        var note = Convert.FromHexString("01" + "0900000000000000" + "0200000000000000" + "0500000000000000" + "0300000000000000" + "0800000000000000");
+        var note = Convert.FromHexString(
+            "01"
+                + "0900000000000000"
+                + "0200000000000000"
+                + "0500000000000000"
+                + "0300000000000000"
+                + "0800000000000000"
+        );
 
         Assert.Equal(note, progress.ToBytes());
         Assert.Equal(progress, CompactionProgress.Read(note));

@@ -21,7 +21,8 @@ public sealed class KeyMapTests
     }
 
     [Fact]
-    public void No_two_maps_hash_alike() => Assert.NotEqual(SipHash.WithNewSecret().Of("key"u8), SipHash.WithNewSecret().Of("key"u8));
+    public void No_two_maps_hash_alike() =>
+        Assert.NotEqual(SipHash.WithNewSecret().Of("key"u8), SipHash.WithNewSecret().Of("key"u8));
 
     [Fact]
     public void However_many_keys_come_it_stays_within_its_bound()
@@ -54,12 +55,17 @@ public sealed class KeyMapTests
         int[] keys = [.. Enumerable.Range(0, 5000).Select(i => (i / 50) + random.Next(30))];
         map.Reset(start, start + keys.Length, 4096);
 
-        for (var i = 0; i < keys.Length; i++) Assert.True(map.TryAdd(BitConverter.GetBytes(keys[i]), start + i));
+        for (var i = 0; i < keys.Length; i++)
+            Assert.True(map.TryAdd(BitConverter.GetBytes(keys[i]), start + i));
         map.Complete();
 
         bool[] superseded = [.. keys.Select((key, i) => Array.LastIndexOf(keys, key) > i)];
         Assert.Equal(superseded, keys.Select((key, i) => map.IsSuperseded(BitConverter.GetBytes(key), start + i)));
-        for (var i = 0; i < 300; i++) Assert.Equal(superseded.Skip(i * 5).Take(i).Count(s => s), map.CountSuperseded(start + (i * 5), start + (i * 6)));
+        for (var i = 0; i < 300; i++)
+            Assert.Equal(
+                superseded.Skip(i * 5).Take(i).Count(s => s),
+                map.CountSuperseded(start + (i * 5), start + (i * 6))
+            );
         Assert.True(map.IsSuperseded(BitConverter.GetBytes(keys[0]), start - 1));
         Assert.False(map.IsSuperseded("another"u8, start - 2));
     }

@@ -3,11 +3,21 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tests.Compaction;
 
-/// <summary>Five segments of the same size, the last one open: each holds 100 offsets and was written in a second, from 1,000 ms on.</summary>
+/// <summary>
+/// Five segments of the same size, the last one open: each holds 100 offsets and was written in a second, from 1,000 ms
+/// on.
+/// </summary>
 public sealed class PlannerTests
 {
     private static readonly SegmentBoundary[] Segments =
-        [.. Enumerable.Range(0, 5).Select(i => new SegmentBoundary(new(i + 1), new(i * 100), 1000, 0, (i + 2) * 1000) { CreatedTimeMs = (i + 1) * 1000 })];
+    [
+        .. Enumerable
+            .Range(0, 5)
+            .Select(i => new SegmentBoundary(new(i + 1), new(i * 100), 1000, 0, (i + 2) * 1000)
+            {
+                CreatedTimeMs = (i + 1) * 1000,
+            }),
+    ];
 
     private static readonly CompactionSettings Settings = new() { DeleteRetentionMs = 1000 };
 
@@ -21,13 +31,15 @@ public sealed class PlannerTests
         Assert.Equal(end, Next(Settings with { MinDirtyRatio = ratio }, Done(cleanEnd), 6000)?.End.Value);
 
     [Fact]
-    public void Nothing_is_compacted_beyond_the_last_stable_offset() => Assert.Equal(200, Next(Settings, Done(0), 6000, stable: 299)?.End.Value);
+    public void Nothing_is_compacted_beyond_the_last_stable_offset() =>
+        Assert.Equal(200, Next(Settings, Done(0), 6000, stable: 299)?.End.Value);
 
     [Theory]
     [InlineData(6000L, 200L)]
     [InlineData(5999L, 100L)]
     [InlineData(null, null)]
-    public void Young_records_are_safe(long? nowMs, long? end) => Assert.Equal(end, Next(Settings with { MinLagMs = 3000 }, Done(0), nowMs)?.End.Value);
+    public void Young_records_are_safe(long? nowMs, long? end) =>
+        Assert.Equal(end, Next(Settings with { MinLagMs = 3000 }, Done(0), nowMs)?.End.Value);
 
     [Theory]
     [InlineData(6999, null)]
@@ -62,8 +74,15 @@ public sealed class PlannerTests
         var order = Done(1_000_000);
         for (var nowMs = 1; nowMs < 5000; nowMs++)
         {
-            var progress = new CompactionProgress(order.End, order.Horizon) { Expiring = (order.Horizon, order.End - 1) };
-            order = new CompactionPlanner(Settings, Segments, order.End, nowMs).Next(order, progress, cleanedByAll: new(nowMs))!;
+            var progress = new CompactionProgress(order.End, order.Horizon)
+            {
+                Expiring = (order.Horizon, order.End - 1),
+            };
+            order = new CompactionPlanner(Settings, Segments, order.End, nowMs).Next(
+                order,
+                progress,
+                cleanedByAll: new(nowMs)
+            )!;
 
             Assert.InRange(order.Marks.Length, 1, CompactionPlanner.MarksMax);
             Assert.InRange(order.Horizon.Value, nowMs - 1070, Math.Max(0, nowMs - 1000));
@@ -72,9 +91,19 @@ public sealed class PlannerTests
 
     private static CompactionOrder Done(long end) => CompactionOrder.None with { End = new(end) };
 
-    private static CompactionOrder? Next(CompactionSettings settings, CompactionOrder last, long? nowMs, long stable = 500, long? tombstone = null, long cleanedByAll = 400)
+    private static CompactionOrder? Next(
+        CompactionSettings settings,
+        CompactionOrder last,
+        long? nowMs,
+        long stable = 500,
+        long? tombstone = null,
+        long cleanedByAll = 400
+    )
     {
-        var progress = new CompactionProgress(last.End, last.Horizon) { Expiring = tombstone is { } at ? (new(at), new(at)) : null };
+        var progress = new CompactionProgress(last.End, last.Horizon)
+        {
+            Expiring = tombstone is { } at ? (new(at), new(at)) : null,
+        };
         return new CompactionPlanner(settings, Segments, new(stable), nowMs).Next(last, progress, new(cleanedByAll));
     }
 }

@@ -18,12 +18,24 @@ public sealed class RedundancyCheckTests
     [InlineData("1 2 3", "1", "", true, false)]
     [InlineData("1 2 3", "1 2 4", "", true, true)]
     [InlineData("2", "", "1", true, true)]
-    public void Only_present_voters_count_and_one_of_them_has_to_hold_records(string voters, string outgoing, string learners, bool exist, bool areMajority)
+    public void Only_present_voters_count_and_one_of_them_has_to_hold_records(
+        string voters,
+        string outgoing,
+        string learners,
+        bool exist,
+        bool areMajority
+    )
     {
         var configuration = RaftConfiguration.Create(Members(voters), Members(outgoing), Members(learners));
         var self = Members("1").Single();
 
-        Assert.Equal((exist, areMajority), (RedundancyCheck.HasOtherCopies(configuration, self), RedundancyCheck.OthersFormMajority(configuration, self)));
+        Assert.Equal(
+            (exist, areMajority),
+            (
+                RedundancyCheck.HasOtherCopies(configuration, self),
+                RedundancyCheck.OthersFormMajority(configuration, self)
+            )
+        );
     }
 
     [Fact]
@@ -31,13 +43,18 @@ public sealed class RedundancyCheckTests
     {
         var configuration = RaftConfiguration.Create(Members("1 2 3"));
 
-        Assert.False(RedundancyCheck.OthersFormMajority(configuration, Members("1").Single(), static node => node.Value != 3));
+        Assert.False(
+            RedundancyCheck.OthersFormMajority(configuration, Members("1").Single(), static node => node.Value != 3)
+        );
     }
 
-    private static IEnumerable<Member> Members(string names) => names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static name =>
-    {
-        var id = int.Parse(name.TrimStart('w'), System.Globalization.CultureInfo.InvariantCulture);
-        var uuid = new Guid(id, 0, 0x4000, [0x80, 0, 0, 0, 0, 0, 0, 0]);
-        return new Member(new NodeId(id), name[0] == 'w' ? WitnessId.Of(uuid) : uuid);
-    });
+    private static IEnumerable<Member> Members(string names) =>
+        names
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static name =>
+            {
+                var id = int.Parse(name.TrimStart('w'), System.Globalization.CultureInfo.InvariantCulture);
+                var uuid = new Guid(id, 0, 0x4000, [0x80, 0, 0, 0, 0, 0, 0, 0]);
+                return new Member(new NodeId(id), name[0] == 'w' ? WitnessId.Of(uuid) : uuid);
+            });
 }

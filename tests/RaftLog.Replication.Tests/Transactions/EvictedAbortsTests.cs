@@ -6,7 +6,9 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Transactions;
 
-/// <summary>The history of aborted transactions is bounded, and read_committed finds the evicted ones in the log.</summary>
+/// <summary>
+/// The history of aborted transactions is bounded, and read_committed finds the evicted ones in the log.
+/// </summary>
 public sealed class EvictedAbortsTests
 {
     private static readonly ReplicationOptions Forgetful = new() { AbortedTransactionsMax = 2 };
@@ -33,9 +35,13 @@ public sealed class EvictedAbortsTests
 
             var commits = random.Next(3) == 0;
             steps.End(producer, commits, timeMs: step);
-            if (commits) committed.AddRange(open[producer]);
+            if (commits)
+                committed.AddRange(open[producer]);
             open[producer].Clear();
-            Assert.Equal(committed.Order().Where(offset => offset < steps.Ends.Stable), Consume(steps.Partition, 0, 1 << 20));
+            Assert.Equal(
+                committed.Order().Where(offset => offset < steps.Ends.Stable),
+                Consume(steps.Partition, 0, 1 << 20)
+            );
         }
 
         Assert.Equal(2, steps.Partition.Status.Aborted!.Count);
@@ -45,7 +51,12 @@ public sealed class EvictedAbortsTests
         for (var from = partition.Status.HighWatermark.Value; from >= 0; from -= 7)
             Assert.Equal(committed.Order().Where(offset => offset >= from), Consume(partition, from, bytesMax));
         var aborted = partition.AbortedBetween(Offset.Zero, partition.Status.HighWatermark);
-        Assert.Equal(committed.Order(), ReadRecords(partition).Where(each => !aborted.Contains(each.Producer, each.Offset)).Select(static each => each.Offset.Value));
+        Assert.Equal(
+            committed.Order(),
+            ReadRecords(partition)
+                .Where(each => !aborted.Contains(each.Producer, each.Offset))
+                .Select(static each => each.Offset.Value)
+        );
     }
 
     [Fact]
@@ -55,8 +66,20 @@ public sealed class EvictedAbortsTests
         var sizes = new List<int>();
         for (var offset = 0; offset < 20; offset++)
         {
-            var batch = offset % 2 == 0 ? TransactionSteps.Batch(7, -1) : ControlBatch.Build(new TransactionMarker(ControlRecordType.Abort, 7, 0, 5, 9));
-            state.Replay(default(LogEntry) with { Kind = EntryKind.Data, Index = new LogIndex(offset + 1), BaseOffset = new Offset(offset), RecordSpan = 1 }, batch);
+            var batch =
+                offset % 2 == 0
+                    ? TransactionSteps.Batch(7, -1)
+                    : ControlBatch.Build(new TransactionMarker(ControlRecordType.Abort, 7, 0, 5, 9));
+            state.Replay(
+                default(LogEntry) with
+                {
+                    Kind = EntryKind.Data,
+                    Index = new LogIndex(offset + 1),
+                    BaseOffset = new Offset(offset),
+                    RecordSpan = 1,
+                },
+                batch
+            );
             sizes.Add(SnapshotOf(state).Length);
         }
 
@@ -64,11 +87,16 @@ public sealed class EvictedAbortsTests
         state.Restore(new LogIndex(20), bytes);
 
         Assert.Single(sizes.Skip(5).Distinct());
-        Assert.EndsWith("03" + "10000000" + "FFFFFFFFFFFFFFFF" + "1000000000000000", Convert.ToHexString(bytes), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "03" + "10000000" + "FFFFFFFFFFFFFFFF" + "1000000000000000",
+            Convert.ToHexString(bytes),
+            StringComparison.Ordinal
+        );
         Assert.Equal(bytes, SnapshotOf(state));
         Assert.Empty(state.Transactions.Undecided);
 
-        // A follower gets the snapshot that the log starts with, so a follower of the previous release drops the range at once too.
+        // A follower gets the snapshot that the log starts with, so a follower of the previous release drops the range
+        // at once too.
         state.Transactions.Advance(new LogIndex(20), new Offset(20), logStartOffset: new Offset(20));
         Assert.Empty(state.Transactions.StoredRanges());
     }
@@ -100,22 +128,36 @@ public sealed class EvictedAbortsTests
         Assert.Equal([3], Consume(after.Partition, 3, 1 << 20));
     }
 
-    /// <summary>The offsets that a Kafka consumer delivers: it drops a listed producer's batches from the listed offset up to the abort marker.</summary>
+    /// <summary>
+    /// The offsets that a Kafka consumer delivers: it drops a listed producer's batches from the listed offset up to
+    /// the abort marker.
+    /// </summary>
     private static List<long> Consume(Partition partition, long from, int bytesMax)
     {
         var delivered = new List<long>();
-        for (var next = new Offset(from); next < partition.Status.LastStableOffset;)
+        for (var next = new Offset(from); next < partition.Status.LastStableOffset; )
         {
             var read = partition.Read(next, bytesMax, atLeastOne: true, onlyStable: true);
-            if (read.Status == ReadStatus.NotInMemory) read = partition.ReadFromDisk(next, bytesMax, atLeastOne: true, onlyStable: true);
+            if (read.Status == ReadStatus.NotInMemory)
+                read = partition.ReadFromDisk(next, bytesMax, atLeastOne: true, onlyStable: true);
             using var batches = read.Batches!;
-            var (listed, dropping) = (new Queue<AbortedTransaction>(read.ListAborted().OrderBy(static each => each.FirstOffset.Value)), new HashSet<long>());
+            var (listed, dropping) = (
+                new Queue<AbortedTransaction>(read.ListAborted().OrderBy(static each => each.FirstOffset.Value)),
+                new HashSet<long>()
+            );
             foreach (var batch in batches.Batches)
             {
                 var header = new RecordBatchHeader(batch.Span);
-                while (listed.TryPeek(out var aborted) && aborted.FirstOffset <= header.LastOffset) dropping.Add(listed.Dequeue().ProducerId);
-                if (!header.IsControl && !dropping.Contains(header.ProducerId)) delivered.Add(header.BaseOffset.Value);
-                if (header.IsControl && ControlBatch.TryRead(batch.Span, out var marker) && marker.Type == ControlRecordType.Abort) dropping.Remove(header.ProducerId);
+                while (listed.TryPeek(out var aborted) && aborted.FirstOffset <= header.LastOffset)
+                    dropping.Add(listed.Dequeue().ProducerId);
+                if (!header.IsControl && !dropping.Contains(header.ProducerId))
+                    delivered.Add(header.BaseOffset.Value);
+                if (
+                    header.IsControl
+                    && ControlBatch.TryRead(batch.Span, out var marker)
+                    && marker.Type == ControlRecordType.Abort
+                )
+                    dropping.Remove(header.ProducerId);
             }
 
             next = batches.EndOffset;
@@ -131,7 +173,8 @@ public sealed class EvictedAbortsTests
         {
             using var batches = partition.ReadFromDisk(next, 1, atLeastOne: true, onlyStable: false).Batches!;
             var header = new RecordBatchHeader(batches.Batches[0].Span);
-            if (!header.IsControl) records.Add((header.ProducerId, next));
+            if (!header.IsControl)
+                records.Add((header.ProducerId, next));
         }
 
         return records;

@@ -79,9 +79,15 @@ public sealed class MarkerTests : IDisposable
     public void An_operator_aborts_what_is_open_and_does_not_get_in_the_coordinators_way()
     {
         _steps.End(7, commits: true, timeMs: 1);
-        Assert.Equal(ProduceStatus.InvalidTransactionState, _steps.End(7, commits: false, kind: MarkerKind.Forced).Status);
+        Assert.Equal(
+            ProduceStatus.InvalidTransactionState,
+            _steps.End(7, commits: false, kind: MarkerKind.Forced).Status
+        );
         _steps.Write(7, 0);
-        Assert.Equal(ProduceStatus.InvalidProducerEpoch, _steps.End(7, commits: false, epoch: 1, kind: MarkerKind.Forced).Status);
+        Assert.Equal(
+            ProduceStatus.InvalidProducerEpoch,
+            _steps.End(7, commits: false, epoch: 1, kind: MarkerKind.Forced).Status
+        );
 
         _steps.End(7, commits: false, timeMs: 1000, coordinator: 99, kind: MarkerKind.Forced);
         _steps.Write(7, 1);

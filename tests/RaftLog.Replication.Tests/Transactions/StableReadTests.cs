@@ -44,13 +44,17 @@ public sealed class StableReadTests : IDisposable
         _steps.End(7, commits: false);
 
         Assert.Equal((ReadStatus.Ok, 7, "7@0 8@1"), _steps.Read(0));
-        Assert.Equal(["7@0", "8@1", "8@1", "", "", "7@0", "7@0"], Enumerable.Range(0, 7).Select(from => _steps.Read(from, bytesMax: 1).Aborted));
+        Assert.Equal(
+            ["7@0", "8@1", "8@1", "", "", "7@0", "7@0"],
+            Enumerable.Range(0, 7).Select(from => _steps.Read(from, bytesMax: 1).Aborted)
+        );
     }
 
     [Fact]
     public void A_trim_into_an_open_transaction_leaves_the_rest_unstable_and_then_aborted()
     {
-        for (var sequence = 0; sequence < 3; sequence++) _steps.Write(7, sequence);
+        for (var sequence = 0; sequence < 3; sequence++)
+            _steps.Write(7, sequence);
 
         _steps.Trim(2);
         Assert.Equal((2, 3), _steps.Ends);
@@ -71,7 +75,10 @@ public sealed class StableReadTests : IDisposable
         _steps.Trim(21);
         Assert.Equal(40, _steps.Partition.AbortedBetween(Offset.Zero, end).Count);
         _steps.Partition.ForgetAborted(new Offset(98));
-        Assert.Equal(new AbortedTransaction(7, end - 2, end - 1), Assert.Single(_steps.Partition.AbortedBetween(Offset.Zero, end)));
+        Assert.Equal(
+            new AbortedTransaction(7, end - 2, end - 1),
+            Assert.Single(_steps.Partition.AbortedBetween(Offset.Zero, end))
+        );
         Assert.Equal(50, before.AbortedBetween(Offset.Zero, end).Count);
     }
 }

@@ -18,7 +18,8 @@ public sealed class TransactionRecoveryTests
         var before = TransactionSteps.On(new Broker(disk), settings);
         before.Write(7, 0);
         before.End(7, commits: false);
-        for (var sequence = 1; sequence < 8; sequence++) before.Write(7, sequence);
+        for (var sequence = 1; sequence < 8; sequence++)
+            before.Write(7, sequence);
         before.End(8, commits: true);
         disk.Crash(CrashMode.LosingAllUnsynced);
 
@@ -48,7 +49,10 @@ public sealed class TransactionRecoveryTests
         cluster.Heal();
         cluster.RunUntil(() => deposed.Ends.HighWatermark == 2, 4000, "the deposed leader follows");
 
-        Assert.Equal((ProduceStatus.NotLeader, ProduceStatus.NotLeader, (0, 2)), (marker.Status, unverified.Status, deposed.Ends));
+        Assert.Equal(
+            (ProduceStatus.NotLeader, ProduceStatus.NotLeader, (0, 2)),
+            (marker.Status, unverified.Status, deposed.Ends)
+        );
         Assert.Empty(deposed.Partition.AbortedBetween(Offset.Zero, new Offset(2)));
     }
 

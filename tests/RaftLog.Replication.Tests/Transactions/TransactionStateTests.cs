@@ -27,12 +27,31 @@ public sealed class TransactionStateTests
         var bytes = Snapshot();
 
         Assert.Equal(
-            "02" + "0000000000000000" + "03" + "0000000000000000" + "01000000"
-            + "0700000000000000" + "0000" + "0000000000000000" + "00"
-            + "0200000000000000" + "0200000000000000" + "0100000000000000" + "0000" + "05000000" + "0900000000000000"
-            + "01" + "20000000" + "0700000000000000" + "0000000000000000" + "0100000000000000" + "0200000000000000",
-            Convert.ToHexString(bytes));
-        for (var length = 1; length < bytes.Length; length++) Assert.Throws<InvalidDataException>(() => _state.Restore(new LogIndex(3), bytes.AsSpan(0, length)));
+            "02"
+                + "0000000000000000"
+                + "03"
+                + "0000000000000000"
+                + "01000000"
+                + "0700000000000000"
+                + "0000"
+                + "0000000000000000"
+                + "00"
+                + "0200000000000000"
+                + "0200000000000000"
+                + "0100000000000000"
+                + "0000"
+                + "05000000"
+                + "0900000000000000"
+                + "01"
+                + "20000000"
+                + "0700000000000000"
+                + "0000000000000000"
+                + "0100000000000000"
+                + "0200000000000000",
+            Convert.ToHexString(bytes)
+        );
+        for (var length = 1; length < bytes.Length; length++)
+            Assert.Throws<InvalidDataException>(() => _state.Restore(new LogIndex(3), bytes.AsSpan(0, length)));
         _state.Restore(new LogIndex(3), bytes);
         Assert.Equal(bytes, Snapshot());
     }
@@ -52,7 +71,8 @@ public sealed class TransactionStateTests
     {
         Replay(TransactionSteps.Batch(1, 0), TransactionSteps.Batch(2, 0), Abort(2));
 
-        for (var i = 0; i < ProducerLimits.PartitionMax; i++) Replay(TransactionSteps.Batch(100 + i, 0, isTransactional: false));
+        for (var i = 0; i < ProducerLimits.PartitionMax; i++)
+            Replay(TransactionSteps.Batch(100 + i, 0, isTransactional: false));
         Assert.Null(_state.Producers.Find(2));
         _state.Producers.RemoveExpired(2 * ExpirationMs);
         Assert.Equal(Offset.Zero, Assert.Single(_state.Producers.Describe(2 * ExpirationMs)).TransactionFirstOffset);
@@ -83,13 +103,25 @@ public sealed class TransactionStateTests
         Assert.Equal(4, StableAt(4));
     }
 
-    private static byte[] Abort(long producer) => ControlBatch.Build(new TransactionMarker(ControlRecordType.Abort, producer, 0, CoordinatorEpoch: 5, TimestampMs: 9));
+    private static byte[] Abort(long producer) =>
+        ControlBatch.Build(
+            new TransactionMarker(ControlRecordType.Abort, producer, 0, CoordinatorEpoch: 5, TimestampMs: 9)
+        );
 
     private void Replay(params byte[][] batches)
     {
         foreach (var batch in batches)
         {
-            _state.Replay(default(LogEntry) with { Kind = EntryKind.Data, Index = new LogIndex(_entries + 1), BaseOffset = new Offset(_entries), RecordSpan = 1 }, batch);
+            _state.Replay(
+                default(LogEntry) with
+                {
+                    Kind = EntryKind.Data,
+                    Index = new LogIndex(_entries + 1),
+                    BaseOffset = new Offset(_entries),
+                    RecordSpan = 1,
+                },
+                batch
+            );
             _entries++;
         }
     }

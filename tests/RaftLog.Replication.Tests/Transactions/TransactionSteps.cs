@@ -3,7 +3,9 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests.Transactions;
 
-/// <summary>Writes transactions to a partition, one record in each batch, and stands in for their coordinator.</summary>
+/// <summary>
+/// Writes transactions to a partition, one record in each batch, and stands in for their coordinator.
+/// </summary>
 /// <param name="partition">Where.</param>
 /// <param name="settle">Runs after each step, and lets everything happen that is due.</param>
 internal sealed class TransactionSteps(Partition partition, Action settle) : ITransactionVerifier
@@ -19,13 +21,22 @@ internal sealed class TransactionSteps(Partition partition, Action settle) : ITr
 
     internal Queue<TransactionVerification> Asked { get; } = new();
 
-    internal (long Stable, long HighWatermark) Ends => (partition.Status.LastStableOffset.Value, partition.Status.HighWatermark.Value);
+    internal (long Stable, long HighWatermark) Ends =>
+        (partition.Status.LastStableOffset.Value, partition.Status.HighWatermark.Value);
 
-    internal static TransactionSteps On(Broker broker, PartitionSettings? settings = null) => new(broker.Open(settings), () => broker.Flushes.FlushAll());
+    internal static TransactionSteps On(Broker broker, PartitionSettings? settings = null) =>
+        new(broker.Open(settings), () => broker.Flushes.FlushAll());
 
     internal static byte[] Batch(long producer, int sequence, short epoch = 0, bool isTransactional = true) =>
-        new RecordBatchBuilder(new RecordBatchOptions { ProducerId = producer, ProducerEpoch = epoch, BaseSequence = sequence, IsTransactional = isTransactional })
-            .Append(1, "key"u8, new byte[100]).ToArray();
+        new RecordBatchBuilder(
+            new RecordBatchOptions
+            {
+                ProducerId = producer,
+                ProducerEpoch = epoch,
+                BaseSequence = sequence,
+                IsTransactional = isTransactional,
+            }
+        ).Append(1, "key"u8, new byte[100]).ToArray();
 
     public void Verify(TransactionVerification verification) => Asked.Enqueue(verification);
 
@@ -53,10 +64,28 @@ internal sealed class TransactionSteps(Partition partition, Action settle) : ITr
         return reply;
     }
 
-    internal Reply End(long producer, bool commits, long timeMs = 1, short epoch = 0, int coordinator = 1, MarkerKind kind = MarkerKind.KeepsEpoch)
+    internal Reply End(
+        long producer,
+        bool commits,
+        long timeMs = 1,
+        short epoch = 0,
+        int coordinator = 1,
+        MarkerKind kind = MarkerKind.KeepsEpoch
+    )
     {
         var reply = new Reply();
-        partition.AppendMarker(new TransactionMarker(commits ? ControlRecordType.Commit : ControlRecordType.Abort, producer, epoch, coordinator, timeMs), kind, reply, 0);
+        partition.AppendMarker(
+            new TransactionMarker(
+                commits ? ControlRecordType.Commit : ControlRecordType.Abort,
+                producer,
+                epoch,
+                coordinator,
+                timeMs
+            ),
+            kind,
+            reply,
+            0
+        );
         settle();
         return reply;
     }
@@ -67,13 +96,20 @@ internal sealed class TransactionSteps(Partition partition, Action settle) : ITr
         settle();
     }
 
-    /// <summary>One read with read_committed: where it ends, and its aborted transactions as <c>producer@first offset</c>.</summary>
+    /// <summary>
+    /// One read with read_committed: where it ends, and its aborted transactions as <c>producer@first offset</c>.
+    /// </summary>
     internal (ReadStatus Status, long End, string Aborted) Read(long from, int bytesMax = 1 << 20)
     {
         var read = partition.Read(new Offset(from), bytesMax, atLeastOne: true, onlyStable: true);
-        if (read.Status == ReadStatus.NotInMemory) read = partition.ReadFromDisk(new Offset(from), bytesMax, atLeastOne: true, onlyStable: true);
+        if (read.Status == ReadStatus.NotInMemory)
+            read = partition.ReadFromDisk(new Offset(from), bytesMax, atLeastOne: true, onlyStable: true);
         using var batches = read.Batches;
-        return (read.Status, batches?.EndOffset.Value ?? from, string.Join(' ', read.ListAborted().Select(static aborted => $"{aborted.ProducerId}@{aborted.FirstOffset}")));
+        return (
+            read.Status,
+            batches?.EndOffset.Value ?? from,
+            string.Join(' ', read.ListAborted().Select(static aborted => $"{aborted.ProducerId}@{aborted.FirstOffset}"))
+        );
     }
 
     internal sealed class Reply : IProduceObserver
@@ -85,6 +121,7 @@ internal sealed class TransactionSteps(Partition partition, Action settle) : ITr
 
         internal bool IsDuplicate { get; private set; }
 
-        public void Produced(int slot, in ProduceOutcome outcome) => (Status, Offset, IsDuplicate) = (outcome.Status, outcome.BaseOffset.Value, outcome.IsDuplicate);
+        public void Produced(int slot, in ProduceOutcome outcome) =>
+            (Status, Offset, IsDuplicate) = (outcome.Status, outcome.BaseOffset.Value, outcome.IsDuplicate);
     }
 }

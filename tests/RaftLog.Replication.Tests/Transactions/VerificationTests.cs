@@ -98,7 +98,8 @@ public sealed class VerificationTests : IDisposable
     [Fact]
     public void The_coordinator_queue_is_bounded()
     {
-        for (var producer = 1; producer <= VerificationGuard.BytesMax / VerificationGuard.BatchBytesMin; producer++) _steps.Write(producer, 0);
+        for (var producer = 1; producer <= VerificationGuard.BytesMax / VerificationGuard.BatchBytesMin; producer++)
+            _steps.Write(producer, 0);
 
         Assert.Equal(ProduceStatus.Unverified, _steps.Write(0, 0).Status);
         _steps.Answer(ProduceStatus.Ok);

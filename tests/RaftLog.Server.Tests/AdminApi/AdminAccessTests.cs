@@ -37,15 +37,29 @@ public sealed class AdminAccessTests : IDisposable
     {
         await using var broker = await StartAsync();
 
-        foreach (var path in (string[])["/healthz", "/startupz", "/readyz", "/restartz"]) Assert.Equal((HttpStatusCode.OK, "ok\n"), await GetAsync(broker, path));
-        foreach (var path in (string[])["/metrics", "/", "/readyz?verbose", "/readyz/", "/READYZ?Verbose=1", "/elsewhere"])
+        foreach (var path in (string[])["/healthz", "/startupz", "/readyz", "/restartz"])
+            Assert.Equal((HttpStatusCode.OK, "ok\n"), await GetAsync(broker, path));
+        foreach (
+            var path in (string[])["/metrics", "/", "/readyz?verbose", "/readyz/", "/READYZ?Verbose=1", "/elsewhere"]
+        )
         {
             Assert.Equal((HttpStatusCode.Unauthorized, "authentication required\n"), await GetAsync(broker, path));
-            Assert.NotEqual(HttpStatusCode.Unauthorized, (await GetAsync(broker, path, Basic("admin", "first-secret"))).Status);
+            Assert.NotEqual(
+                HttpStatusCode.Unauthorized,
+                (await GetAsync(broker, path, Basic("admin", "first-secret"))).Status
+            );
         }
 
-        Assert.Contains("[+] state: ready", (await GetAsync(broker, "/readyz?verbose", new("Bearer", Token))).Text, StringComparison.Ordinal);
-        Assert.Contains("raftlog_", (await GetAsync(broker, "/metrics", new("Bearer", Token))).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "[+] state: ready",
+            (await GetAsync(broker, "/readyz?verbose", new("Bearer", Token))).Text,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "raftlog_",
+            (await GetAsync(broker, "/metrics", new("Bearer", Token))).Text,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -59,7 +73,10 @@ public sealed class AdminAccessTests : IDisposable
     {
         await using var broker = await StartAsync();
 
-        Assert.Equal((HttpStatusCode.Unauthorized, "authentication required\n"), await GetAsync(broker, "/metrics", new(scheme, parameter)));
+        Assert.Equal(
+            (HttpStatusCode.Unauthorized, "authentication required\n"),
+            await GetAsync(broker, "/metrics", new(scheme, parameter))
+        );
         Assert.Equal(HttpStatusCode.Unauthorized, (await GetAsync(broker, "/healthz", new(scheme, parameter))).Status);
 
         Assert.True(_log.HasMessage(said), string.Join('\n', _log.Lines));
@@ -72,15 +89,24 @@ public sealed class AdminAccessTests : IDisposable
     {
         await using var broker = await StartAsync();
 
-        Assert.Equal(HttpStatusCode.Forbidden, (await GetAsync(broker, "/metrics", new("Bearer", Token), HttpMethod.Post)).Status);
-        Assert.Equal(HttpStatusCode.MethodNotAllowed, (await GetAsync(broker, "/healthz", Basic("admin", "first-secret"), HttpMethod.Post)).Status);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await GetAsync(broker, "/metrics", new("Bearer", Token), HttpMethod.Post)).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.MethodNotAllowed,
+            (await GetAsync(broker, "/healthz", Basic("admin", "first-secret"), HttpMethod.Post)).Status
+        );
     }
 
     [Fact]
     public async Task A_user_without_describe_on_the_cluster_reads_nothing()
     {
         using var bench = new AuthenticationHarness();
-        var authorizer = new RecordingAuthorizer { Forbids = static (check, _) => check.Operation == AclOperation.Describe };
+        var authorizer = new RecordingAuthorizer
+        {
+            Forbids = static (check, _) => check.Operation == AclOperation.Describe,
+        };
         var access = new AdminAccess(null, null, bench.Time, bench.Log.CreateLogger("admin"));
         Assert.Equal(503, await AskAsync(access));
         Assert.Equal(200, await AskAsync(access, path: "/healthz"));
@@ -90,12 +116,23 @@ public sealed class AdminAccessTests : IDisposable
         Assert.Equal(403, await AskAsync(access));
         Assert.Equal(200, await AskAsync(access, path: "/healthz"));
         Assert.Equal(200, await AskAsync(access, "POST"));
-        Assert.Equal([new(AclOperation.Describe, AclResource.Cluster), new(AclOperation.Alter, AclResource.Cluster)], authorizer.Checks.Select(static c => c.Check).Distinct());
+        Assert.Equal(
+            [new(AclOperation.Describe, AclResource.Cluster), new(AclOperation.Alter, AclResource.Cluster)],
+            authorizer.Checks.Select(static c => c.Check).Distinct()
+        );
         Assert.All(authorizer.Principals, static principal => Assert.Equal("User:admin", principal));
 
         static async Task<int> AskAsync(AdminAccess access, string method = "GET", string path = "/metrics")
         {
-            var context = new DefaultHttpContext { Request = { Method = method, Path = path, Headers = { Authorization = Basic("admin", "first-secret").ToString() } } };
+            var context = new DefaultHttpContext
+            {
+                Request =
+                {
+                    Method = method,
+                    Path = path,
+                    Headers = { Authorization = Basic("admin", "first-secret").ToString() },
+                },
+            };
             await access.InvokeAsync(context, static _ => Task.CompletedTask);
             return context.Response.StatusCode;
         }
@@ -108,13 +145,22 @@ public sealed class AdminAccessTests : IDisposable
 
         // It has its place once it was answered, and keeps the connection.
         using var idle = new HttpClient(NewHandler());
-        await idle.GetStringAsync(new Uri($"https://{broker.AdminEndpoint}/healthz"), TestContext.Current.CancellationToken);
+        await idle.GetStringAsync(
+            new Uri($"https://{broker.AdminEndpoint}/healthz"),
+            TestContext.Current.CancellationToken
+        );
 
         var failure = await Record.ExceptionAsync(() => GetAsync(broker, "/healthz"));
 
         // The reset can reach the client at any step of its connection setup.
-        Assert.True(failure is HttpRequestException or SocketException or IOException, failure?.ToString() ?? "The request succeeded.");
-        Assert.True(_log.HasMessage("to the admin endpoint. network.connectionsPerIpMax is 1."), string.Join('\n', _log.Lines));
+        Assert.True(
+            failure is HttpRequestException or SocketException or IOException,
+            failure?.ToString() ?? "The request succeeded."
+        );
+        Assert.True(
+            _log.HasMessage("to the admin endpoint. network.connectionsPerIpMax is 1."),
+            string.Join('\n', _log.Lines)
+        );
     }
 
     [Fact]
@@ -123,10 +169,18 @@ public sealed class AdminAccessTests : IDisposable
         await using var broker = await StartAsync(clientAuth: TlsClientAuth.Request);
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await GetAsync(broker, "/metrics")).Status);
-        Assert.Equal(HttpStatusCode.OK, (await GetAsync(broker, "/metrics", certificate: _authority.Issue("prometheus"))).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await GetAsync(broker, "/metrics", certificate: _authority.Issue("prometheus"))).Status
+        );
         using var theirs = new TestAuthority("theirs");
-        await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(broker, "/healthz", certificate: theirs.Issue("prometheus")));
-        Assert.True(_log.HasMessage("to the admin endpoint. The client certificate was rejected: CN=prometheus is not trusted"), string.Join('\n', _log.Lines));
+        await Assert.ThrowsAsync<HttpRequestException>(() =>
+            GetAsync(broker, "/healthz", certificate: theirs.Issue("prometheus"))
+        );
+        Assert.True(
+            _log.HasMessage("to the admin endpoint. The client certificate was rejected: CN=prometheus is not trusted"),
+            string.Join('\n', _log.Lines)
+        );
     }
 
     [Fact]
@@ -148,13 +202,26 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Theory]
-    [InlineData("address: 0.0.0.0, tokenFile: f", "admin.address: 0.0.0.0 is not loopback, so authentication requires TLS")]
-    [InlineData("insecure: true, tokenFile: f", "admin.tokenFile: has no effect while admin.insecure disables authentication")]
+    [InlineData(
+        "address: 0.0.0.0, tokenFile: f",
+        "admin.address: 0.0.0.0 is not loopback, so authentication requires TLS"
+    )]
+    [InlineData(
+        "insecure: true, tokenFile: f",
+        "admin.tokenFile: has no effect while admin.insecure disables authentication"
+    )]
     [InlineData("tls: { key: k }", "admin.tls.certificate: is required because admin.tls is set")]
     [InlineData("tls: { certificate: nowhere.crt }", "admin.tls.certificate: nowhere.crt cannot be used")]
-    [InlineData("tls: { certificate: nowhere.crt, clientAuth: require }", "admin.tls.ca: is required because admin.tls.clientAuth is set")]
+    [InlineData(
+        "tls: { certificate: nowhere.crt, clientAuth: require }",
+        "admin.tls.ca: is required because admin.tls.clientAuth is set"
+    )]
     public void Invalid_settings_are_rejected(string admin, string expected) =>
-        Assert.Contains(expected, Assert.Single(Load.All($"admin: {{ {admin} }}", []).Lines()), StringComparison.Ordinal);
+        Assert.Contains(
+            expected,
+            Assert.Single(Load.All($"admin: {{ {admin} }}", []).Lines()),
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("port: 0", false)]
@@ -177,10 +244,16 @@ public sealed class AdminAccessTests : IDisposable
         (tls.ClientAuth, tls.Ca) = (TlsClientAuth.Require, Write("ca", _authority.Pem));
         (options.Listeners[0].Security, options.Listeners[0].Tls) = (ListenerSecurity.Tls, tls);
         options.Security.Administrator = new() { Name = "admin", Password = "first-secret" };
-        await using var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+        await using var broker = await BrokerServer.StartAsync(
+            options,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(broker, "/api/v1/topics", "localhost"));
-        Assert.Equal(HttpStatusCode.OK, await StatusAsync(broker, "/api/v1/topics", "localhost", Basic("admin", "first-secret")));
+        Assert.Equal(
+            HttpStatusCode.OK,
+            await StatusAsync(broker, "/api/v1/topics", "localhost", Basic("admin", "first-secret"))
+        );
     }
 
     [Theory]
@@ -189,45 +262,86 @@ public sealed class AdminAccessTests : IDisposable
     [InlineData("/readyz", "page.example", false, HttpStatusCode.OK)]
     [InlineData("/metrics", "broker-1", false, HttpStatusCode.OK)]
     [InlineData("/metrics", "page.example", true, HttpStatusCode.OK)]
-    public async Task Metrics_on_loopback_are_not_served_under_a_foreign_name(string path, string host, bool isInsecure, HttpStatusCode status)
+    public async Task Metrics_on_loopback_are_not_served_under_a_foreign_name(
+        string path,
+        string host,
+        bool isInsecure,
+        HttpStatusCode status
+    )
     {
         var options = OnLoopback();
         options.Admin.Insecure = isInsecure;
-        await using var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+        await using var broker = await BrokerServer.StartAsync(
+            options,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(status, await StatusAsync(broker, path, host));
     }
 
-    private static BrokerOptions OnLoopback() => new() { Node = { DataDir = NodeOptions.InMemoryDataDir }, Listeners = [new() { Port = 0 }], Admin = { Port = 0 } };
+    private static BrokerOptions OnLoopback() =>
+        new()
+        {
+            Node = { DataDir = NodeOptions.InMemoryDataDir },
+            Listeners = [new() { Port = 0 }],
+            Admin = { Port = 0 },
+        };
 
-    private static async Task<HttpStatusCode> StatusAsync(BrokerServer broker, string path, string host, AuthenticationHeaderValue? login = null)
+    private static async Task<HttpStatusCode> StatusAsync(
+        BrokerServer broker,
+        string path,
+        string host,
+        AuthenticationHeaderValue? login = null
+    )
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{broker.AdminEndpoint}{path}") { Headers = { Host = host, Authorization = login } };
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{broker.AdminEndpoint}{path}")
+        {
+            Headers = { Host = host, Authorization = login },
+        };
         using var response = await client.SendAsync(request, TestContext.Current.CancellationToken);
         return response.StatusCode;
     }
 
-    private async Task<BrokerServer> StartAsync(TlsClientAuth clientAuth = TlsClientAuth.None, int? connectionsPerIpMax = null)
+    private async Task<BrokerServer> StartAsync(
+        TlsClientAuth clientAuth = TlsClientAuth.None,
+        int? connectionsPerIpMax = null
+    )
     {
         var options = new BrokerOptions
         {
-            Admin = { Port = 0, Tls = _folder.WriteForClients("broker", _authority), TokenFile = Write("token", Token) },
+            Admin =
+            {
+                Port = 0,
+                Tls = _folder.WriteForClients("broker", _authority),
+                TokenFile = Write("token", Token),
+            },
             Security = { Administrator = { Name = "admin", Password = "first-secret" } },
         };
         options.Network.ConnectionsPerIpMax = connectionsPerIpMax;
         options.Node.DataDir = NodeOptions.InMemoryDataDir;
         options.Listeners[0].Port = 0;
-        if (clientAuth != TlsClientAuth.None) (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (clientAuth, Write("ca", _authority.Pem));
-        return await BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+        if (clientAuth != TlsClientAuth.None)
+            (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (clientAuth, Write("ca", _authority.Pem));
+        return await BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = _log },
+            TestContext.Current.CancellationToken
+        );
     }
 
     private static async Task<(HttpStatusCode Status, string Text)> GetAsync(
-        BrokerServer broker, string path, AuthenticationHeaderValue? login = null, HttpMethod? method = null, (string Certificate, string Key)? certificate = null)
+        BrokerServer broker,
+        string path,
+        AuthenticationHeaderValue? login = null,
+        HttpMethod? method = null,
+        (string Certificate, string Key)? certificate = null
+    )
     {
         using var handler = NewHandler();
         using var own = certificate is var (text, key) ? X509Certificate2.CreateFromPem(text, key) : null;
-        if (own is not null) handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
+        if (own is not null)
+            handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
         using var client = new HttpClient(handler);
         using var request = new HttpRequestMessage(method ?? HttpMethod.Get, $"https://{broker.AdminEndpoint}{path}");
         request.Headers.Authorization = login;
@@ -236,7 +350,13 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     private static SocketsHttpHandler NewHandler() =>
-        new() { SslOptions = { RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=broker" } };
+        new()
+        {
+            SslOptions =
+            {
+                RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=broker",
+            },
+        };
 
     private string Write(string name, string text)
     {
@@ -245,5 +365,6 @@ public sealed class AdminAccessTests : IDisposable
         return path;
     }
 
-    private static AuthenticationHeaderValue Basic(string user, string password) => new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+    private static AuthenticationHeaderValue Basic(string user, string password) =>
+        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
 }

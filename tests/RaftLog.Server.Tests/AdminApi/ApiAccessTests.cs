@@ -42,17 +42,47 @@ public sealed class ApiAccessTests : IDisposable
         using var api = new ApiClient(broker);
         const string Topic = """{"name":"t"}""";
 
-        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "rebound.example:9644")).AssertProblem(403, "requests for host 'rebound.example'");
-        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "localhost.rebound.example")).AssertProblem(403, "DNS rebinding");
-        (await api.SendAsync("topics", alter: static r => r.Headers.Add("Sec-Fetch-Site", "cross-site"))).AssertProblem(403, "Cross-site");
-        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Sec-Fetch-Site", "same-site"))).AssertProblem(403, "Cross-site");
-        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "http://127.0.0.1:1"))).AssertProblem(403, "Cross-site");
-        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "null"))).AssertProblem(403, "Cross-site");
-        (await api.SendAsync("topics", Topic, static r => r.Content!.Headers.ContentType = new("text/plain"))).AssertProblem(415, "application/json");
+        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "rebound.example:9644")).AssertProblem(
+            403,
+            "requests for host 'rebound.example'"
+        );
+        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "localhost.rebound.example")).AssertProblem(
+            403,
+            "DNS rebinding"
+        );
+        (await api.SendAsync("topics", alter: static r => r.Headers.Add("Sec-Fetch-Site", "cross-site"))).AssertProblem(
+            403,
+            "Cross-site"
+        );
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Sec-Fetch-Site", "same-site"))).AssertProblem(
+            403,
+            "Cross-site"
+        );
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "http://127.0.0.1:1"))).AssertProblem(
+            403,
+            "Cross-site"
+        );
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "null"))).AssertProblem(
+            403,
+            "Cross-site"
+        );
+        (
+            await api.SendAsync("topics", Topic, static r => r.Content!.Headers.ContentType = new("text/plain"))
+        ).AssertProblem(415, "application/json");
 
         foreach (var host in (string[])["localhost:1", "[::1]:9644", "raftlog.localhost"])
-            Assert.Equal(0, (await api.SendAsync("topics", alter: r => r.Headers.Host = host)).As<Page<TopicSummary>>().Total);
-        Assert.Equal(HttpStatusCode.Created, (await api.SendAsync("topics", Topic, r => r.Headers.Add("Origin", $"http://127.0.0.1:{broker.AdminEndpoint.Port}"))).Status);
+            Assert.Equal(
+                0,
+                (await api.SendAsync("topics", alter: r => r.Headers.Host = host)).As<Page<TopicSummary>>().Total
+            );
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (
+                await api.SendAsync("topics", Topic, r =>
+                    r.Headers.Add("Origin", $"http://127.0.0.1:{broker.AdminEndpoint.Port}")
+                )
+            ).Status
+        );
     }
 
     [Fact]
@@ -91,7 +121,10 @@ public sealed class ApiAccessTests : IDisposable
     [InlineData("logins", HttpStatusCode.Unauthorized)]
     [InlineData("certificates", HttpStatusCode.OK)]
     [InlineData("other certificates", HttpStatusCode.Unauthorized)]
-    public async Task A_certificate_counts_only_where_a_listener_would_take_it(string listenerTakes, HttpStatusCode expected)
+    public async Task A_certificate_counts_only_where_a_listener_would_take_it(
+        string listenerTakes,
+        HttpStatusCode expected
+    )
     {
         var (certificate, key) = _authority.Issue("prometheus");
         await using var broker = await StartAsync(options =>
@@ -100,13 +133,25 @@ public sealed class ApiAccessTests : IDisposable
             (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (TlsClientAuth.Require, Write("ca", _authority.Pem));
             var tls = _folder.WriteForClients("listener", _authority);
             (tls.ClientAuth, tls.Ca) = (TlsClientAuth.Require, options.Admin.Tls.Ca);
-            if (listenerTakes == "other certificates") tls.Revoked = Write("withdrawn", certificate);
-            if (listenerTakes == "logins") WithLogins(options);
-            else options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.Tls, Tls = tls }];
+            if (listenerTakes == "other certificates")
+                tls.Revoked = Write("withdrawn", certificate);
+            if (listenerTakes == "logins")
+                WithLogins(options);
+            else
+                options.Listeners =
+                [
+                    new ListenerOptions
+                    {
+                        Port = 0,
+                        Security = ListenerSecurity.Tls,
+                        Tls = tls,
+                    },
+                ];
         });
         using var own = X509Certificate2.CreateFromPem(certificate, key);
         using var handler = new SocketsHttpHandler { UseProxy = false };
-        handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=broker";
+        handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) =>
+            shown?.Subject == "CN=broker";
         handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
         using var api = new ApiClient(broker, handler);
 
@@ -118,24 +163,58 @@ public sealed class ApiAccessTests : IDisposable
     [InlineData("address: 0.0.0.0, insecure: true", "10.0.0.1", "admin.insecure exposes only metrics and health")]
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", null)]
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "raftlog", null)]
-    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "rebound.example", "Unauthenticated requests for host")]
-    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", "Password authentication is disabled", "Basic YTpi")]
-    public async Task Anonymous_access_beyond_loopback_must_be_enabled_explicitly(string admin, string host, string? rejection, string? login = null)
+    [InlineData(
+        "address: 0.0.0.0, insecure: true, anonymous: true",
+        "rebound.example",
+        "Unauthenticated requests for host"
+    )]
+    [InlineData(
+        "address: 0.0.0.0, insecure: true, anonymous: true",
+        "10.0.0.1",
+        "Password authentication is disabled",
+        "Basic YTpi"
+    )]
+    public async Task Anonymous_access_beyond_loopback_must_be_enabled_explicitly(
+        string admin,
+        string host,
+        string? rejection,
+        string? login = null
+    )
     {
         var configuration = Load.All($"admin: {{ {admin} }}", []);
         Assert.Empty(configuration.Lines());
         await using var broker = await TestBroker.StartAsync();
-        var gate = new ApiAccessControl(configuration.Options, new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance));
-        var context = new DefaultHttpContext { Request = { Method = "GET", Host = new HostString(host), Headers = { Authorization = login } } };
+        var gate = new ApiAccessControl(
+            configuration.Options,
+            new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance)
+        );
+        var context = new DefaultHttpContext
+        {
+            Request =
+            {
+                Method = "GET",
+                Host = new HostString(host),
+                Headers = { Authorization = login },
+            },
+        };
 
-        var problem = await Record.ExceptionAsync(() => gate.AuthorizeAsync(context, new CallerFactory(broker.Handlers.Authorizer, broker.Handlers.Audit, broker.Handlers.Time)));
+        var problem = await Record.ExceptionAsync(() =>
+            gate.AuthorizeAsync(
+                context,
+                new CallerFactory(broker.Handlers.Authorizer, broker.Handlers.Audit, broker.Handlers.Time)
+            )
+        );
 
         Assert.Equal(rejection, problem?.Message[..(rejection?.Length ?? 0)]);
     }
 
     [Fact]
     public void Anonymous_access_and_authentication_settings_conflict() =>
-        Assert.Contains("admin.anonymous: has no effect", Assert.Single(Load.All("admin: { tokenFile: f, anonymous: true }", []).Lines()), StringComparison.Ordinal);
+        Assert.Contains(
+            "admin.anonymous: has no effect",
+            Assert.Single(Load.All("admin: { tokenFile: f, anonymous: true }", []).Lines()),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public async Task A_user_sees_and_does_what_the_rules_allow()
@@ -149,15 +228,27 @@ public sealed class ApiAccessTests : IDisposable
         });
         using var kafka = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await kafka.LogInAsync("admin", Password);
-        await kafka.RoundTripAsync(ApiKey.AlterUserScramCredentials, new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("anna", 1, Password)] }, 0);
+        await kafka.RoundTripAsync(
+            ApiKey.AlterUserScramCredentials,
+            new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("anna", 1, Password)] },
+            0
+        );
         using var admin = new ApiClient(broker).As("admin", Password);
         using var anna = new ApiClient(broker).As("anna", Password);
         await admin.CreateAsync("hers");
         await admin.CreateAsync("secret");
-        var commit = new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "hers", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }] };
+        var commit = new OffsetCommitRequest
+        {
+            GroupId = "g",
+            Topics = [new() { Name = "hers", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }],
+        };
         await TestCluster.EventuallyAsync(async () =>
         {
-            await kafka.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = ["g"] }, 4);
+            await kafka.RoundTripAsync(
+                ApiKey.FindCoordinator,
+                new FindCoordinatorRequest { CoordinatorKeys = ["g"] },
+                4
+            );
             return ResponseInspector.ErrorsIn(await kafka.RoundTripAsync(ApiKey.OffsetCommit, commit, 8)).Length == 0;
         });
 
@@ -168,40 +259,113 @@ public sealed class ApiAccessTests : IDisposable
         var seen = Assert.Single((await anna.GetAsync<Page<TopicSummary>>("topics?internal=true")).Items);
         Assert.Equal(("hers", null), (seen.Name, seen.CleanupPolicy));
         Assert.Equal("hers", Assert.Single((await anna.GetAsync<RaftOverview>("raft")).Items).Topic);
-        Assert.True(Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items) is { Id: "g", Members: null, Topics: [], Lag: null });
-        Assert.DoesNotContain((await anna.GetAsync<Page<ClusterEvent>>("events?limit=1000")).Items, static each => each.Kind is BrokerEventKind.Audit or BrokerEventKind.Topic);
-        foreach (var topic in (string[])["secret", "absent"]) (await anna.SendAsync($"topics/{topic}")).AssertProblem(403, $"Describe on topic '{topic}'");
+        Assert.True(
+            Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items)
+                is { Id: "g", Members: null, Topics: [], Lag: null }
+        );
+        Assert.DoesNotContain((await anna.GetAsync<Page<ClusterEvent>>("events?limit=1000")).Items, static each =>
+            each.Kind is BrokerEventKind.Audit or BrokerEventKind.Topic
+        );
+        foreach (var topic in (string[])["secret", "absent"])
+            (await anna.SendAsync($"topics/{topic}")).AssertProblem(403, $"Describe on topic '{topic}'");
         (await anna.SendAsync("topics/hers/configs")).AssertProblem(403, "DescribeConfigs on topic 'hers'");
         (await anna.SendAsync("brokers/1/configs")).AssertProblem(403, "DescribeConfigs on the cluster");
         (await anna.SendAsync("topics/hers/records")).AssertProblem(403, "Read on topic 'hers'");
         (await anna.SendAsync("topics/hers/records", "{}")).AssertProblem(403, "Write on topic 'hers'");
         (await anna.SendAsync("topics", """{"name":"new"}""")).AssertProblem(403, "Create on topic 'new'");
         (await anna.SendAsync("groups/g")).AssertProblem(403, "Describe on group 'g'");
-        (await anna.SendAsync("groups/g/offsets", """{"topic":"hers","to":"end","dryRun":true}""")).AssertProblem(403, "Read on group 'g'");
-        (await anna.SendAsync("topics/secret/partitions/0/corrupt-ranges")).AssertProblem(403, "Describe on topic 'secret'");
-        (await anna.SendAsync("topics/hers/partitions/0/corrupt-ranges/discard", """{"ranges":[]}""")).AssertProblem(403, "Delete on topic 'hers'");
+        (await anna.SendAsync("groups/g/offsets", """{"topic":"hers","to":"end","dryRun":true}""")).AssertProblem(
+            403,
+            "Read on group 'g'"
+        );
+        (await anna.SendAsync("topics/secret/partitions/0/corrupt-ranges")).AssertProblem(
+            403,
+            "Describe on topic 'secret'"
+        );
+        (await anna.SendAsync("topics/hers/partitions/0/corrupt-ranges/discard", """{"ranges":[]}""")).AssertProblem(
+            403,
+            "Delete on topic 'hers'"
+        );
         Assert.True(_log.HasMessage("Fetch topic hers (lacks Read): TopicAuthorizationFailed"));
 
         await AllowAsync(AclOperation.Write, AclResource.Topic, "hers");
         await AllowAsync(AclOperation.Describe, AclResource.Group, "g");
         await anna.PostAsync<RecordReceipt>("topics/hers/records", """{"value":{"text":"private"}}""");
 
-        Assert.Equal(new GroupPosition("hers", 0, 0, 1, 1, null), Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Positions));
+        Assert.Equal(
+            new GroupPosition("hers", 0, 0, 1, 1, null),
+            Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Positions)
+        );
         Assert.Equal(["hers"], Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items).Topics);
-        Assert.Contains(_log.Lines, static line => line.Contains("User:anna", StringComparison.Ordinal) && line.Contains("Produce topic hers (a record for partition 0): None", StringComparison.Ordinal));
+        Assert.Contains(_log.Lines, static line =>
+            line.Contains("User:anna", StringComparison.Ordinal)
+            && line.Contains("Produce topic hers (a record for partition 0): None", StringComparison.Ordinal)
+        );
         Assert.False(_log.HasMessage("private"));
 
-        var join = new JoinGroupRequest { GroupId = "g", SessionTimeoutMs = 120_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range" }] };
+        var join = new JoinGroupRequest
+        {
+            GroupId = "g",
+            SessionTimeoutMs = 120_000,
+            RebalanceTimeoutMs = 60_000,
+            ProtocolType = "consumer",
+            Protocols = [new() { Name = "range" }],
+        };
         var joined = (JoinGroupResponse)await kafka.RoundTripAsync(ApiKey.JoinGroup, join, 3);
 
         // Version 0; two topics, each with its name and the partition 0; no user data.
-        byte[] both = [0, 0, 0, 0, 0, 2, 0, 4, .. "hers"u8, 0, 0, 0, 1, 0, 0, 0, 0, 0, 6, .. "secret"u8, 0, 0, 0, 1, 0, 0, 0, 0, 255, 255, 255, 255];
-        var sync = new SyncGroupRequest { GroupId = "g", GenerationId = joined.GenerationId, MemberId = joined.MemberId, Assignments = [new() { MemberId = joined.MemberId, Assignment = both }] };
+        byte[] both =
+        [
+            0,
+            0,
+            0,
+            0,
+            0,
+            2,
+            0,
+            4,
+            .. "hers"u8,
+            0,
+            0,
+            0,
+            1,
+            0,
+            0,
+            0,
+            0,
+            0,
+            6,
+            .. "secret"u8,
+            0,
+            0,
+            0,
+            1,
+            0,
+            0,
+            0,
+            0,
+            255,
+            255,
+            255,
+            255,
+        ];
+        var sync = new SyncGroupRequest
+        {
+            GroupId = "g",
+            GenerationId = joined.GenerationId,
+            MemberId = joined.MemberId,
+            Assignments = [new() { MemberId = joined.MemberId, Assignment = both }],
+        };
         await kafka.RoundTripAsync(ApiKey.SyncGroup, sync, 3);
-        Assert.Equal("hers", Assert.Single(Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Members).Assignment).Topic);
+        Assert.Equal(
+            "hers",
+            Assert.Single(Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Members).Assignment).Topic
+        );
 
         await AllowAsync(AclOperation.Delete, AclResource.Topic, "*");
-        (await anna.SendAsync("topics/__consumer_offsets/partitions/0/corrupt-ranges/discard", """{"ranges":[]}""")).AssertProblem(403, "Alter on the cluster");
+        (
+            await anna.SendAsync("topics/__consumer_offsets/partitions/0/corrupt-ranges/discard", """{"ranges":[]}""")
+        ).AssertProblem(403, "Alter on the cluster");
 
         async Task AllowAsync(AclOperation operation, AclResource resource, string name)
         {
@@ -215,21 +379,42 @@ public sealed class ApiAccessTests : IDisposable
                 ResourcePatternType = (sbyte)AclPattern.Literal,
                 PermissionType = (sbyte)AclPermission.Allow,
             };
-            Assert.Empty(ResponseInspector.ErrorsIn(await kafka.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
+            Assert.Empty(
+                ResponseInspector.ErrorsIn(
+                    await kafka.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)
+                )
+            );
         }
     }
 
     private static void WithLogins(BrokerOptions options)
     {
         options.Security.Administrator = new() { Name = "admin", Password = Password };
-        options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.SaslPlaintext, Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] } }];
+        options.Listeners =
+        [
+            new ListenerOptions
+            {
+                Port = 0,
+                Security = ListenerSecurity.SaslPlaintext,
+                Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] },
+            },
+        ];
     }
 
     private Task<BrokerServer> StartAsync(Action<BrokerOptions> alter)
     {
-        var options = new BrokerOptions { Node = { DataDir = NodeOptions.InMemoryDataDir }, Listeners = [new ListenerOptions { Port = 0 }], Admin = { Port = 0 } };
+        var options = new BrokerOptions
+        {
+            Node = { DataDir = NodeOptions.InMemoryDataDir },
+            Listeners = [new ListenerOptions { Port = 0 }],
+            Admin = { Port = 0 },
+        };
         alter(options);
-        return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+        return BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = _log },
+            TestContext.Current.CancellationToken
+        );
     }
 
     private string Write(string name, string text)

@@ -12,14 +12,20 @@ namespace RaftLog.Server.Tests.AdminApi;
 /// <summary>Asks one broker's API over HTTP.</summary>
 internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler = null) : IDisposable
 {
-    internal HttpClient Http { get; } = new(handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = TestCluster.WaitTimeout })
-    {
-        BaseAddress = new Uri($"{(broker.IsAdminEncrypted ? "https" : "http")}://127.0.0.1:{broker.AdminEndpoint.Port}/api/v1/"),
-    };
+    internal HttpClient Http { get; } =
+        new(handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = TestCluster.WaitTimeout })
+        {
+            BaseAddress = new Uri(
+                $"{(broker.IsAdminEncrypted ? "https" : "http")}://127.0.0.1:{broker.AdminEndpoint.Port}/api/v1/"
+            ),
+        };
 
     internal ApiClient As(string user, string password)
     {
-        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
+            "Basic",
+            Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))
+        );
         return this;
     }
 
@@ -27,25 +33,37 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
     internal async Task<Reply> SendAsync(string path, string? json = null, Action<HttpRequestMessage>? alter = null)
     {
         using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
-        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
+        if (json is not null)
+            request.Content = new StringContent(json, Encoding.UTF8, "application/json");
         alter?.Invoke(request);
         using var response = await Http.SendAsync(request, TestContext.Current.CancellationToken);
-        var headers = response.Headers.Concat(response.Content.Headers).ToDictionary(static h => h.Key, static h => string.Join(", ", h.Value), StringComparer.OrdinalIgnoreCase);
-        return new Reply(response.StatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), headers);
+        var headers = response
+            .Headers.Concat(response.Content.Headers)
+            .ToDictionary(static h => h.Key, static h => string.Join(", ", h.Value), StringComparer.OrdinalIgnoreCase);
+        return new Reply(
+            response.StatusCode,
+            await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            headers
+        );
     }
 
     /// <summary>The first answer that is not "try again".</summary>
     internal async Task<Reply> SettledAsync(string path, string? json = null)
     {
         Reply? reply = null;
-        await TestCluster.EventuallyAsync(async () => (reply = await SendAsync(path, json)).Status != HttpStatusCode.ServiceUnavailable, $"an answer to {path}");
+        await TestCluster.EventuallyAsync(
+            async () => (reply = await SendAsync(path, json)).Status != HttpStatusCode.ServiceUnavailable,
+            $"an answer to {path}"
+        );
         return reply!; // it was asked
     }
 
     /// <summary>The first answer that lacks nothing.</summary>
     internal Task<T> GetAsync<T>(string path) => UntilAsync<T>(path, static _ => true);
 
-    /// <summary>The first answer of which something holds. What is gathered from several brokers is so only after a moment.</summary>
+    /// <summary>
+    /// The first answer of which something holds. What is gathered from several brokers is so only after a moment.
+    /// </summary>
     internal async Task<T> UntilAsync<T>(string path, Func<T, bool> holds, bool isWhole = true)
     {
         Reply? reply = null;
@@ -54,7 +72,9 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
             await TestCluster.EventuallyAsync(async () =>
             {
                 reply = await SendAsync(path);
-                return reply.Status == HttpStatusCode.OK && (!isWhole || JsonNode.Parse(reply.Text)!["missing"] is not JsonArray { Count: > 0 }) && holds(reply.As<T>());
+                return reply.Status == HttpStatusCode.OK
+                    && (!isWhole || JsonNode.Parse(reply.Text)!["missing"] is not JsonArray { Count: > 0 })
+                    && holds(reply.As<T>());
             });
         }
         catch (Xunit.Sdk.TrueException)
@@ -71,7 +91,11 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
     internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)
     {
         var creation = $$"""{"name":"{{topic}}","partitions":{{partitions}},"replicationFactor":{{replicas}}}""";
-        await TestCluster.EventuallyAsync(async () => (await SendAsync("topics", creation)).Status is HttpStatusCode.Created or HttpStatusCode.Conflict, creation);
+        await TestCluster.EventuallyAsync(
+            async () =>
+                (await SendAsync("topics", creation)).Status is HttpStatusCode.Created or HttpStatusCode.Conflict,
+            creation
+        );
         await GetAsync<RecordPage>($"topics/{topic}/records");
     }
 

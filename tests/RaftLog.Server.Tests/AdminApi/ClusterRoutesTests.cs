@@ -16,14 +16,26 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
 
         foreach (var api in cluster.All)
         {
-            var overview = await api.UntilAsync<Overview>("overview", static o => o.Health == ClusterHealth.Healthy && o.Traffic.Sum(static t => t.Produce.Count) > 0);
+            var overview = await api.UntilAsync<Overview>("overview", static o =>
+                o.Health == ClusterHealth.Healthy && o.Traffic.Sum(static t => t.Produce.Count) > 0
+            );
             Assert.Equal((3, 3, "User:ANONYMOUS"), (overview.Counts.Brokers, overview.Counts.BrokersUp, overview.User));
             Assert.Equal([1, 2, 3], overview.Traffic.Select(static t => t.Broker));
-            Assert.True(overview.Traffic.Sum(static t => t.RecordsIn) >= 3 && overview.Traffic.Sum(static t => t.Produce.Seconds) > 0);
+            Assert.True(
+                overview.Traffic.Sum(static t => t.RecordsIn) >= 3
+                    && overview.Traffic.Sum(static t => t.Produce.Seconds) > 0
+            );
 
-            var brokers = (await api.UntilAsync<BrokerList>("brokers", static list => list.Items.Count(static b => b.IsController) == 1)).Items;
+            var brokers = (
+                await api.UntilAsync<BrokerList>("brokers", static list =>
+                    list.Items.Count(static b => b.IsController) == 1
+                )
+            ).Items;
             Assert.All(brokers, static broker => Assert.Equal(BrokerAvailability.Up, broker.State));
-            Assert.Equal(cluster.Kafka.Nodes.Brokers.Select(static b => b.KafkaEndpoints[0].Port), brokers.Select(static b => b.Listeners[0].Port));
+            Assert.Equal(
+                cluster.Kafka.Nodes.Brokers.Select(static b => b.KafkaEndpoints[0].Port),
+                brokers.Select(static b => b.Listeners[0].Port)
+            );
 
             var disks = (await api.GetAsync<DiskList>("disks")).Items;
             Assert.Equal(["/data/node-1", "/data/node-2", "/data/node-3"], disks.Select(static disk => disk.Path));
@@ -39,14 +51,24 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
 
         foreach (var api in cluster.All)
         {
-            var topic = await api.UntilAsync<TopicDetail>("topics/shown", static t => t.Summary.Records == 3 && t.Partitions.All(static p => p is { State: PartitionCondition.Healthy, Lag: 0 }));
+            var topic = await api.UntilAsync<TopicDetail>("topics/shown", static t =>
+                t.Summary.Records == 3
+                && t.Partitions.All(static p => p is { State: PartitionCondition.Healthy, Lag: 0 })
+            );
 
             Assert.Equal(new TopicSummary("shown", false, 2, 2, "delete", topic.Summary.Bytes, 3, 0, 0), topic.Summary);
             Assert.Equal([0, 3], topic.Partitions.Select(static p => p.EndOffset?.Value));
-            Assert.Equal([MemberRole.Leader, MemberRole.Follower, MemberRole.Witness], topic.Partitions[1].Replicas.Select(static r => r.Role).Order());
+            Assert.Equal(
+                [MemberRole.Leader, MemberRole.Follower, MemberRole.Witness],
+                topic.Partitions[1].Replicas.Select(static r => r.Role).Order()
+            );
         }
 
-        Assert.Contains("\"endOffset\":\"3\"", (await cluster.Api.SendAsync("topics/shown")).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"endOffset\":\"3\"",
+            (await cluster.Api.SendAsync("topics/shown")).Text,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -58,7 +80,8 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     public async Task Topics_are_searched_sorted_and_paged(string sort, string expected)
     {
         var prefix = $"paged{sort}.";
-        foreach (var name in "cab") await cluster.CreateAsync(prefix + name, partitions: name == 'b' ? 2 : 1);
+        foreach (var name in "cab")
+            await cluster.CreateAsync(prefix + name, partitions: name == 'b' ? 2 : 1);
         await cluster.ProduceAsync(prefix + 'a', 0, Batches.Of(new string('x', 2000)));
         await cluster.ProduceAsync(prefix + 'c', 0, Batches.Of(new string('x', 2000), new string('x', 2000)));
         var path = $"topics?search={prefix.ToUpperInvariant()}&sort={sort}&limit=2";
@@ -66,18 +89,28 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
         var first = await cluster.All[1].GetAsync<Page<TopicSummary>>(path);
         var second = await cluster.All[2].GetAsync<Page<TopicSummary>>($"{path}&pageToken={first.NextPageToken}");
 
-        Assert.Equal(expected, string.Join(' ', first.Items.Concat(second.Items).Select(static topic => topic.Name[^1])));
+        Assert.Equal(
+            expected,
+            string.Join(' ', first.Items.Concat(second.Items).Select(static topic => topic.Name[^1]))
+        );
         Assert.Equal((3, 3, null), (first.Total, second.Total, second.NextPageToken));
-        (await cluster.Api.SendAsync($"events?pageToken={first.NextPageToken}")).AssertProblem(400, "invalid for this list");
+        (await cluster.Api.SendAsync($"events?pageToken={first.NextPageToken}")).AssertProblem(
+            400,
+            "invalid for this list"
+        );
     }
 
     [Fact]
     public async Task A_topic_is_created_once_and_not_by_a_dry_run()
     {
-        const string Topic = """{"name":"made","partitions":2,"replicationFactor":3,"configs":{"retention.ms":"60000"}""";
+        const string Topic =
+            """{"name":"made","partitions":2,"replicationFactor":3,"configs":{"retention.ms":"60000"}""";
         var api = cluster.All[2];
 
-        Assert.Equal(new TopicReceipt("made", 2, 3, false), await api.PostAsync<TopicReceipt>("topics", Topic + ""","dryRun":true}"""));
+        Assert.Equal(
+            new TopicReceipt("made", 2, 3, false),
+            await api.PostAsync<TopicReceipt>("topics", Topic + ""","dryRun":true}""")
+        );
         (await api.SendAsync("topics/made")).AssertProblem(404, "There is no topic 'made'.");
         var created = await api.SendAsync("topics", Topic + "}");
 
@@ -85,13 +118,30 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
         (await api.SettledAsync("topics", Topic + "}")).AssertProblem(409, "already exists");
         var configs = await api.SettledAsync("topics/made/configs");
         var byName = configs.As<ConfigList>().Items.ToDictionary(static config => config.Name);
-        Assert.Equal(("60000", ValueSource.Topic, ValueSource.Default), (byName["retention.ms"].Value, byName["retention.ms"].Source, byName["segment.ms"].Source));
-        Assert.Equal(HttpStatusCode.NotModified, (await api.SendAsync("topics/made/configs", alter: r => r.Headers.Add("If-None-Match", configs.Headers["ETag"]))).Status);
+        Assert.Equal(
+            ("60000", ValueSource.Topic, ValueSource.Default),
+            (byName["retention.ms"].Value, byName["retention.ms"].Source, byName["segment.ms"].Source)
+        );
+        Assert.Equal(
+            HttpStatusCode.NotModified,
+            (
+                await api.SendAsync("topics/made/configs", alter: r =>
+                    r.Headers.Add("If-None-Match", configs.Headers["ETag"])
+                )
+            ).Status
+        );
 
-        var audited = Assert.Single((await cluster.Api.GetAsync<Page<ClusterEvent>>("events?kind=audit&search=topic made (created): None")).Items);
+        var audited = Assert.Single(
+            (
+                await cluster.Api.GetAsync<Page<ClusterEvent>>("events?kind=audit&search=topic made (created): None")
+            ).Items
+        );
         Assert.Equal(3, audited.Broker);
         Assert.Contains("on listener admin", audited.Message, StringComparison.Ordinal);
-        Assert.Contains((await cluster.Api.GetAsync<Page<ClusterEvent>>("events?kind=topic&limit=1000")).Items, static each => each.Topic == "made");
+        Assert.Contains(
+            (await cluster.Api.GetAsync<Page<ClusterEvent>>("events?kind=topic&limit=1000")).Items,
+            static each => each.Topic == "made"
+        );
     }
 
     [Fact]
@@ -99,10 +149,19 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     {
         await cluster.CreateAsync("told");
 
-        await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?kind=audit&search=CreateTopics topic told (", static page => page.Total > 0);
-        var told = await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?search=topic told (", static page => page.Items.Any(static each => each.Kind == BrokerEventKind.Topic));
+        await cluster.Api.UntilAsync<Page<ClusterEvent>>(
+            "events?kind=audit&search=CreateTopics topic told (",
+            static page => page.Total > 0
+        );
+        var told = await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?search=topic told (", static page =>
+            page.Items.Any(static each => each.Kind == BrokerEventKind.Topic)
+        );
 
-        Assert.StartsWith("Created topic told ", Assert.Single(told.Items, static each => each.Level == Severity.Info).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Created topic told ",
+            Assert.Single(told.Items, static each => each.Level == Severity.Info).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -118,12 +177,20 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     {
         await cluster.CreateAsync("rafted", partitions: 11);
 
-        var raft = await cluster.Api.UntilAsync<RaftOverview>("raft?search=rafted/", static r => r.Metadata.Members.All(static member => member.Lag == 0));
+        var raft = await cluster.Api.UntilAsync<RaftOverview>("raft?search=rafted/", static r =>
+            r.Metadata.Members.All(static member => member.Lag == 0)
+        );
 
-        Assert.Equal(raft.Metadata.Leader, Assert.Single(raft.Metadata.Members, static member => member.Role == MemberRole.Leader).Broker);
+        Assert.Equal(
+            raft.Metadata.Leader,
+            Assert.Single(raft.Metadata.Members, static member => member.Role == MemberRole.Leader).Broker
+        );
         Assert.Equal(Enumerable.Range(0, 11), raft.Items.Select(static partition => partition.Partition));
         Assert.True(raft.Elections.Sum(static counts => counts.Won) > 11);
-        Assert.Equal(0, (await cluster.Api.GetAsync<RaftOverview>("raft?search=rafted/&troubled=true&sort=-lag")).Total);
+        Assert.Equal(
+            0,
+            (await cluster.Api.GetAsync<RaftOverview>("raft?search=rafted/&troubled=true&sort=-lag")).Total
+        );
     }
 
     [Theory]
@@ -147,14 +214,25 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     [InlineData("topics", """{"name":"a b"}""", 400, "Topic name is invalid")]
     [InlineData("topics", """{"name":"t","replicationFactor":4}""", 400, "The topic cannot be created")]
     [InlineData("topics", """{"name":"t","configs":{"retention.ms":"soon"}}""", 400, "retention.ms")]
-    public async Task Invalid_input_is_reported(string path, string? body, int status, string said) => (await cluster.Api.SettledAsync(path, body)).AssertProblem(status, said);
+    public async Task Invalid_input_is_reported(string path, string? body, int status, string said) =>
+        (await cluster.Api.SettledAsync(path, body)).AssertProblem(status, said);
 
     [Fact]
     public async Task A_body_may_begin_with_a_byte_order_mark_and_not_be_endless()
     {
-        Assert.Equal("bom", (await cluster.Api.PostAsync<TopicReceipt>("topics", "\uFEFF{\r\n\t\"name\": \"bom\", \"dryRun\": true\r\n}")).Name);
+        Assert.Equal(
+            "bom",
+            (
+                await cluster.Api.PostAsync<TopicReceipt>(
+                    "topics",
+                    "\uFEFF{\r\n\t\"name\": \"bom\", \"dryRun\": true\r\n}"
+                )
+            ).Name
+        );
 
-        var reply = await cluster.Api.SendAsync("topics", new string(' ', 9 << 20), static request => request.Headers.ExpectContinue = true);
+        var reply = await cluster.Api.SendAsync("topics", new string(' ', 9 << 20), static request =>
+            request.Headers.ExpectContinue = true
+        );
 
         reply.AssertProblem(413, "too large");
     }

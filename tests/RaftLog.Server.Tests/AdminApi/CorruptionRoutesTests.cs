@@ -20,7 +20,10 @@ public sealed class CorruptionRoutesTests
         var range = Assert.Single((await topic.FindAsync(CorruptRangeState.Lost, 1)).Ranges);
         Assert.Equal((1, 3, 2), (range.FirstOffset.Value, range.EndOffset.Value, range.Records));
 
-        var plan = await api.PostAsync<DiscardReceipt>(Discard, """{"ranges":[{"firstOffset":1,"endOffset":3,"state":"lost"}],"dryRun":true}""");
+        var plan = await api.PostAsync<DiscardReceipt>(
+            Discard,
+            """{"ranges":[{"firstOffset":1,"endOffset":3,"state":"lost"}],"dryRun":true}"""
+        );
         Assert.Equal((false, 2), (plan.IsApplied, Assert.Single(plan.Ranges).Records));
         Assert.Equal(ErrorCode.CorruptMessage, (await topic.FetchAsync(1)).ErrorCode);
         Assert.False(topic.Nodes.Log.HasMessage("discard corrupt ranges"));
@@ -29,8 +32,13 @@ public sealed class CorruptionRoutesTests
 
         Assert.Equal(["first", "last"], (await topic.FetchAsync(0)).Values());
         Assert.Empty((await api.GetAsync<CorruptRangeList>(CorruptTopic.Ranges)).Ranges);
-        Assert.True(topic.Nodes.Log.HasMessage("DeleteRecords partition t-0 (discard corrupt ranges: offsets 1 to 2): None"));
-        (await api.SendAsync(Discard, OneToThree)).AssertProblem(409, "no corrupt range that is exactly offsets 1 to 2");
+        Assert.True(
+            topic.Nodes.Log.HasMessage("DeleteRecords partition t-0 (discard corrupt ranges: offsets 1 to 2): None")
+        );
+        (await api.SendAsync(Discard, OneToThree)).AssertProblem(
+            409,
+            "no corrupt range that is exactly offsets 1 to 2"
+        );
     }
 
     [Fact]
@@ -41,13 +49,30 @@ public sealed class CorruptionRoutesTests
         using var api = new ApiClient(topic.Nodes[1]);
         await topic.FindAsync(CorruptRangeState.Lost, 1);
 
-        (await api.SendAsync(Discard, """{"ranges":[{"firstOffset":0,"endOffset":3}]}""")).AssertProblem(409, "exactly offsets 0 to 2");
-        (await api.SendAsync(Discard, """{"ranges":[{"firstOffset":1,"endOffset":2}]}""")).AssertProblem(409, "exactly offset 1");
-        (await api.SendAsync(Discard, """{"ranges":[{"firstOffset":1,"endOffset":3},{"firstOffset":3,"endOffset":4}]}""")).AssertProblem(409, "exactly offset 3");
-        foreach (var ranges in (string[])["[]", "[null]", """[{"firstOffset":3,"endOffset":1}]""", """[{"firstOffset":-1,"endOffset":1}]"""])
+        (await api.SendAsync(Discard, """{"ranges":[{"firstOffset":0,"endOffset":3}]}""")).AssertProblem(
+            409,
+            "exactly offsets 0 to 2"
+        );
+        (await api.SendAsync(Discard, """{"ranges":[{"firstOffset":1,"endOffset":2}]}""")).AssertProblem(
+            409,
+            "exactly offset 1"
+        );
+        (
+            await api.SendAsync(
+                Discard,
+                """{"ranges":[{"firstOffset":1,"endOffset":3},{"firstOffset":3,"endOffset":4}]}"""
+            )
+        ).AssertProblem(409, "exactly offset 3");
+        foreach (
+            var ranges in (string[])
+                ["[]", "[null]", """[{"firstOffset":3,"endOffset":1}]""", """[{"firstOffset":-1,"endOffset":1}]"""]
+        )
             (await api.SendAsync(Discard, $$"""{"ranges":{{ranges}}}""")).AssertProblem(400, "at least one range");
         (await api.SendAsync(Discard, "{}")).AssertProblem(400, "ranges (required)");
-        (await api.SendAsync("topics/t/partitions/1/corrupt-ranges/discard", OneToThree)).AssertProblem(404, "no partition 1");
+        (await api.SendAsync("topics/t/partitions/1/corrupt-ranges/discard", OneToThree)).AssertProblem(
+            404,
+            "no partition 1"
+        );
 
         Assert.Equal(ErrorCode.CorruptMessage, (await topic.FetchAsync(1)).ErrorCode);
     }
@@ -60,8 +85,13 @@ public sealed class CorruptionRoutesTests
         await topic.StartAsync(1, 2);
         using var api = new ApiClient(topic.Nodes[1]);
 
-        Assert.Equal([3], Assert.Single((await topic.FindAsync(CorruptRangeState.AwaitingReplicas, 1)).Ranges).AwaitedBrokers);
-        await TestCluster.EventuallyAsync(async () => (await api.SettledAsync(Discard, OneToThree)).Text.Contains("Start broker 3", StringComparison.Ordinal));
+        Assert.Equal(
+            [3],
+            Assert.Single((await topic.FindAsync(CorruptRangeState.AwaitingReplicas, 1)).Ranges).AwaitedBrokers
+        );
+        await TestCluster.EventuallyAsync(async () =>
+            (await api.SettledAsync(Discard, OneToThree)).Text.Contains("Start broker 3", StringComparison.Ordinal)
+        );
 
         await topic.StartAsync(3);
         await TestCluster.EventuallyAsync(async () =>
@@ -71,7 +101,9 @@ public sealed class CorruptionRoutesTests
             return (await follower.SendAsync(Discard, OneToThree)).Status == System.Net.HttpStatusCode.OK;
         });
 
-        await TestCluster.EventuallyAsync(async () => await topic.FetchAsync(1) is { ErrorCode: ErrorCode.None } fetched && fetched.Values() is ["last"]);
+        await TestCluster.EventuallyAsync(async () =>
+            await topic.FetchAsync(1) is { ErrorCode: ErrorCode.None } fetched && fetched.Values() is ["last"]
+        );
     }
 
     private static async Task<CorruptTopic> CorruptAsync(int brokers)

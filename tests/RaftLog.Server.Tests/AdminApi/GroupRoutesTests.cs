@@ -17,7 +17,8 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     public async Task Groups_of_all_coordinators_are_one_list()
     {
         await FillAsync("listed");
-        for (var i = 0; i < 7; i++) await cluster.CommitAsync($"lister-{i}", "listed", i, 10);
+        for (var i = 0; i < 7; i++)
+            await cluster.CommitAsync($"lister-{i}", "listed", i, 10);
 
         List<GroupSummary> groups = [];
         string? token = null;
@@ -26,15 +27,25 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
             // A group whose lag is not known in time sorts elsewhere for that moment.
             var due = Enumerable.Range(4, 7).Skip(groups.Count).Take(3).Select(static lag => (long?)lag);
             var page = await api.UntilAsync<Page<GroupSummary>>(
-                $"groups?topic=listed&sort=lag&limit=3&pageToken={token}", p => p.Items.Select(static g => g.Lag).SequenceEqual(due));
+                $"groups?topic=listed&sort=lag&limit=3&pageToken={token}",
+                p => p.Items.Select(static g => g.Lag).SequenceEqual(due)
+            );
             Assert.Equal(7, page.Total);
             groups.AddRange(page.Items);
             token = page.NextPageToken;
         }
 
         Assert.Null(token);
-        Assert.Equal(Enumerable.Range(0, 7).Reverse().Select(static i => ($"lister-{i}", (long?)10 - i)), groups.Select(static group => (group.Id, group.Lag)));
-        Assert.Equal("lister-3", Assert.Single((await cluster.Api.GetAsync<Page<GroupSummary>>("groups?search=LISTER-3&state=empty")).Items).Id);
+        Assert.Equal(
+            Enumerable.Range(0, 7).Reverse().Select(static i => ($"lister-{i}", (long?)10 - i)),
+            groups.Select(static group => (group.Id, group.Lag))
+        );
+        Assert.Equal(
+            "lister-3",
+            Assert
+                .Single((await cluster.Api.GetAsync<Page<GroupSummary>>("groups?search=LISTER-3&state=empty")).Items)
+                .Id
+        );
         Assert.Equal(0, (await cluster.Api.GetAsync<Page<GroupSummary>>("groups?search=lister&state=Stable")).Total);
     }
 
@@ -46,17 +57,25 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     public async Task A_page_in_any_order_has_the_topics_and_lags_of_its_groups(string sort, string expected)
     {
         var prefix = $"ordered{sort}.";
-        foreach (var topic in "ba") await FillAsync(prefix + topic);
+        foreach (var topic in "ba")
+            await FillAsync(prefix + topic);
         for (var i = 0; i < 5; i++)
         {
-            foreach (var topic in "ba") await cluster.CommitAsync(prefix + i, prefix + topic, i, 10);
+            foreach (var topic in "ba")
+                await cluster.CommitAsync(prefix + i, prefix + topic, i, 10);
         }
 
-        var page = await cluster.Api.UntilAsync<Page<GroupSummary>>(
-            $"groups?search={prefix}&sort={sort}&limit=2", p => string.Join(' ', p.Items.Where(static g => g.Lag is not null).Select(static g => g.Id[^1])) == expected);
+        var page = await cluster.Api.UntilAsync<Page<GroupSummary>>($"groups?search={prefix}&sort={sort}&limit=2", p =>
+            string.Join(' ', p.Items.Where(static g => g.Lag is not null).Select(static g => g.Id[^1])) == expected
+        );
 
         Assert.Equal(5, page.Total);
-        Assert.All(page.Items, group => Assert.Equal(($"{prefix}a {prefix}b", 2 * (10 - (group.Id[^1] - '0'))), (string.Join(' ', group.Topics), (int?)group.Lag)));
+        Assert.All(page.Items, group =>
+            Assert.Equal(
+                ($"{prefix}a {prefix}b", 2 * (10 - (group.Id[^1] - '0'))),
+                (string.Join(' ', group.Topics), (int?)group.Lag)
+            )
+        );
     }
 
     [Theory]
@@ -76,19 +95,35 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     {
         await FillAsync("joined");
         await cluster.CommitAsync("joiner", "joined", 4);
-        var join = new ConsumerGroupHeartbeatRequest { GroupId = "joiner", MemberId = "m", RebalanceTimeoutMs = 60_000, SubscribedTopicNames = ["joined"], TopicPartitions = [] };
+        var join = new ConsumerGroupHeartbeatRequest
+        {
+            GroupId = "joiner",
+            MemberId = "m",
+            RebalanceTimeoutMs = 60_000,
+            SubscribedTopicNames = ["joined"],
+            TopicPartitions = [],
+        };
         Assert.Equal(ErrorCode.None, await cluster.Kafka.ErrorAsync<ConsumerGroupHeartbeatResponse>(join, 1));
 
         foreach (var api in cluster.All)
         {
             var group = await api.GetAsync<GroupDetail>("groups/joiner");
             Assert.Equal(("consumer", 6, "raw"), (group.Type, group.Lag, Assert.Single(group.Members).ClientId));
-            Assert.Equal([new GroupPosition("joined", 0, 4, 10, 6, "m"), new GroupPosition("joined", 1, null, 10, null, "m")], group.Positions);
+            Assert.Equal(
+                [new GroupPosition("joined", 0, 4, 10, 6, "m"), new GroupPosition("joined", 1, null, 10, null, "m")],
+                group.Positions
+            );
         }
 
-        var preview = await cluster.Api.PostAsync<MoveEffect>("groups/joiner/offsets", """{"topic":"joined","to":"end","dryRun":true}""");
+        var preview = await cluster.Api.PostAsync<MoveEffect>(
+            "groups/joiner/offsets",
+            """{"topic":"joined","to":"end","dryRun":true}"""
+        );
         Assert.Contains("has a member", preview.Obstacle, StringComparison.Ordinal);
-        (await cluster.Api.SettledAsync("groups/joiner/offsets", """{"topic":"joined","to":"end"}""")).AssertProblem(409, "Stop its consumers first.");
+        (await cluster.Api.SettledAsync("groups/joiner/offsets", """{"topic":"joined","to":"end"}""")).AssertProblem(
+            409,
+            "Stop its consumers first."
+        );
     }
 
     [Fact]
@@ -96,12 +131,25 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     {
         await FillAsync("classic");
         await cluster.CommitAsync("classic", "classic", 1);
-        var join = new JoinGroupRequest { GroupId = "classic", SessionTimeoutMs = 120_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range" }] };
+        var join = new JoinGroupRequest
+        {
+            GroupId = "classic",
+            SessionTimeoutMs = 120_000,
+            RebalanceTimeoutMs = 60_000,
+            ProtocolType = "consumer",
+            Protocols = [new() { Name = "range" }],
+        };
         var joined = await cluster.Kafka.RoundTripAsync<JoinGroupResponse>(join, 3);
 
         // Version 0; one topic, its name; one partition, 1; no user data.
         byte[] assignment = [0, 0, 0, 0, 0, 1, 0, 7, .. "classic"u8, 0, 0, 0, 1, 0, 0, 0, 1, 255, 255, 255, 255];
-        var sync = new SyncGroupRequest { GroupId = "classic", GenerationId = joined.GenerationId, MemberId = joined.MemberId, Assignments = [new() { MemberId = joined.MemberId, Assignment = assignment }] };
+        var sync = new SyncGroupRequest
+        {
+            GroupId = "classic",
+            GenerationId = joined.GenerationId,
+            MemberId = joined.MemberId,
+            Assignments = [new() { MemberId = joined.MemberId, Assignment = assignment }],
+        };
         Assert.Equal(ErrorCode.None, await cluster.Kafka.ErrorAsync<SyncGroupResponse>(sync, 3));
 
         var group = await cluster.Api.GetAsync<GroupDetail>("groups/classic");
@@ -123,19 +171,39 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         var name = $"moved-{to}{value}";
         await FillAsync(name);
         await cluster.CommitAsync(name, name, 4, 5);
-        var move = $$"""{"topic":"{{name}}","partitions":[0],"to":"{{to}}","value":{{(value is null ? "null" : $"\"{value + (to == "time" ? Epoch : 0)}\"")}}""";
-        var expected = new MovedOffset(0, 4, after, 0, 10, 6, 10 - after, Math.Max(0, after - 4), Math.Max(0, 4 - after));
+        var move =
+            $$"""{"topic":"{{name}}","partitions":[0],"to":"{{to}}","value":{{(value is null ? "null" : $"\"{value + (to == "time" ? Epoch : 0)}\"")}}""";
+        var expected = new MovedOffset(
+            0,
+            4,
+            after,
+            0,
+            10,
+            6,
+            10 - after,
+            Math.Max(0, after - 4),
+            Math.Max(0, 4 - after)
+        );
 
-        var preview = await cluster.All[1].PostAsync<MoveEffect>($"groups/{name}/offsets", move + ""","dryRun":true}""");
+        var preview = await cluster
+            .All[1]
+            .PostAsync<MoveEffect>($"groups/{name}/offsets", move + ""","dryRun":true}""");
         Assert.Equal((false, null, expected), (preview.IsApplied, preview.Obstacle, Assert.Single(preview.Partitions)));
         Assert.Equal([4, 5], await OffsetsAsync());
 
         var done = await cluster.All[1].PostAsync<MoveEffect>($"groups/{name}/offsets", move + "}");
         Assert.Equal((true, expected), (done.IsApplied, Assert.Single(done.Partitions)));
         Assert.Equal([after, 5], await OffsetsAsync());
-        Assert.True(cluster.Kafka.Nodes.Log.HasMessage($"OffsetCommit group {name} (offsets of {name}: 0 from 4 to {after}): None"));
+        Assert.True(
+            cluster.Kafka.Nodes.Log.HasMessage(
+                $"OffsetCommit group {name} (offsets of {name}: 0 from 4 to {after}): None"
+            )
+        );
 
-        async Task<IEnumerable<long?>> OffsetsAsync() => (await cluster.Api.GetAsync<GroupDetail>($"groups/{name}")).Positions.Select(static each => each.CommittedOffset?.Value);
+        async Task<IEnumerable<long?>> OffsetsAsync() =>
+            (await cluster.Api.GetAsync<GroupDetail>($"groups/{name}")).Positions.Select(static each =>
+                each.CommittedOffset?.Value
+            );
     }
 
     [Fact]
@@ -143,20 +211,35 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     {
         await FillAsync("planned");
         await cluster.CommitAsync("planned", "planned", 4);
-        var preview = await cluster.Api.PostAsync<MoveEffect>("groups/planned/offsets", """{"topic":"planned","to":"end","dryRun":true}""");
-        var plan = $$"""{"topic":"planned","to":"plan","plan":{{JsonSerializer.SerializeToNode(preview, ApiJson.Default.MoveEffect)?["partitions"]}}}""";
+        var preview = await cluster.Api.PostAsync<MoveEffect>(
+            "groups/planned/offsets",
+            """{"topic":"planned","to":"end","dryRun":true}"""
+        );
+        var plan =
+            $$"""{"topic":"planned","to":"plan","plan":{{JsonSerializer.SerializeToNode(preview, ApiJson.Default.MoveEffect)?["partitions"]}}}""";
         var later = new RecordBatchBuilder();
         later.Append(Epoch, null, new byte[1]);
         await cluster.ProduceAsync("planned", 0, later.ToArray());
 
         var done = await cluster.Api.PostAsync<MoveEffect>("groups/planned/offsets", plan);
-        Assert.Equal([(10, 6, 1), (10, 0, 0)], done.Partitions.Select(static each => (each.After.Value, each.Skipped, each.LagAfter)));
+        Assert.Equal(
+            [(10, 6, 1), (10, 0, 0)],
+            done.Partitions.Select(static each => (each.After.Value, each.Skipped, each.LagAfter))
+        );
         var again = await cluster.Api.PostAsync<MoveEffect>("groups/planned/offsets", plan);
         Assert.Equal([(10, 0), (10, 0)], again.Partitions.Select(static each => (each.After.Value, each.Skipped)));
 
         await cluster.CommitAsync("planned", "planned", 4, 7);
-        (await cluster.Api.SettledAsync("groups/planned/offsets", plan)).AssertProblem(409, "planned/1 has changed since the preview");
-        Assert.Equal([4, 7], (await cluster.Api.GetAsync<GroupDetail>("groups/planned")).Positions.Select(static each => each.CommittedOffset?.Value));
+        (await cluster.Api.SettledAsync("groups/planned/offsets", plan)).AssertProblem(
+            409,
+            "planned/1 has changed since the preview"
+        );
+        Assert.Equal(
+            [4, 7],
+            (await cluster.Api.GetAsync<GroupDetail>("groups/planned")).Positions.Select(static each =>
+                each.CommittedOffset?.Value
+            )
+        );
     }
 
     [Theory]
@@ -164,7 +247,11 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     [InlineData(""" "to":"end","plan":[] """, 400, "is plan, and not allowed otherwise")]
     [InlineData(""" "to":"plan","plan":[] """, 400, "at least one partition")]
     [InlineData(""" "to":"plan","plan":[null] """, 400, "at least one partition")]
-    [InlineData(""" "to":"plan","plan":[{"partition":0,"before":4,"after":1},{"partition":0,"before":4,"after":2}] """, 400, "without duplicates")]
+    [InlineData(
+        """ "to":"plan","plan":[{"partition":0,"before":4,"after":1},{"partition":0,"before":4,"after":2}] """,
+        400,
+        "without duplicates"
+    )]
     [InlineData(""" "to":"sideways" """, 400, "invalid at $.to")]
     [InlineData(""" "to":"offset" """, 400, "'value' is required")]
     [InlineData(""" "to":"end","value":1 """, 400, "shift, and not allowed otherwise")]
@@ -177,9 +264,14 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         await FillAsync("unmoved");
         await cluster.CommitAsync("unmoved", "unmoved", 4);
 
-        (await cluster.Api.SettledAsync("groups/unmoved/offsets", $$"""{"topic":"unmoved",{{fields}}}""")).AssertProblem(status, said);
+        (
+            await cluster.Api.SettledAsync("groups/unmoved/offsets", $$"""{"topic":"unmoved",{{fields}}}""")
+        ).AssertProblem(status, said);
 
-        Assert.Equal(4, Assert.Single((await cluster.Api.GetAsync<GroupDetail>("groups/unmoved")).Positions).CommittedOffset?.Value);
+        Assert.Equal(
+            4,
+            Assert.Single((await cluster.Api.GetAsync<GroupDetail>("groups/unmoved")).Positions).CommittedOffset?.Value
+        );
     }
 
     /// <summary>Two partitions of ten records, a millisecond apart.</summary>
@@ -187,7 +279,9 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     {
         await cluster.CreateAsync(topic, partitions: 2);
         var builder = new RecordBatchBuilder();
-        for (var i = 0; i < 10; i++) builder.Append(Epoch + i, null, new byte[1]);
-        for (var partition = 0; partition < 2; partition++) await cluster.ProduceAsync(topic, partition, builder.ToArray());
+        for (var i = 0; i < 10; i++)
+            builder.Append(Epoch + i, null, new byte[1]);
+        for (var partition = 0; partition < 2; partition++)
+            await cluster.ProduceAsync(topic, partition, builder.ToArray());
     }
 }

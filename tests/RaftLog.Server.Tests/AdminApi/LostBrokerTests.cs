@@ -29,14 +29,23 @@ public sealed class LostBrokerTests
         await TestCluster.EventuallyAsync(async () =>
         {
             // Its first election may have gone to another broker, and nothing brings that back by itself.
-            await kafka.RoundTripAsync<ElectLeadersResponse>(AdminRequests.Elect(0, "safe", 0, 1, 2), 2, static _ => true);
-            return (await api.GetAsync<TopicDetail>("topics/safe")).Partitions.Any(static partition => partition.Leader == 3);
+            await kafka.RoundTripAsync<ElectLeadersResponse>(AdminRequests.Elect(0, "safe", 0, 1, 2), 2, static _ =>
+                true
+            );
+            return (await api.GetAsync<TopicDetail>("topics/safe")).Partitions.Any(static partition =>
+                partition.Leader == 3
+            );
         });
 
         await cluster.KillAsync(3);
 
         var overview = await api.UntilAsync<Overview>(
-            "overview", static o => o.Problems.Select(static p => p.Code).SequenceEqual(["leaderless", "brokerDown", "underReplicated"]) && o.Counts is { Leaderless: 1, BrokersUp: 2 }, isWhole: false);
+            "overview",
+            static o =>
+                o.Problems.Select(static p => p.Code).SequenceEqual(["leaderless", "brokerDown", "underReplicated"])
+                && o.Counts is { Leaderless: 1, BrokersUp: 2 },
+            isWhole: false
+        );
         Assert.Equal(ClusterHealth.Critical, overview.Health);
         Assert.Equal("1 partition has no leader, and cannot be written or read: lost/0.", overview.Problems[0].Message);
         Assert.EndsWith("raftlog explain partition lost/0", overview.Problems[0].Advice, StringComparison.Ordinal);
@@ -44,19 +53,35 @@ public sealed class LostBrokerTests
         Assert.Contains(new Gap(3, "Broker 3 is down."), overview.Missing);
 
         var why = await api.UntilAsync<Explanation<ReplicaLook>>(
-            "explain/partitions/lost/0?watchMs=100", static seen => seen.Causes.Any(static cause => cause is { Code: "brokerDown", Broker: 3 }), isWhole: false);
-        Assert.Contains((overview.Problems[1].Message, overview.Problems[1].Advice), why.Causes.Select(static cause => (cause.Message, cause.Advice)));
+            "explain/partitions/lost/0?watchMs=100",
+            static seen => seen.Causes.Any(static cause => cause is { Code: "brokerDown", Broker: 3 }),
+            isWhole: false
+        );
+        Assert.Contains(
+            (overview.Problems[1].Message, overview.Problems[1].Advice),
+            why.Causes.Select(static cause => (cause.Message, cause.Advice))
+        );
 
-        var topics = await api.UntilAsync<Page<TopicSummary>>("topics", static page => page.Items[1] is { UnderReplicated: 3, Records: 0 }, isWhole: false);
+        var topics = await api.UntilAsync<Page<TopicSummary>>(
+            "topics",
+            static page => page.Items[1] is { UnderReplicated: 3, Records: 0 },
+            isWhole: false
+        );
         Assert.Equal(("lost", null, 1), (topics.Items[0].Name, topics.Items[0].Bytes, topics.Items[0].Leaderless));
-        var replica = (await api.SettledAsync("topics/safe")).As<TopicDetail>().Partitions[0].Replicas.Single(static each => each.Broker == 3);
+        var replica = (await api.SettledAsync("topics/safe"))
+            .As<TopicDetail>()
+            .Partitions[0]
+            .Replicas.Single(static each => each.Broker == 3);
         Assert.Equal((ReplicaCondition.Offline, null), (replica.State, replica.EndOffset));
         (await api.SendAsync("topics/lost/records")).AssertProblem(503, "There is no leader for lost/0");
         (await api.SendAsync("topics/lost/records", "{}")).AssertProblem(503, "There is no leader for lost/0");
         await api.UntilAsync<Page<ClusterEvent>>(
             "events?limit=1000",
-            static page => page.Items.Any(static e => e is { Kind: BrokerEventKind.Election, Topic: "safe" }) && page.Items.Any(static e => e.Message.StartsWith("Broker 3 is fenced", StringComparison.Ordinal)),
-            isWhole: false);
+            static page =>
+                page.Items.Any(static e => e is { Kind: BrokerEventKind.Election, Topic: "safe" })
+                && page.Items.Any(static e => e.Message.StartsWith("Broker 3 is fenced", StringComparison.Ordinal)),
+            isWhole: false
+        );
     }
 
     [Fact]
@@ -64,43 +89,74 @@ public sealed class LostBrokerTests
     {
         var time = new FakeTimeProvider();
         var calls = new PeerCallDispatcher();
-        calls.Register(PeerCallKind.Report, static (_, _, _) => new(new TaskCompletionSource<ReadOnlyMemory<byte>>().Task));
+        calls.Register(PeerCallKind.Report, static (_, _, _) =>
+            new(new TaskCompletionSource<ReadOnlyMemory<byte>>().Task)
+        );
 
         var asking = AskAsync(calls, time);
         time.Advance(TimeSpan.FromSeconds(2));
 
-        Assert.Equal("Broker 2 did not respond: the request timed out after 2 s.", (await Assert.ThrowsAsync<ApiException>(() => asking)).Message);
+        Assert.Equal(
+            "Broker 2 did not respond: the request timed out after 2 s.",
+            (await Assert.ThrowsAsync<ApiException>(() => asking)).Message
+        );
     }
 
     [Fact]
     public async Task A_broker_of_the_release_before_is_named_as_such()
     {
-        var problem = await Assert.ThrowsAsync<ApiException>(() => AskAsync(new PeerCallDispatcher(), new FakeTimeProvider()));
+        var problem = await Assert.ThrowsAsync<ApiException>(() =>
+            AskAsync(new PeerCallDispatcher(), new FakeTimeProvider())
+        );
 
         Assert.Equal(503, problem.Status);
-        Assert.Matches("^Broker 2 did not respond: .* starting, or running a release without this API.$", problem.Message);
+        Assert.Matches(
+            "^Broker 2 did not respond: .* starting, or running a release without this API.$",
+            problem.Message
+        );
     }
 
     [Fact]
     public void A_storm_of_elections_pushes_out_only_elections()
     {
         var history = new RecentHistory(new FakeTimeProvider());
-        history.Add(new BrokerEvent(BrokerEventKind.Storage, Microsoft.Extensions.Logging.LogLevel.Error) { Text = "why" });
+        history.Add(
+            new BrokerEvent(BrokerEventKind.Storage, Microsoft.Extensions.Logging.LogLevel.Error) { Text = "why" }
+        );
 
-        for (var term = 2; term < 1000; term++) history.Elected(new RaftGroupId(Guid.Empty, 0), new Term(term));
+        for (var term = 2; term < 1000; term++)
+            history.Elected(new RaftGroupId(Guid.Empty, 0), new Term(term));
 
         var kept = history.List();
-        Assert.Equal((RecentHistory.PerKindMax + 1, 999), (kept.Count, kept.Max(static each => each.Election?.Term.Value)));
+        Assert.Equal(
+            (RecentHistory.PerKindMax + 1, 999),
+            (kept.Count, kept.Max(static each => each.Election?.Term.Value))
+        );
         Assert.Contains(kept, static each => each.Text == "why");
     }
 
     private static Task<ReadOnlyMemory<byte>> AskAsync(PeerCallDispatcher other, TimeProvider time) =>
-        new AdminPeerCall(PeerCallKind.Report, static _ => throw new InvalidOperationException("Another broker is asked."), new NodeId(1), new OnePeer(other), time)
-            .SendAsync(new NodeId(2), default, TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+        new AdminPeerCall(
+            PeerCallKind.Report,
+            static _ => throw new InvalidOperationException("Another broker is asked."),
+            new NodeId(1),
+            new OnePeer(other),
+            time
+        ).SendAsync(new NodeId(2), default, TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
 
     private sealed class OnePeer(PeerCallDispatcher calls) : IPeerCalls
     {
-        public async Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-            await calls.HandleAsync(new PeerIdentity(new NodeId(1), Guid.Empty, Guid.Empty, null), kind, request, cancellationToken);
+        public async Task<ReadOnlyMemory<byte>> CallAsync(
+            NodeId to,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken cancellationToken
+        ) =>
+            await calls.HandleAsync(
+                new PeerIdentity(new NodeId(1), Guid.Empty, Guid.Empty, null),
+                kind,
+                request,
+                cancellationToken
+            );
     }
 }

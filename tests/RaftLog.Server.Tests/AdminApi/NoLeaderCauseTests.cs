@@ -13,7 +13,8 @@ namespace RaftLog.Server.Tests.AdminApi;
 /// <summary>The explanation of a partition without a leader follows the election quorum (ADR 0028).</summary>
 public sealed class NoLeaderCauseTests
 {
-    // One word for each voter: Clean, Suspect, Refilling, Outdated, Down, or Previous release; then w for a witness, + for a longer log.
+    // One word for each voter: Clean, Suspect, Refilling, Outdated, Down, or Previous release; then w for a witness, +
+    // for a longer log.
     [Theory]
     [InlineData("C C D", "noElection", "The voters must be able to reach each other")]
     [InlineData("C R", "noElection", "The voters must be able to reach each other")]
@@ -42,14 +43,18 @@ public sealed class NoLeaderCauseTests
     {
         var cause = Explain(["C", "D", "Rw"]);
 
-        Assert.Equal("2 of the 3 voters of t/0 can vote, but have no quorum: too few of them are known to have every committed record.", cause.Message);
+        Assert.Equal(
+            "2 of the 3 voters of t/0 can vote, but have no quorum: too few of them are known to have every committed record.",
+            cause.Message
+        );
         Assert.StartsWith("Broker 3 lost its log and is refilling", cause.Evidence[2], StringComparison.Ordinal);
     }
 
     private static Cause Explain(string[] states)
     {
         var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
-        for (var broker = 2; broker <= states.Length; broker++) cluster.Register(broker);
+        for (var broker = 2; broker <= states.Length; broker++)
+            cluster.Register(broker);
         cluster.CreateOn("t", Enumerable.Range(1, states.Count(static state => state is not [_, 'w', ..])).ToArray());
         var (image, topic) = (cluster.Image, cluster.Image.TopicsByName["t"]);
         var (group, voters) = (topic.GroupOf(0), topic.Partitions[0].Assignment);
@@ -65,7 +70,17 @@ public sealed class NoLeaderCauseTests
                 LastIndex = new LogIndex(state[^1] == '+' ? 11 : 10),
                 Voters = voters,
             };
-            var figures = new ReplicaStats(group.TopicId, 0, log.IsSuspect ? ReplicaCondition.Refilling : null, 1, 0, 0, 0, 0, 0);
+            var figures = new ReplicaStats(
+                group.TopicId,
+                0,
+                log.IsSuspect ? ReplicaCondition.Refilling : null,
+                1,
+                0,
+                0,
+                0,
+                0,
+                0
+            );
             watches[voter.Node.Value] = watch with
             {
                 Replicas = voter.IsWitness ? [] : [new ReplicaObservation(PartitionId.Of(group), figures)],
@@ -73,7 +88,10 @@ public sealed class NoLeaderCauseTests
             };
         }
 
-        var snapshot = new DiagnosticSnapshot(image, new ObservationRequest(TimeSpan.FromSeconds(1), [], null), watches) { Self = 1 };
+        var snapshot = new DiagnosticSnapshot(image, new ObservationRequest(TimeSpan.FromSeconds(1), [], null), watches)
+        {
+            Self = 1,
+        };
         return PartitionCauses.Of(PartitionAnalysis.Of(snapshot, PartitionId.Of(group))!)[0];
     }
 }

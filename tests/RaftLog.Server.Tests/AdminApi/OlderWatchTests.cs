@@ -35,13 +35,23 @@ public sealed class OlderWatchTests
         var newer = older with { Links = [older.Links[0] with { IsCertificateRefused = true }] };
 
         Assert.Null(older.MemberChanges);
-        Assert.Equal(("brokerDown", "Broker 1 cannot reach it: its certificate is refused: it has expired."), Judge(older));
+        Assert.Equal(
+            ("brokerDown", "Broker 1 cannot reach it: its certificate is refused: it has expired."),
+            Judge(older)
+        );
         Assert.Equal("certificate", Judge(newer).Code);
     }
 
     private static (string Code, string Evidence) Judge(BrokerObservation watch)
     {
-        var snapshot = new DiagnosticSnapshot(MetadataImage.Empty, JsonSerializer.Deserialize(Question, ApiJson.Default.ObservationRequest)!, new() { [1] = watch }) { Self = 1 };
+        var snapshot = new DiagnosticSnapshot(
+            MetadataImage.Empty,
+            JsonSerializer.Deserialize(Question, ApiJson.Default.ObservationRequest)!,
+            new() { [1] = watch }
+        )
+        {
+            Self = 1,
+        };
         var cause = Assert.Single(BrokerCauses.Of(snapshot, [1, 2]));
         return (cause.Code, cause.Evidence[0]);
     }

@@ -15,11 +15,16 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
     public async Task Bytes_come_back_as_they_went_in_through_any_broker()
     {
         await cluster.CreateAsync("bytes", partitions: 3);
-        const string Record = """{"key":{"text":"ключ"},"value":{"base64":"AP/DKA=="},"headers":[{"key":"h","value":{"text":""}},{"key":"none"}]}""";
+        const string Record =
+            """{"key":{"text":"ключ"},"value":{"base64":"AP/DKA=="},"headers":[{"key":"h","value":{"text":""}},{"key":"none"}]}""";
 
         List<RecordReceipt> receipts = [];
-        foreach (var api in cluster.All) receipts.Add(await api.PostAsync<RecordReceipt>("topics/bytes/records", Record));
-        await cluster.Api.PostAsync<RecordReceipt>("topics/bytes/records", $$"""{"partition":{{receipts[0].Partition}}}""");
+        foreach (var api in cluster.All)
+            receipts.Add(await api.PostAsync<RecordReceipt>("topics/bytes/records", Record));
+        await cluster.Api.PostAsync<RecordReceipt>(
+            "topics/bytes/records",
+            $$"""{"partition":{{receipts[0].Partition}}}"""
+        );
 
         Assert.All(receipts, static receipt => Assert.Equal(Murmur2.PartitionOf("ключ"u8, 3), receipt.Partition));
         Assert.Equal([0, 1, 2], receipts.Select(static receipt => receipt.Offset.Value));
@@ -28,15 +33,24 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
             var records = (await api.GetAsync<RecordPage>("topics/bytes/records")).Items;
             Assert.Equal((4, null, null), (records.Count, records[0].Key, records[0].Value));
             Assert.Equal([0, 0xFF, 0xC3, 0x28], records[1].Value?.Base64);
-            Assert.Equal([("h", 0), ("none", null)], records[1].Headers.Select(static header => (Encoding.UTF8.GetString(header.Key.Base64), header.Value?.Size)));
+            Assert.Equal(
+                [("h", 0), ("none", null)],
+                records[1]
+                    .Headers.Select(static header => (Encoding.UTF8.GetString(header.Key.Base64), header.Value?.Size))
+            );
             Assert.Equal(receipts[2].Timestamp, records[1].Timestamp);
         }
 
-        var cut = (await cluster.Api.GetAsync<RecordPage>("topics/bytes/records?order=oldest&limit=1&valueBytes=3")).Items[0].Value;
+        var cut = (await cluster.Api.GetAsync<RecordPage>("topics/bytes/records?order=oldest&limit=1&valueBytes=3"))
+            .Items[0]
+            .Value;
         Assert.Equal((3, 4, true), (cut?.Base64.Length, cut?.Size, cut?.IsTruncated));
     }
 
-    /// <summary>Batches of any size and codec, records from a byte to more than a fetch: however the pages are cut, they hold each record once.</summary>
+    /// <summary>
+    /// Batches of any size and codec, records from a byte to more than a fetch: however the pages are cut, they hold
+    /// each record once.
+    /// </summary>
     [Fact]
     public async Task Pages_hold_every_record_once_and_in_order()
     {
@@ -66,7 +80,10 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
 
         // With a bound on the scan, only each partition keeps its order.
         Assert.Equal(all, (await WalkAsync("scanBytes=1&limit=500")).Order(StringComparer.Ordinal));
-        Assert.Equal(needles, (await WalkAsync("search=needle&scanBytes=1&order=oldest")).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            needles,
+            (await WalkAsync("search=needle&scanBytes=1&order=oldest")).Order(StringComparer.Ordinal)
+        );
         var bounded = await cluster.Api.GetAsync<RecordPage>("topics/walked/records?search=no such text&scanBytes=1");
         Assert.Equal((0, ScanStop.ScanBytes), (bounded.Items.Count, bounded.StoppedBy));
         Assert.InRange(bounded.ScannedRecords, 1, all.Count / 2);
@@ -77,11 +94,13 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
             string? token = null;
             do
             {
-                var page = await cluster.Api.GetAsync<RecordPage>($"topics/walked/records?{query}&valueBytes=16&pageToken={token}");
-                keys.AddRange(page.Items.Select(static record => Encoding.UTF8.GetString(record.Key!.Base64))); // each has one
+                var page = await cluster.Api.GetAsync<RecordPage>(
+                    $"topics/walked/records?{query}&valueBytes=16&pageToken={token}"
+                );
+                // each has one
+                keys.AddRange(page.Items.Select(static record => Encoding.UTF8.GetString(record.Key!.Base64)));
                 token = page.NextPageToken;
-            }
-            while (token is not null);
+            } while (token is not null);
             return keys;
         }
     }
@@ -97,7 +116,10 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
         await cluster.CreateAsync(topic);
         await cluster.ProduceAsync(topic, 0, Batches.Of("a", "b", "c", "d", "e"));
 
-        Assert.Equal(expected, ValuesOf(await cluster.Api.GetAsync<RecordPage>($"topics/{topic}/records?partition=0&{query}")));
+        Assert.Equal(
+            expected,
+            ValuesOf(await cluster.Api.GetAsync<RecordPage>($"topics/{topic}/records?partition=0&{query}"))
+        );
     }
 
     [Fact]
@@ -115,9 +137,22 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
         await producer.SendAsync("decided", "open");
 
         Assert.Equal("second first", ValuesOf(await cluster.Api.GetAsync<RecordPage>("topics/decided/records")));
-        Assert.Equal("first second", ValuesOf(await cluster.Api.GetAsync<RecordPage>("topics/decided/records?order=oldest")));
-        Assert.Equal("first", ValuesOf(await cluster.Api.GetAsync<RecordPage>("topics/decided/records?partition=0&offset=2&order=newest&limit=1")));
-        Assert.Equal("open second aborted first", ValuesOf(await cluster.Api.GetAsync<RecordPage>("topics/decided/records?isolation=uncommitted")));
+        Assert.Equal(
+            "first second",
+            ValuesOf(await cluster.Api.GetAsync<RecordPage>("topics/decided/records?order=oldest"))
+        );
+        Assert.Equal(
+            "first",
+            ValuesOf(
+                await cluster.Api.GetAsync<RecordPage>(
+                    "topics/decided/records?partition=0&offset=2&order=newest&limit=1"
+                )
+            )
+        );
+        Assert.Equal(
+            "open second aborted first",
+            ValuesOf(await cluster.Api.GetAsync<RecordPage>("topics/decided/records?isolation=uncommitted"))
+        );
     }
 
     [Theory]
@@ -141,10 +176,14 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
     {
         await cluster.CreateAsync("limited");
 
-        var reply = await cluster.Api.SettledAsync("topics/limited/records", $$$"""{"value":{"text":"{{{new string('x', 2 << 20)}}}"}}""");
+        var reply = await cluster.Api.SettledAsync(
+            "topics/limited/records",
+            $$$"""{"value":{"text":"{{{new string('x', 2 << 20)}}}"}}"""
+        );
 
         reply.AssertProblem(413, "limited/0 did not acknowledge the record");
     }
 
-    private static string ValuesOf(RecordPage page) => string.Join(' ', page.Items.Select(static record => Encoding.UTF8.GetString(record.Value?.Base64 ?? [])));
+    private static string ValuesOf(RecordPage page) =>
+        string.Join(' ', page.Items.Select(static record => Encoding.UTF8.GetString(record.Value?.Base64 ?? [])));
 }

@@ -4,21 +4,26 @@ using RaftLog.Server.Tests.KafkaApi.Handlers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>CPU time, allocated memory and response size of each admin route's largest request. It runs alone, because it measures the whole process.</summary>
+/// <summary>
+/// CPU time, allocated memory and response size of each admin route's largest request. It runs alone, because it
+/// measures the whole process.
+/// </summary>
 [Collection(nameof(RequestCostTests))]
 public sealed class RouteCostTests
 {
     private const int Values = 249_000;
 
     /// <summary>A route with a body needs a row.</summary>
-    private static string LargestBody(string operation) => operation switch
-    {
-        "createTopic" => $$"""{"name":"large","configs":{{{Repeat(Values, static i => $"\"c{i}\":\"x\"")}} } }""",
-        "produceRecord" => $$"""{"headers":[{{Repeat(Values / 2, static _ => """{"key":"k"}""")}}]}""",
-        "discardCorruptRanges" => $$"""{"ranges":[{{Repeat(Values / 3, static i => $$"""{"firstOffset":{{i}},"endOffset":{{i}} }""")}}]}""",
-        "moveOffsets" => $$"""{"topic":"t","to":"start","partitions":[{{Repeat(Values, static _ => "0")}}]}""",
-        _ => throw new ArgumentException($"Add the largest body of {operation}."),
-    };
+    private static string LargestBody(string operation) =>
+        operation switch
+        {
+            "createTopic" => $$"""{"name":"large","configs":{{{Repeat(Values, static i => $"\"c{i}\":\"x\"")}} } }""",
+            "produceRecord" => $$"""{"headers":[{{Repeat(Values / 2, static _ => """{"key":"k"}""")}}]}""",
+            "discardCorruptRanges" =>
+                $$"""{"ranges":[{{Repeat(Values / 3, static i => $$"""{"firstOffset":{{i}},"endOffset":{{i}} }""")}}]}""",
+            "moveOffsets" => $$"""{"topic":"t","to":"start","partitions":[{{Repeat(Values, static _ => "0")}}]}""",
+            _ => throw new ArgumentException($"Add the largest body of {operation}."),
+        };
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
@@ -36,20 +41,49 @@ public sealed class RouteCostTests
             var (allocated, cpuTime) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
             var reply = await cluster.Api.SendAsync(LargestPath(route), body);
             allocated = GC.GetTotalAllocatedBytes(precise: true) - allocated;
-            costs.Add((route.Operation, reply.Status, allocated >> 20, reply.Text.Length >> 10, (Environment.CpuUsage.TotalTime - cpuTime).TotalSeconds));
+            costs.Add(
+                (
+                    route.Operation,
+                    reply.Status,
+                    allocated >> 20,
+                    reply.Text.Length >> 10,
+                    (Environment.CpuUsage.TotalTime - cpuTime).TotalSeconds
+                )
+            );
         }
 
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', costs));
-        Assert.DoesNotContain(costs, static cost => cost.Status is HttpStatusCode.NotFound or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.InternalServerError);
-        Assert.DoesNotContain(costs, static cost => cost.AllocatedMiB > 256 || cost.ResponseKiB > 1024 || cost.CpuSeconds > 10);
+        Assert.DoesNotContain(costs, static cost =>
+            cost.Status
+                is HttpStatusCode.NotFound
+                    or HttpStatusCode.RequestEntityTooLarge
+                    or HttpStatusCode.InternalServerError
+        );
+        Assert.DoesNotContain(costs, static cost =>
+            cost.AllocatedMiB > 256 || cost.ResponseKiB > 1024 || cost.CpuSeconds > 10
+        );
     }
 
     private static string LargestPath(ApiRoute route)
     {
-        var segments = route.Path.Split('/').Select(static segment => segment switch { "{topic}" => "t", "{group}" => "g", "{partition}" => "0", "{broker}" => "1", _ => segment });
-        var sizes = route.Parameters.Where(static parameter => parameter.Name is "limit" or "valueBytes" or "scanBytes");
+        var segments = route
+            .Path.Split('/')
+            .Select(static segment =>
+                segment switch
+                {
+                    "{topic}" => "t",
+                    "{group}" => "g",
+                    "{partition}" => "0",
+                    "{broker}" => "1",
+                    _ => segment,
+                }
+            );
+        var sizes = route.Parameters.Where(static parameter =>
+            parameter.Name is "limit" or "valueBytes" or "scanBytes"
+        );
         return $"{string.Join('/', segments)}?{string.Join('&', sizes.Select(static parameter => $"{parameter.Name}={parameter.Range?.Max}"))}";
     }
 
-    private static string Repeat(int count, Func<int, string> item) => string.Join(',', Enumerable.Range(0, count).Select(item));
+    private static string Repeat(int count, Func<int, string> item) =>
+        string.Join(',', Enumerable.Range(0, count).Select(item));
 }

@@ -22,13 +22,17 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(id => Kafka.Nodes.StartAsync(id, static options =>
-        {
-            options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "3";
-            options.Groups["group.initial.rebalance.delay.ms"] = "0";
-            options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
-            options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
-        })));
+        await Task.WhenAll(
+            Enumerable
+                .Range(1, 3)
+                .Select(id => Kafka.Nodes.StartAsync(id, static options =>
+                    {
+                        options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "3";
+                        options.Groups["group.initial.rebalance.delay.ms"] = "0";
+                        options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
+                        options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
+                    }))
+        );
         _clients.AddRange(Kafka.Nodes.Brokers.Select(static broker => new ApiClient(broker)));
     }
 
@@ -42,18 +46,33 @@ public sealed class SharedCluster : IAsyncLifetime
     internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)
     {
         await Api.CreateAsync(topic, partitions, replicas);
-        await TestCluster.EventuallyAsync(() => Kafka.Nodes.Brokers.All(broker => broker.Member.Metadata.Image.TopicsByName.ContainsKey(topic)));
+        await TestCluster.EventuallyAsync(() =>
+            Kafka.Nodes.Brokers.All(broker => broker.Member.Metadata.Image.TopicsByName.ContainsKey(topic))
+        );
     }
 
     internal async Task ProduceAsync(string topic, int partition, byte[] batch) =>
-        Assert.Equal(ErrorCode.None, await Kafka.ErrorAsync<ProduceResponse>(Batches.Produce(topic, partition, batch), 9));
+        Assert.Equal(
+            ErrorCode.None,
+            await Kafka.ErrorAsync<ProduceResponse>(Batches.Produce(topic, partition, batch), 9)
+        );
 
     /// <summary>Has a group exist with these offsets, from partition 0 on.</summary>
     internal async Task CommitAsync(string group, string topic, params long[] offsets)
     {
-        await Kafka.RoundTripAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [group] }, 4);
-        var rows = offsets.Select(static (offset, partition) => new OffsetCommitRequest.Partition { PartitionIndex = partition, CommittedOffset = offset });
-        var commit = new OffsetCommitRequest { GroupId = group, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
+        await Kafka.RoundTripAsync<FindCoordinatorResponse>(
+            new FindCoordinatorRequest { CoordinatorKeys = [group] },
+            4
+        );
+        var rows = offsets.Select(
+            static (offset, partition) =>
+                new OffsetCommitRequest.Partition { PartitionIndex = partition, CommittedOffset = offset }
+        );
+        var commit = new OffsetCommitRequest
+        {
+            GroupId = group,
+            Topics = [new() { Name = topic, Partitions = [.. rows] }],
+        };
         Assert.Equal(ErrorCode.None, await Kafka.ErrorAsync<OffsetCommitResponse>(commit, 8));
     }
 }

@@ -19,17 +19,33 @@ public sealed class WaitingReassignmentTests
         await cluster.EverywhereAsync("orders", static partition => partition.State.InSync.Length == 2);
 
         await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [1, 2])], true));
-        var waiting = await api.UntilAsync<Explanation<ReplicaLook>>(Question, static seen => seen.Causes.Any(IsBlocked), isWhole: false);
+        var waiting = await api.UntilAsync<Explanation<ReplicaLook>>(
+            Question,
+            static seen => seen.Causes.Any(IsBlocked),
+            isWhole: false
+        );
         var cause = waiting.Causes.Single(IsBlocked);
-        Assert.Equal("The reassignment of orders/0 waits for broker 2: its next step would leave the partition without a quorum.", cause.Message);
+        Assert.Equal(
+            "The reassignment of orders/0 waits for broker 2: its next step would leave the partition without a quorum.",
+            cause.Message
+        );
         Assert.Equal((2, "raftlog cluster moves cancel orders"), (cause.Broker, cause.Command));
 
-        var cancelled = await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, null)], true));
+        var cancelled = await cluster.DecideAsync(static machine =>
+            machine.DecideReassign([new("orders", 0, null)], true)
+        );
         Assert.Equal(ErrorCode.None, cancelled.Single().Error);
-        await cluster.EverywhereAsync(
-            "orders", static partition => !partition.HasTarget && partition.State.Voters.SequenceEqual(partition.Assignment) && partition.Replicas.Length == 3);
+        await cluster.EverywhereAsync("orders", static partition =>
+            !partition.HasTarget
+            && partition.State.Voters.SequenceEqual(partition.Assignment)
+            && partition.Replicas.Length == 3
+        );
         await api.UntilAsync<Explanation<ReplicaLook>>(
-            Question, static seen => !seen.Causes.Any(IsBlocked) && seen.Figures.Any(static each => each.Role == MemberRole.Leader), isWhole: false);
+            Question,
+            static seen =>
+                !seen.Causes.Any(IsBlocked) && seen.Figures.Any(static each => each.Role == MemberRole.Leader),
+            isWhole: false
+        );
     }
 
     private static bool IsBlocked(Cause cause) => cause.Code == "moveBlocked";

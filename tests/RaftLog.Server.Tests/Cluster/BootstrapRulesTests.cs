@@ -23,7 +23,10 @@ public sealed class BootstrapRulesTests
         var keep = Assert.IsType<BootstrapStep.Persist>(Rules(1).Decide(own: null, Seen(Empty(2), Empty(3))));
         Assert.False(keep.Formation.IsComplete);
         Assert.Equal([1, 2, 3], keep.Formation.Voters.Select(v => v.Node.Value));
-        Assert.Equal("seed 1 has not started the bootstrap yet", Assert.IsType<BootstrapStep.Wait>(Rules(3).Decide(own: null, Seen(Empty(1), Empty(2)))).Missing);
+        Assert.Equal(
+            "seed 1 has not started the bootstrap yet",
+            Assert.IsType<BootstrapStep.Wait>(Rules(3).Decide(own: null, Seen(Empty(1), Empty(2)))).Missing
+        );
     }
 
     [Fact]
@@ -32,7 +35,9 @@ public sealed class BootstrapRulesTests
         var formed = Formation("c-1", isComplete: true, uuids: [71, 72, 3]);
 
         // 1 and 2 were wiped: they join as non-members and do not form a cluster.
-        var keep = Assert.IsType<BootstrapStep.Persist>(Rules(1).Decide(own: null, Seen(Empty(2), new(new(3), Uuid(3), formed))));
+        var keep = Assert.IsType<BootstrapStep.Persist>(
+            Rules(1).Decide(own: null, Seen(Empty(2), new(new(3), Uuid(3), formed)))
+        );
         Assert.Equal(formed, keep.Formation);
         Assert.False(keep.Formation.IsVoter(new NodeId(1), Uuid(1)));
     }
@@ -47,8 +52,12 @@ public sealed class BootstrapRulesTests
         var own = Formation("c-1", isComplete: false, uuids: [1, 2, 3]);
 
         Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own, Seen(new SeedDescription(new(2), Uuid(2), own))));
-        Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own, Seen(new SeedDescription(new(2), Uuid(2), own), Empty(3))));
-        var keep = Assert.IsType<BootstrapStep.Persist>(Rules(1).Decide(own, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own))));
+        Assert.IsType<BootstrapStep.Wait>(
+            Rules(1).Decide(own, Seen(new SeedDescription(new(2), Uuid(2), own), Empty(3)))
+        );
+        var keep = Assert.IsType<BootstrapStep.Persist>(
+            Rules(1).Decide(own, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own)))
+        );
         Assert.Equal(own with { IsComplete = true }, keep.Formation);
         Assert.IsType<BootstrapStep.Done>(Rules(1).Decide(keep.Formation, Seen()));
     }
@@ -59,7 +68,9 @@ public sealed class BootstrapRulesTests
         var own = Formation("c-1", isComplete: false, uuids: [71, 2, 3]);
 
         Assert.IsType<BootstrapStep.Persist>(Rules(2).Decide(own, Seen(Empty(1), new(new(3), Uuid(3), own))));
-        Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own: null, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own))));
+        Assert.IsType<BootstrapStep.Wait>(
+            Rules(1).Decide(own: null, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own)))
+        );
     }
 
     [Theory]
@@ -67,22 +78,41 @@ public sealed class BootstrapRulesTests
     [InlineData(71)]
     public void Seeds_agree_on_one_of_the_two_formations_that_a_wiped_lowest_seed_began(int earlierUuid)
     {
-        var (earlier, later) = (Formation("c-1", isComplete: false, uuids: [earlierUuid, 2, 3]), Formation("c-2", isComplete: false, uuids: [1, 2, 3]));
+        var (earlier, later) = (
+            Formation("c-1", isComplete: false, uuids: [earlierUuid, 2, 3]),
+            Formation("c-2", isComplete: false, uuids: [1, 2, 3])
+        );
 
-        Gen.Int[0, 2].Array[0, 10].ForAll(
-            order =>
-            {
-                SeedDescription[] seeds = [Empty(1) with { Formation = later }, Empty(2) with { Formation = earlier }, Empty(3)];
-                foreach (var at in order.Concat([0, 1, 2, 0, 1, 2, 0, 1, 2]))
+        Gen.Int[0, 2]
+            .Array[0, 10]
+            .ForAll(
+                order =>
                 {
-                    var step = Rules(at + 1).Decide(seeds[at].Formation, Seen([.. seeds.Where(seed => seed != seeds[at])]));
-                    Assert.IsNotType<BootstrapStep.Reject>(step);
-                    if (step is BootstrapStep.Persist keep) seeds[at] = seeds[at] with { Formation = keep.Formation };
-                }
+                    SeedDescription[] seeds =
+                    [
+                        Empty(1) with
+                        {
+                            Formation = later,
+                        },
+                        Empty(2) with
+                        {
+                            Formation = earlier,
+                        },
+                        Empty(3),
+                    ];
+                    foreach (var at in order.Concat([0, 1, 2, 0, 1, 2, 0, 1, 2]))
+                    {
+                        var step = Rules(at + 1)
+                            .Decide(seeds[at].Formation, Seen([.. seeds.Where(seed => seed != seeds[at])]));
+                        Assert.IsNotType<BootstrapStep.Reject>(step);
+                        if (step is BootstrapStep.Persist keep)
+                            seeds[at] = seeds[at] with { Formation = keep.Formation };
+                    }
 
-                Assert.True(Assert.Single(seeds.Select(static seed => seed.Formation).Distinct())!.IsComplete);
-            },
-            runs: 100);
+                    Assert.True(Assert.Single(seeds.Select(static seed => seed.Formation).Distinct())!.IsComplete);
+                },
+                runs: 100
+            );
     }
 
     [Fact]
@@ -91,12 +121,27 @@ public sealed class BootstrapRulesTests
         var one = Formation("c-1", isComplete: true, uuids: [1, 2, 3]);
         var other = Formation("c-2", isComplete: true, uuids: [1, 2, 3]);
 
-        Refused("belongs to cluster c-1", Rules(3).Decide(own: null, Seen(new(new(1), Uuid(1), one), new(new(2), Uuid(2), other))));
-        Refused("took part in forming cluster c-1", Rules(3).Decide(one with { IsComplete = false }, Seen(new SeedDescription(new(2), Uuid(2), other))));
-        Refused("cluster.id is c-9", Rules(3, wantedId: "c-9").Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), other))));
-        Refused("the directory is an old copy", Rules(3).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), one))));
+        Refused(
+            "belongs to cluster c-1",
+            Rules(3).Decide(own: null, Seen(new(new(1), Uuid(1), one), new(new(2), Uuid(2), other)))
+        );
+        Refused(
+            "took part in forming cluster c-1",
+            Rules(3).Decide(one with { IsComplete = false }, Seen(new SeedDescription(new(2), Uuid(2), other)))
+        );
+        Refused(
+            "cluster.id is c-9",
+            Rules(3, wantedId: "c-9").Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), other)))
+        );
+        Refused(
+            "the directory is an old copy",
+            Rules(3).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), one)))
+        );
         var two = new Formation("c-3", [new(new(1), Uuid(1)), new(new(3), Uuid(3))], IsComplete: false);
-        Refused("must be the same on all seeds", Rules(3).Decide(own: null, Seen(new SeedDescription(new(1), Uuid(1), two))));
+        Refused(
+            "must be the same on all seeds",
+            Rules(3).Decide(own: null, Seen(new SeedDescription(new(1), Uuid(1), two)))
+        );
     }
 
     [Fact]
@@ -104,13 +149,23 @@ public sealed class BootstrapRulesTests
     {
         Assert.IsType<BootstrapStep.Wait>(Rules(9).Decide(own: null, Seen(Empty(1), Empty(2), Empty(3))));
         var formed = Formation("c-1", isComplete: true, uuids: [1, 2, 3]);
-        Assert.Equal(formed, Assert.IsType<BootstrapStep.Persist>(Rules(9).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), formed)))).Formation);
+        Assert.Equal(
+            formed,
+            Assert
+                .IsType<BootstrapStep.Persist>(
+                    Rules(9).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), formed)))
+                )
+                .Formation
+        );
     }
 
     [Fact]
     public void A_description_comes_back_as_it_was_and_every_truncation_is_refused()
     {
-        foreach (var description in (SeedDescription[])[Empty(2), new(new(2), Uuid(2), Formation("c-1", isComplete: false, uuids: [1, 2, 3]))])
+        foreach (
+            var description in (SeedDescription[])
+                [Empty(2), new(new(2), Uuid(2), Formation("c-1", isComplete: false, uuids: [1, 2, 3]))]
+        )
         {
             var bytes = description.Encode();
             Assert.Equal(description, SeedDescription.Decode(bytes));
@@ -120,21 +175,26 @@ public sealed class BootstrapRulesTests
     }
 
     /// <summary>
-    /// Seeds that look at each other in any order, crash between any two steps (what is kept survives) and are wiped, one at most at a time of
-    /// trouble: there is never a second complete cluster while a voter of the first is left.
+    /// Seeds that look at each other in any order, crash between any two steps (what is kept survives) and are wiped,
+    /// one at most at a time of trouble: there is never a second complete cluster while a voter of the first is left.
     /// </summary>
     [Fact]
     public void However_forming_is_interrupted_there_is_one_cluster() =>
-        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 9], Gen.Int[0, 7]).Array[1, 60].ForAll(
-            steps =>
-            {
-                var world = new World();
-                foreach (var (seed, action, reach) in steps) world.Act(seed, action, reach);
-                world.Check();
-            },
-            runs: 500);
+        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 9], Gen.Int[0, 7])
+            .Array[1, 60]
+            .ForAll(
+                steps =>
+                {
+                    var world = new World();
+                    foreach (var (seed, action, reach) in steps)
+                        world.Act(seed, action, reach);
+                    world.Check();
+                },
+                runs: 500
+            );
 
-    private static BootstrapRules Rules(int self, string? wantedId = null) => new(new(self), Uuid(self), Seeds, wantedId, static () => "c-new");
+    private static BootstrapRules Rules(int self, string? wantedId = null) =>
+        new(new(self), Uuid(self), Seeds, wantedId, static () => "c-new");
 
     private static Guid Uuid(int number) => new(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
@@ -143,7 +203,8 @@ public sealed class BootstrapRulesTests
     private static Formation Formation(string id, bool isComplete, int[] uuids) =>
         new(id, [.. uuids.Select(static (uuid, i) => new FormationVoter(new(i + 1), Uuid(uuid)))], isComplete);
 
-    private static Dictionary<NodeId, SeedDescription> Seen(params SeedDescription[] others) => others.ToDictionary(static o => o.Node);
+    private static Dictionary<NodeId, SeedDescription> Seen(params SeedDescription[] others) =>
+        others.ToDictionary(static o => o.Node);
 
     private static void Refused(string reason, BootstrapStep step) =>
         Assert.Contains(reason, Assert.IsType<BootstrapStep.Reject>(step).Reason, StringComparison.Ordinal);
@@ -157,7 +218,9 @@ public sealed class BootstrapRulesTests
         private int _nextId;
 
         /// <param name="seed">Who acts.</param>
-        /// <param name="action">9 wipes the seed, provided that another seed keeps a complete formation; any other value polls the seeds.</param>
+        /// <param name="action">
+        /// 9 wipes the seed, provided that another seed keeps a complete formation; any other value polls the seeds.
+        /// </param>
         /// <param name="reach">Which others it reaches, as bits.</param>
         internal void Act(int seed, int action, int reach)
         {
@@ -167,13 +230,17 @@ public sealed class BootstrapRulesTests
                 return;
             }
 
-            var others = Enumerable.Range(0, 3).Where(o => o != seed && (reach & (1 << o)) != 0)
+            var others = Enumerable
+                .Range(0, 3)
+                .Where(o => o != seed && (reach & (1 << o)) != 0)
                 .ToDictionary(o => new NodeId(o + 1), o => new SeedDescription(new(o + 1), _uuids[o], _kept[o]));
             var rules = new BootstrapRules(new(seed + 1), _uuids[seed], Seeds, wantedId: null, () => $"c-{_nextId++}");
-            if (rules.Decide(_kept[seed], others) is not BootstrapStep.Persist keep) return;
+            if (rules.Decide(_kept[seed], others) is not BootstrapStep.Persist keep)
+                return;
             Assert.True(_kept[seed] is null || _kept[seed]!.IsSameAs(keep.Formation), "what is kept is never replaced");
             _kept[seed] = keep.Formation;
-            if (keep.Formation.IsComplete) _completed.Add(keep.Formation.ClusterId);
+            if (keep.Formation.IsComplete)
+                _completed.Add(keep.Formation.ClusterId);
         }
 
         internal void Check()
@@ -186,7 +253,8 @@ public sealed class BootstrapRulesTests
         private void Wipe(int seed)
         {
             // With nobody left who remembers it, a cluster is gone: that is out of any promise.
-            if (Enumerable.Range(0, 3).All(o => o == seed || _kept[o] is null)) return;
+            if (Enumerable.Range(0, 3).All(o => o == seed || _kept[o] is null))
+                return;
             _kept[seed] = null;
             _uuids[seed] = Uuid(_nextUuid++);
         }

@@ -14,7 +14,11 @@ public sealed class BudgetTests
     {
         var files = new FileBudget(limit);
 
-        Assert.InRange(files.SegmentFiles + files.ClientConnections + files.AdminConnections + (2 * files.PeerConnections), limit / 2, limit - 96);
+        Assert.InRange(
+            files.SegmentFiles + files.ClientConnections + files.AdminConnections + (2 * files.PeerConnections),
+            limit / 2,
+            limit - 96
+        );
     }
 
     [Fact]
@@ -32,7 +36,9 @@ public sealed class BudgetTests
     [Fact]
     public void A_memory_budget_lowers_configured_values_and_never_raises_them()
     {
-        var options = new MemoryBudget(256 << 20).Apply(new ConnectionOptions { RequestBytesMax = 1000, RequestMemoryBytesMax = 1 << 30 });
+        var options = new MemoryBudget(256 << 20).Apply(
+            new ConnectionOptions { RequestBytesMax = 1000, RequestMemoryBytesMax = 1 << 30 }
+        );
 
         Assert.Equal((1000, 16 << 20), (options.RequestBytesMax, options.RequestMemoryBytesMax));
     }

@@ -18,7 +18,9 @@ public sealed class DirectoryGenerationUpdaterTests
         Assert.Equal(before + 1, DirectoryGeneration.Load(cluster.DiskOf(1)).Current);
         foreach (var other in new[] { 2, 3 })
         {
-            var remembered = DirectoryGeneration.Load(cluster.DiskOf(other)).HighestBefore(cluster[1].Node.Identity.NodeUuid, incarnation: Guid.Empty);
+            var remembered = DirectoryGeneration
+                .Load(cluster.DiskOf(other))
+                .HighestBefore(cluster[1].Node.Identity.NodeUuid, incarnation: Guid.Empty);
             Assert.Equal(before + 1, remembered);
         }
 

@@ -1,14 +1,20 @@
-using RaftLog.Primitives;
 using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Tests.Cluster;
 
 /// <summary>Answers what other brokers are asked, or lets who asks wait.</summary>
-internal sealed class FakePeerCalls(Func<NodeId, byte, ReadOnlyMemory<byte>, Task<ReadOnlyMemory<byte>>> response) : IPeerCalls
+internal sealed class FakePeerCalls(Func<NodeId, byte, ReadOnlyMemory<byte>, Task<ReadOnlyMemory<byte>>> response)
+    : IPeerCalls
 {
     internal int Count { get; private set; }
 
-    public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    public Task<ReadOnlyMemory<byte>> CallAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         Count++;
         return response(to, kind, request).WaitAsync(cancellationToken);

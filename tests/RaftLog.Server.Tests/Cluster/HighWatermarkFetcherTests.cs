@@ -10,18 +10,26 @@ public sealed class HighWatermarkFetcherTests
     public async Task A_leader_that_does_not_respond_in_time_costs_its_own_partitions_only()
     {
         await using var broker = await TestBroker.StartAsync();
-        foreach (var id in (int[])[2, 3]) broker.Cluster.Register(id);
+        foreach (var id in (int[])[2, 3])
+            broker.Cluster.Register(id);
         broker.Cluster.CreateOn("t", [2], [3]);
-        for (var partition = 0; partition < 2; partition++) broker.Cluster.Report("t", partition, leader: partition + 2, epoch: 1);
+        for (var partition = 0; partition < 2; partition++)
+            broker.Cluster.Report("t", partition, leader: partition + 2, epoch: 1);
         using var timeout = new CancellationTokenSource();
-        var calls = new FakePeerCalls((to, _, _) =>
-        {
-            if (to.Value != 2) return Task.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0, 0, 0, 0, 0, 0, 7 });
-            timeout.Cancel();
-            return new TaskCompletionSource<ReadOnlyMemory<byte>>().Task;
-        });
+        var calls = new FakePeerCalls(
+            (to, _, _) =>
+            {
+                if (to.Value != 2)
+                    return Task.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0, 0, 0, 0, 0, 0, 7 });
+                timeout.Cancel();
+                return new TaskCompletionSource<ReadOnlyMemory<byte>>().Task;
+            }
+        );
 
-        var ends = await new HighWatermarkFetcher(broker.Cluster, broker, calls).FindAsync([new("t", 0), new("t", 1)], timeout.Token);
+        var ends = await new HighWatermarkFetcher(broker.Cluster, broker, calls).FindAsync(
+            [new("t", 0), new("t", 1)],
+            timeout.Token
+        );
 
         Assert.Equal(2, calls.Count);
         Assert.Equal([new KeyValuePair<TopicPartition, long>(new("t", 1), 7)], ends);

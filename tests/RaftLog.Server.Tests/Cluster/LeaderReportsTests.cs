@@ -7,19 +7,29 @@ namespace RaftLog.Server.Tests.Cluster;
 public sealed class LeaderReportsTests
 {
     /// <summary>
-    /// Found by a chaos run: a set of replicas shrank and grew again before this broker had seen the shrinking in its metadata; the growth was
-    /// taken for known and never sent, and the replica was out of sync for every client.
+    /// Found by a chaos run: a set of replicas shrank and grew again before this broker had seen the shrinking in its
+    /// metadata; the growth was taken for known and never sent, and the replica was out of sync for every client.
     /// </summary>
     [Fact]
     public async Task A_report_is_known_by_its_number_and_not_by_what_it_says()
     {
         await using var broker = await TestBroker.StartAsync();
-        foreach (var id in (int[])[2, 3, 4]) broker.Cluster.Register(id);
+        foreach (var id in (int[])[2, 3, 4])
+            broker.Cluster.Register(id);
         broker.Cluster.CreateOn("t", [2, 3, 4]);
         broker.Cluster.Report("t", 0, leader: 3, epoch: 7);
         var topic = broker.Cluster.Image.TopicsByName["t"];
         var state = topic.Partitions[0].State;
-        var first = new PartitionReport(topic.GroupOf(0), state.Leader, state.LeaderEpoch, state.InSync, [], [], state.ConfigurationIndex, state.ReportNumber);
+        var first = new PartitionReport(
+            topic.GroupOf(0),
+            state.Leader,
+            state.LeaderEpoch,
+            state.InSync,
+            [],
+            [],
+            state.ConfigurationIndex,
+            state.ReportNumber
+        );
 
         Assert.True(LeaderReports.IsKnown(broker.Cluster.Image, first));
         Assert.False(LeaderReports.IsKnown(broker.Cluster.Image, first with { Number = first.Number + 2 }));

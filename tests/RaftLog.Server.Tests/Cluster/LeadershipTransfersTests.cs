@@ -7,7 +7,9 @@ using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Tests.Cluster;
 
-/// <summary>Leaders on this broker and on others; the outcome of a transfer among real voters is the cluster tests' matter.</summary>
+/// <summary>
+/// Leaders on this broker and on others; the outcome of a transfer among real voters is the cluster tests' matter.
+/// </summary>
 public sealed class LeadershipTransfersTests
 {
     private static readonly PeerIdentity Peer = new(new NodeId(7), Guid.Empty, Guid.Empty, "cluster");
@@ -32,7 +34,9 @@ public sealed class LeadershipTransfersTests
         var transfers = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);
 
         var outcome = await transfers.TransferAsync(
-            [new LeadershipTransfer(group, new NodeId(1), broker.PartitionOf("t").Status.LeaderEpoch, new NodeId(2))], CancellationToken.None);
+            [new LeadershipTransfer(group, new NodeId(1), broker.PartitionOf("t").Status.LeaderEpoch, new NodeId(2))],
+            CancellationToken.None
+        );
 
         Assert.Equal(ErrorCode.PreferredLeaderNotAvailable, outcome[group]);
         Assert.True(broker.PartitionOf("t").Status.IsLeader);
@@ -44,29 +48,39 @@ public sealed class LeadershipTransfersTests
         await using var broker = await TestBroker.StartAsync();
         broker.Cluster.CreateOn("t", [1]);
         var there = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);
-        var calls = new FakePeerCalls((to, kind, request) =>
-        {
-            Assert.Equal((new NodeId(1), (byte)PeerCallKind.TransferLeadership), (to, kind));
-            return there.HandleAsync(Peer, request, CancellationToken.None).AsTask();
-        });
+        var calls = new FakePeerCalls(
+            (to, kind, request) =>
+            {
+                Assert.Equal((new NodeId(1), (byte)PeerCallKind.TransferLeadership), (to, kind));
+                return there.HandleAsync(Peer, request, CancellationToken.None).AsTask();
+            }
+        );
         var here = new LeadershipTransfers(new NodeId(2), broker, calls, TimeProvider.System);
         var known = broker.PartitionOf("t").Id;
         var unknown = new RaftGroupId(Guid.NewGuid(), 3);
 
         var outcome = await here.TransferAsync(
-            [Transfer(known.TopicId, from: 1, to: 2), new(unknown, new NodeId(1), new Term(4), new NodeId(2))], CancellationToken.None);
+            [Transfer(known.TopicId, from: 1, to: 2), new(unknown, new NodeId(1), new Term(4), new NodeId(2))],
+            CancellationToken.None
+        );
 
         Assert.Equal(1, calls.Count);
-        Assert.Equal((ErrorCode.PreferredLeaderNotAvailable, ErrorCode.NotLeaderOrFollower), (outcome[known], outcome[unknown]));
+        Assert.Equal(
+            (ErrorCode.PreferredLeaderNotAvailable, ErrorCode.NotLeaderOrFollower),
+            (outcome[known], outcome[unknown])
+        );
     }
 
     [Fact]
     public async Task A_leader_that_cannot_be_reached_fails_its_partitions_and_no_others()
     {
         await using var broker = await TestBroker.StartAsync();
-        var calls = new FakePeerCalls((to, _, _) => to.Value == 2
-            ? throw new PeerCallException("gone")
-            : Task.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0 }));
+        var calls = new FakePeerCalls(
+            (to, _, _) =>
+                to.Value == 2
+                    ? throw new PeerCallException("gone")
+                    : Task.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0 })
+        );
         var transfers = new LeadershipTransfers(new NodeId(1), broker, calls, TimeProvider.System);
         var (lost, moved) = (Transfer(Guid.NewGuid(), from: 2, to: 1), Transfer(Guid.NewGuid(), from: 3, to: 1));
 
@@ -85,9 +99,12 @@ public sealed class LeadershipTransfersTests
         await using var broker = await TestBroker.StartAsync();
         var transfers = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);
         var call = new byte[length];
-        if (length >= 4) call[3] = 1;
+        if (length >= 4)
+            call[3] = 1;
 
-        await Assert.ThrowsAsync<InvalidDataException>(() => transfers.HandleAsync(Peer, call, CancellationToken.None).AsTask());
+        await Assert.ThrowsAsync<InvalidDataException>(() =>
+            transfers.HandleAsync(Peer, call, CancellationToken.None).AsTask()
+        );
     }
 
     private static LeadershipTransfer Transfer(Guid topic, int from, int to) =>

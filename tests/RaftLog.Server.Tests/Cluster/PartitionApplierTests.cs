@@ -6,7 +6,10 @@ namespace RaftLog.Server.Tests.Cluster;
 
 public sealed class PartitionApplierTests
 {
-    /// <summary>Found by a simulator run: two brokers restored from copies elected each other in a partition that had been moved away from both.</summary>
+    /// <summary>
+    /// Found by a simulator run: two brokers restored from copies elected each other in a partition that had been moved
+    /// away from both.
+    /// </summary>
     [Fact]
     public async Task Metadata_that_may_be_old_open_nothing_before_the_controller_has_said_what_is_new()
     {
@@ -15,7 +18,13 @@ public sealed class PartitionApplierTests
         cluster.Cluster.CreateOn("orders", [1]);
         var image = cluster.Cluster.Image;
         var self = image.TopicsByName["orders"].Partitions[0].Assignment[0];
-        var applier = new PartitionApplier(broker.Host, cluster.Cluster.Configs, self, TimeProvider.System, NullLogger.Instance);
+        var applier = new PartitionApplier(
+            broker.Host,
+            cluster.Cluster.Configs,
+            self,
+            TimeProvider.System,
+            NullLogger.Instance
+        );
         var heardOf = 0;
         applier.Applying += applied => heardOf = applied.Brokers.Count;
 

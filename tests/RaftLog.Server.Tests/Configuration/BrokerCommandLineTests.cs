@@ -32,6 +32,8 @@ public class BrokerCommandLineTests
         Assert.Equal(BrokerVerb.Help, BrokerCommandLine.Parse(["--help"]).Verb);
         Assert.Equal(BrokerVerb.Help, BrokerCommandLine.Parse(["-h"]).Verb);
         Assert.Equal(BrokerVerb.Version, BrokerCommandLine.Parse(["--version"]).Verb);
-        Assert.All(["--config", "--set", "--help", "--version"], name => Assert.Contains(name, BrokerCommandLine.Usage, StringComparison.Ordinal));
+        Assert.All(["--config", "--set", "--help", "--version"], name =>
+            Assert.Contains(name, BrokerCommandLine.Usage, StringComparison.Ordinal)
+        );
     }
 }

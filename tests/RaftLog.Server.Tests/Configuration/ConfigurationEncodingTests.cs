@@ -35,11 +35,20 @@ public sealed class ConfigurationEncodingTests : IDisposable
     [InlineData("clüster:\n  name: a\n", 1, 3)]
     [InlineData("cluster: { name: \"a\", zürich: 1 }\n", 1, 24)]
     [InlineData("cluster:\n  name: |\n    a\n    ü\n", 4, 5)]
-    public void Keys_and_values_that_are_not_UTF_8_are_reported_with_their_location_and_what_to_do(string yaml, int line, int column)
+    public void Keys_and_values_that_are_not_UTF_8_are_reported_with_their_location_and_what_to_do(
+        string yaml,
+        int line,
+        int column
+    )
     {
         var configuration = Read(Latin(yaml));
 
-        Assert.Equal([$"{_file}:{line}:{column}: the byte 0xFC is not UTF-8 (in Windows-1252 it is 'ü'); save the file as UTF-8"], configuration.Lines());
+        Assert.Equal(
+            [
+                $"{_file}:{line}:{column}: the byte 0xFC is not UTF-8 (in Windows-1252 it is 'ü'); save the file as UTF-8",
+            ],
+            configuration.Lines()
+        );
     }
 
     [Fact]
@@ -55,10 +64,16 @@ public sealed class ConfigurationEncodingTests : IDisposable
     public void UTF_16_without_a_mark_or_cut_off_is_reported()
     {
         var unmarked = Read(Encoding.Unicode.GetBytes(Yaml));
-        Assert.Equal([$"{_file}:1:1: every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8"], unmarked.Lines());
+        Assert.Equal(
+            [$"{_file}:1:1: every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8"],
+            unmarked.Lines()
+        );
 
         var cut = Read([.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes(Yaml), 7]);
-        Assert.Equal([$"{_file}:1:1: has a utf-16 byte order mark but is not valid utf-16; save the file as UTF-8"], cut.Lines());
+        Assert.Equal(
+            [$"{_file}:1:1: has a utf-16 byte order mark but is not valid utf-16; save the file as UTF-8"],
+            cut.Lines()
+        );
     }
 
     [Fact]
@@ -75,8 +90,17 @@ public sealed class ConfigurationEncodingTests : IDisposable
         }
     }
 
-    /// <summary>Only the umlaut is a byte of Latin-1; what Latin-1 does not have is UTF-8, as in files that several people have edited.</summary>
-    private static byte[] Latin(string text) => [.. text.Split('ü').SelectMany(static (part, i) => i == 0 ? Encoding.UTF8.GetBytes(part) : [0xfc, .. Encoding.UTF8.GetBytes(part)])];
+    /// <summary>
+    /// Only the umlaut is a byte of Latin-1; what Latin-1 does not have is UTF-8, as in files that several people have
+    /// edited.
+    /// </summary>
+    private static byte[] Latin(string text) =>
+        [
+            .. text.Split('ü')
+                .SelectMany(
+                    static (part, i) => i == 0 ? Encoding.UTF8.GetBytes(part) : [0xfc, .. Encoding.UTF8.GetBytes(part)]
+                ),
+        ];
 
     private BrokerConfiguration Read(byte[] content)
     {

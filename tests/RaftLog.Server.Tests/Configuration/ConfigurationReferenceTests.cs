@@ -34,7 +34,12 @@ public class ConfigurationReferenceTests
 
         Assert.Equal(expected, File.ReadAllText(path));
         using var schema = JsonDocument.Parse(expected);
-        var port = schema.RootElement.GetProperty("properties").GetProperty("listeners").GetProperty("items").GetProperty("properties").GetProperty("port");
+        var port = schema
+            .RootElement.GetProperty("properties")
+            .GetProperty("listeners")
+            .GetProperty("items")
+            .GetProperty("properties")
+            .GetProperty("port");
         Assert.Equal(65535, port.GetProperty("maximum").GetInt32());
     }
 
@@ -53,7 +58,8 @@ public class ConfigurationReferenceTests
         BrokerKeys.Describe(key =>
         {
             // Seeds have no item by default, and so no keys to show.
-            if (!key.Path.StartsWith("cluster.seeds.", StringComparison.Ordinal)) Assert.True(IsShown(tree, key.Path), $"broker.yaml does not show {key.Path}");
+            if (!key.Path.StartsWith("cluster.seeds.", StringComparison.Ordinal))
+                Assert.True(IsShown(tree, key.Path), $"broker.yaml does not show {key.Path}");
         });
     }
 
@@ -62,7 +68,8 @@ public class ConfigurationReferenceTests
         foreach (var segment in path.Split('.'))
         {
             var found = segment == "N" ? node.Items.GetValueOrDefault(0) : node.Children.GetValueOrDefault(segment);
-            if (found is null) return false;
+            if (found is null)
+                return false;
             node = found;
         }
 
@@ -71,7 +78,8 @@ public class ConfigurationReferenceTests
 
     internal static void Rewrite(string path, string text)
     {
-        if (Environment.GetEnvironmentVariable("RAFTLOG_REWRITE") == "1") File.WriteAllText(path, text);
+        if (Environment.GetEnvironmentVariable("RAFTLOG_REWRITE") == "1")
+            File.WriteAllText(path, text);
     }
 
     internal static string RepositoryRoot()
@@ -79,7 +87,8 @@ public class ConfigurationReferenceTests
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(folder.FullName, "RaftLog.sln")))
         {
-            folder = folder.Parent ?? throw new InvalidOperationException("RaftLog.sln is in no parent of the test's folder");
+            folder = folder.Parent
+                ?? throw new InvalidOperationException("RaftLog.sln is in no parent of the test's folder");
         }
 
         return folder.FullName;

@@ -25,7 +25,11 @@ public class ConfigurationSourcesTests
     public void Each_source_wins_over_the_one_before()
     {
         const string Yaml = "node: { id: 2, rack: file, dataDir: file }\n";
-        var environment = new Dictionary<string, string> { ["RAFTLOG__NODE__RACK"] = "environment", ["RAFTLOG__NODE__DATADIR"] = "environment" };
+        var environment = new Dictionary<string, string>
+        {
+            ["RAFTLOG__NODE__RACK"] = "environment",
+            ["RAFTLOG__NODE__DATADIR"] = "environment",
+        };
 
         var options = Load.All(Yaml, environment, ["node.dataDir=first", "node.dataDir=last"]).Options;
 
@@ -44,14 +48,17 @@ public class ConfigurationSourcesTests
     [Fact]
     public void Environment_names_any_key_without_regard_to_case()
     {
-        var options = Load.All("", new()
-        {
-            ["RAFTLOG__LISTENERS__0__PORT"] = "19092",
-            ["RAFTLOG__TOPICDEFAULTS__RETENTION_MS"] = "7d",
-            ["RAFTLOG__TOPICDEFAULTS__RAFTLOG_DURABILITY"] = "quorum-memory",
-            ["raftlog__autoCreateTopics"] = "false",
-            ["RAFTLOG__NETWORK__REQUESTBYTESMAX"] = "1MiB",
-        }).Options;
+        var options = Load.All(
+            "",
+            new()
+            {
+                ["RAFTLOG__LISTENERS__0__PORT"] = "19092",
+                ["RAFTLOG__TOPICDEFAULTS__RETENTION_MS"] = "7d",
+                ["RAFTLOG__TOPICDEFAULTS__RAFTLOG_DURABILITY"] = "quorum-memory",
+                ["raftlog__autoCreateTopics"] = "false",
+                ["RAFTLOG__NETWORK__REQUESTBYTESMAX"] = "1MiB",
+            }
+        ).Options;
 
         Assert.Equal(19092, options.Listeners[0].Port);
         Assert.Equal("604800000", options.TopicDefaults["retention.ms"]);
@@ -64,8 +71,17 @@ public class ConfigurationSourcesTests
     public void Settings_reach_every_shape_of_key()
     {
         var configuration = Load.Set(
-            "listeners.1.name=internal", "listeners.1.port=0", "topicDefaults.segment.bytes=64KiB", "topicDefaults.retention.ms=-1",
-            "cluster.seeds=1@127.0.0.1:19291", "logging.level=debug", "logging.format=text", "cluster.heartbeat=50ms", "node.rack=", "network.connectionsPerIpMax=5");
+            "listeners.1.name=internal",
+            "listeners.1.port=0",
+            "topicDefaults.segment.bytes=64KiB",
+            "topicDefaults.retention.ms=-1",
+            "cluster.seeds=1@127.0.0.1:19291",
+            "logging.level=debug",
+            "logging.format=text",
+            "cluster.heartbeat=50ms",
+            "node.rack=",
+            "network.connectionsPerIpMax=5"
+        );
         var options = configuration.Options;
 
         Assert.Empty(configuration.Errors);
@@ -83,7 +99,10 @@ public class ConfigurationSourcesTests
     [Fact]
     public void Seeds_can_be_items_or_one_text()
     {
-        foreach (var yaml in (string[])["cluster:\n  seeds:\n    - { id: 1, address: node1:9093 }\n", "cluster: { seeds: 1@node1:9093 }\n"])
+        foreach (
+            var yaml in (string[])
+                ["cluster:\n  seeds:\n    - { id: 1, address: node1:9093 }\n", "cluster: { seeds: 1@node1:9093 }\n"]
+        )
         {
             var seed = Assert.Single(Load.Yaml(yaml).Options.Cluster.Seeds);
             Assert.Equal((1, "node1:9093"), (seed.Id, seed.Address));
@@ -105,8 +124,14 @@ public class ConfigurationSourcesTests
         var first = Load.All(Yaml, [], []).Options;
         var third = Load.All(Yaml, new() { ["RAFTLOG__NODE__ID"] = "3" }, ["admin.port=1{node.id}"]).Options;
 
-        Assert.Equal((1, "data/node-1", 9091, 9641), (first.Node.Id, first.Node.DataDir, first.Listeners[0].Port, first.Admin.Port));
-        Assert.Equal((3, "data/node-3", 9093, 13), (third.Node.Id, third.Node.DataDir, third.Listeners[0].Port, third.Admin.Port));
+        Assert.Equal(
+            (1, "data/node-1", 9091, 9641),
+            (first.Node.Id, first.Node.DataDir, first.Listeners[0].Port, first.Admin.Port)
+        );
+        Assert.Equal(
+            (3, "data/node-3", 9093, 13),
+            (third.Node.Id, third.Node.DataDir, third.Listeners[0].Port, third.Admin.Port)
+        );
         Assert.Equal(("127.0.0.1", 9191), (PeerListener.AddressOf(first), PeerListener.PortOf(first)));
         Assert.Equal(("127.0.0.1", 9193), (PeerListener.AddressOf(third), PeerListener.PortOf(third)));
         Assert.Equal(new PeerEndpoint("127.0.0.1", 9193), PeerListener.AdvertisedOf(third, boundPort: 9193));
@@ -116,7 +141,11 @@ public class ConfigurationSourcesTests
     [Fact]
     public void A_non_seed_broker_listens_on_the_configured_address()
     {
-        var options = Load.All("cluster: { seeds: 1@127.0.0.1:9191 }", [], ["node.id=4", "cluster.listener.port=0"]).Options;
+        var options = Load.All(
+            "cluster: { seeds: 1@127.0.0.1:9191 }",
+            [],
+            ["node.id=4", "cluster.listener.port=0"]
+        ).Options;
 
         Assert.False(PeerListener.IsStandalone(options));
         Assert.Null(PeerListener.OwnSeed(options));
@@ -127,15 +156,23 @@ public class ConfigurationSourcesTests
     }
 
     [Theory]
-    [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', listener: { address: 0.0.0.0 } }", "does not authenticate brokers")]
+    [InlineData(
+        "cluster: { seeds: '1@a:1,2@b:2,3@c:3', listener: { address: 0.0.0.0 } }",
+        "does not authenticate brokers"
+    )]
     [InlineData("cluster: { seeds: '1@localhost:1,2@localhost:2' }", "2 seeds tolerate no more failures than 1")]
-    [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', secretFile: s, listener: { address: 0.0.0.0 } }", "advertises a loopback address")]
+    [InlineData(
+        "cluster: { seeds: '1@a:1,2@b:2,3@c:3', secretFile: s, listener: { address: 0.0.0.0 } }",
+        "advertises a loopback address"
+    )]
     public void Common_user_mistakes_are_reported(string yaml, string warning)
     {
         var configuration = Load.Yaml(yaml);
 
         Assert.Empty(configuration.Lines());
-        Assert.Contains(BrokerOptionsChecks.WarningsOf(configuration.Options), w => w.Contains(warning, StringComparison.Ordinal));
+        Assert.Contains(BrokerOptionsChecks.WarningsOf(configuration.Options), w =>
+            w.Contains(warning, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -179,17 +216,24 @@ public class ConfigurationSourcesTests
         var configuration = Load.All(Yaml, [], ["listeners.1.advertised=h:2"]);
 
         Assert.Empty(configuration.Lines());
-        Assert.Equal([("a", 1, "h:1"), ("b", 2, "h:2"), ("c", 3, "h:1")], configuration.Options.Listeners.Select(static l => (l.Name, l.Port, l.Advertised)));
+        Assert.Equal(
+            [("a", 1, "h:1"), ("b", 2, "h:2"), ("c", 3, "h:1")],
+            configuration.Options.Listeners.Select(static l => (l.Name, l.Port, l.Advertised))
+        );
     }
 
     [Fact]
     public void Aliases_of_aliases_end_before_the_memory_does()
     {
-        var lines = Enumerable.Range(1, 30).Select(static i => $"a{i}: &a{i} [*a{i - 1}, *a{i - 1}, *a{i - 1}, *a{i - 1}]");
+        var lines = Enumerable
+            .Range(1, 30)
+            .Select(static i => $"a{i}: &a{i} [*a{i - 1}, *a{i - 1}, *a{i - 1}, *a{i - 1}]");
 
         var errors = Load.Yaml("a0: &a0 [1]\n" + string.Join('\n', lines)).Lines();
 
-        Assert.Contains(errors, static e => e.Contains("expands to too many nodes or levels", StringComparison.Ordinal));
+        Assert.Contains(errors, static e =>
+            e.Contains("expands to too many nodes or levels", StringComparison.Ordinal)
+        );
     }
 
     [Theory]

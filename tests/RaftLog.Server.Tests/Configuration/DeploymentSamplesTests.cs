@@ -18,7 +18,13 @@ public class DeploymentSamplesTests
 
         Assert.All(brokers, static broker => Assert.Empty(BrokerOptionsChecks.WarningsOf(broker)));
         Assert.Equal(3, brokers.Select(static broker => broker.Node.DataDir).Distinct().Count());
-        Assert.Equal(9, brokers.SelectMany(static b => (int[])[b.Listeners[0].Port, b.Admin.Port, PeerListener.PortOf(b)]).Distinct().Count());
+        Assert.Equal(
+            9,
+            brokers
+                .SelectMany(static b => (int[])[b.Listeners[0].Port, b.Admin.Port, PeerListener.PortOf(b)])
+                .Distinct()
+                .Count()
+        );
     }
 
     [Theory]
@@ -27,15 +33,20 @@ public class DeploymentSamplesTests
     public void Cluster_samples_in_the_manual_are_valid_for_each_broker(string name)
     {
         const string Begin = "\n```yaml\n";
-        var page = File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "operating", name));
-        var samples = page.Split(Begin).Skip(1)
+        var page = File.ReadAllText(
+            Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "operating", name)
+        );
+        var samples = page.Split(Begin)
+            .Skip(1)
             .Where(static text => text.StartsWith("cluster:", StringComparison.Ordinal))
-            .Select(static text => text[..text.IndexOf("\n```", StringComparison.Ordinal)]).ToList();
+            .Select(static text => text[..text.IndexOf("\n```", StringComparison.Ordinal)])
+            .ToList();
 
         Assert.NotEmpty(samples);
         foreach (var sample in samples)
         {
-            for (var id = 1; id <= 3; id++) Valid(name, sample, id);
+            for (var id = 1; id <= 3; id++)
+                Valid(name, sample, id);
         }
     }
 
@@ -44,7 +55,8 @@ public class DeploymentSamplesTests
     {
         var objects = Kubernetes();
         var set = objects["StatefulSet"].Single();
-        var names = objects["Service"].Single(static s => ((YamlMappingNode)s["spec"]).Children.ContainsKey("clusterIP"));
+        var names = objects["Service"]
+            .Single(static s => ((YamlMappingNode)s["spec"]).Children.ContainsKey("clusterIP"));
         var (setName, serviceName) = (Text(set, "metadata", "name"), Text(names, "metadata", "name"));
 
         // None is ready before all are there, and none is found by a name that only ready ones have.
@@ -57,8 +69,14 @@ public class DeploymentSamplesTests
         for (var id = 0; id < replicas; id++)
         {
             var options = Valid("kubernetes.yaml", yaml, id);
-            Assert.Equal(Enumerable.Range(0, replicas).Select(i => (i, $"{setName}-{i}.{serviceName}:9093")), options.Cluster.Seeds.Select(static s => (s.Id, s.Address)));
-            Assert.Equal(new PeerEndpoint($"{setName}-{id}.{serviceName}", 9093), PeerListener.AdvertisedOf(options, PeerListener.PortOf(options)));
+            Assert.Equal(
+                Enumerable.Range(0, replicas).Select(i => (i, $"{setName}-{i}.{serviceName}:9093")),
+                options.Cluster.Seeds.Select(static s => (s.Id, s.Address))
+            );
+            Assert.Equal(
+                new PeerEndpoint($"{setName}-{id}.{serviceName}", 9093),
+                PeerListener.AdvertisedOf(options, PeerListener.PortOf(options))
+            );
             Assert.Equal($"{setName}-{id}.{serviceName}:{options.Listeners[0].Port}", options.Listeners[0].Advertised);
         }
     }
@@ -67,18 +85,34 @@ public class DeploymentSamplesTests
     public void Kubernetes_mounts_what_the_configuration_names_and_asks_where_the_broker_responds()
     {
         var objects = Kubernetes();
-        var options = Valid("kubernetes.yaml", Text(objects["ConfigMap"].Single(), "data", BrokerConfiguration.DefaultFileName), id: 0);
-        var container = (YamlMappingNode)At(objects["StatefulSet"].Single(), "spec", "template", "spec", "containers")[0];
+        var options = Valid(
+            "kubernetes.yaml",
+            Text(objects["ConfigMap"].Single(), "data", BrokerConfiguration.DefaultFileName),
+            id: 0
+        );
+        var container = (YamlMappingNode)
+            At(objects["StatefulSet"].Single(), "spec", "template", "spec", "containers")[0];
         var mounts = ((YamlSequenceNode)container["volumeMounts"]).Select(static m => Text(m, "mountPath")).ToList();
-        var ports = ((YamlSequenceNode)container["ports"]).ToDictionary(static p => Text(p, "name"), static p => int.Parse(Text(p, "containerPort"), CultureInfo.InvariantCulture));
+        var ports = ((YamlSequenceNode)container["ports"]).ToDictionary(
+            static p => Text(p, "name"),
+            static p => int.Parse(Text(p, "containerPort"), CultureInfo.InvariantCulture)
+        );
         var command = ((YamlSequenceNode)container["command"]).Select(static part => part.ToString()).ToList();
 
         Assert.Contains(mounts, mount => options.Node.DataDir.StartsWith(mount + "/", StringComparison.Ordinal));
         Assert.Contains(Path.GetDirectoryName(options.Cluster.SecretFile), mounts);
         Assert.Contains(Path.GetDirectoryName(BrokerCommandLine.Parse([.. command.Skip(1)]).ConfigFile), mounts);
-        Assert.Equal((options.Listeners[0].Port, PeerListener.PortOf(options), options.Admin.Port), (ports["kafka"], ports["brokers"], ports["admin"]));
-        Assert.Contains($"http://localhost:{options.Admin.Port}/restartz", At(container, "lifecycle", "preStop", "exec", "command")[2].ToString(), StringComparison.Ordinal);
-        foreach (var probe in (string[])["startupProbe", "livenessProbe", "readinessProbe"]) Assert.Equal("admin", Text(container, probe, "httpGet", "port"));
+        Assert.Equal(
+            (options.Listeners[0].Port, PeerListener.PortOf(options), options.Admin.Port),
+            (ports["kafka"], ports["brokers"], ports["admin"])
+        );
+        Assert.Contains(
+            $"http://localhost:{options.Admin.Port}/restartz",
+            At(container, "lifecycle", "preStop", "exec", "command")[2].ToString(),
+            StringComparison.Ordinal
+        );
+        foreach (var probe in (string[])["startupProbe", "livenessProbe", "readinessProbe"])
+            Assert.Equal("admin", Text(container, probe, "httpGet", "port"));
     }
 
     private static ILookup<string, YamlNode> Kubernetes()
@@ -90,14 +124,23 @@ public class DeploymentSamplesTests
 
     private static BrokerOptions Valid(string name, string yaml, int id)
     {
-        var configuration = BrokerConfiguration.Parse(name, yaml, [new("RAFTLOG__NODE__ID", $"{id}")], [], new KafkaConfigRules());
+        var configuration = BrokerConfiguration.Parse(
+            name,
+            yaml,
+            [new("RAFTLOG__NODE__ID", $"{id}")],
+            [],
+            new KafkaConfigRules()
+        );
         Assert.Empty(configuration.Lines());
         return configuration.Options;
     }
 
-    private static YamlNode At(YamlNode node, params string[] path) => path.Aggregate(node, static (parent, key) => parent[key]);
+    private static YamlNode At(YamlNode node, params string[] path) =>
+        path.Aggregate(node, static (parent, key) => parent[key]);
 
-    private static string Text(YamlNode node, params string[] path) => At(node, path) is YamlScalarNode { Value: { } value } ? value : "";
+    private static string Text(YamlNode node, params string[] path) =>
+        At(node, path) is YamlScalarNode { Value: { } value } ? value : "";
 
-    private static string Read(string name) => File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "deploy", name));
+    private static string Read(string name) =>
+        File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "deploy", name));
 }

@@ -20,7 +20,11 @@ public sealed class KafkaVolumesTests : IDisposable
     {
         Mount(mount);
 
-        Assert.Contains($"set KAFKA_LOG_DIRS={folder} ", Assert.Single(Judge(ImageDataDir).Errors).Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            $"set KAFKA_LOG_DIRS={folder} ",
+            Assert.Single(Judge(ImageDataDir).Errors).Problem,
+            StringComparison.Ordinal
+        );
         Assert.Empty(Judge(folder).Errors);
     }
 
@@ -46,7 +50,10 @@ public sealed class KafkaVolumesTests : IDisposable
         var judged = Judge(dataDir);
 
         Assert.Empty(judged.Errors);
-        Assert.Equal(isLost, judged.Warnings.Any(static warning => warning.Contains("is not on a volume", StringComparison.Ordinal)));
+        Assert.Equal(
+            isLost,
+            judged.Warnings.Any(static warning => warning.Contains("is not on a volume", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -59,7 +66,11 @@ public sealed class KafkaVolumesTests : IDisposable
         var judged = Judge(ImageDataDir);
 
         Assert.Empty(judged.Errors);
-        Assert.StartsWith("the volume at /var/lib/kafka/data is not used", Assert.Single(judged.Warnings), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "the volume at /var/lib/kafka/data is not used",
+            Assert.Single(judged.Warnings),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -71,7 +82,13 @@ public sealed class KafkaVolumesTests : IDisposable
         Mount(mount);
         Write($"{mount}/{file}");
 
-        Assert.All([ImageDataDir, mount], dataDir => Assert.StartsWith($"{mount} contains Apache Kafka data", Assert.Single(Judge(dataDir).Errors).Problem, StringComparison.Ordinal));
+        Assert.All([ImageDataDir, mount], dataDir =>
+            Assert.StartsWith(
+                $"{mount} contains Apache Kafka data",
+                Assert.Single(Judge(dataDir).Errors).Problem,
+                StringComparison.Ordinal
+            )
+        );
     }
 
     [Theory]
@@ -93,19 +110,29 @@ public sealed class KafkaVolumesTests : IDisposable
         Write("/data/meta.properties");
         var file = Write("/broker.yaml");
 
-        var read = BrokerConfiguration.Load(file, [new(KafkaVariables.Switch, isOn)], [$"node.dataDir={_root.FullName}/data"]);
+        var read = BrokerConfiguration.Load(
+            file,
+            [new(KafkaVariables.Switch, isOn)],
+            [$"node.dataDir={_root.FullName}/data"]
+        );
 
         Assert.Equal(isValid, read.IsValid);
     }
 
     private BrokerConfiguration Judge(string dataDir) =>
-        new KafkaVolumes(_root.FullName).Validate(new BrokerConfiguration(new BrokerOptions { Node = { DataDir = dataDir } }, []));
+        new KafkaVolumes(_root.FullName).Validate(
+            new BrokerConfiguration(new BrokerOptions { Node = { DataDir = dataDir } }, [])
+        );
 
-    private void Mount(string folder) => Write("/proc/self/mountinfo", $"""
-        610 520 0:52 / / rw,relatime - overlay overlay rw
-        621 610 8:1 /volumes/3f9c/_data /var/lib/raftlog rw,relatime master:1 - ext4 /dev/sda1 rw
-        622 610 8:1 /volumes/shop_kafka/_data {folder} rw,relatime master:1 - ext4 /dev/sda1 rw
-        """);
+    private void Mount(string folder) =>
+        Write(
+            "/proc/self/mountinfo",
+            $"""
+            610 520 0:52 / / rw,relatime - overlay overlay rw
+            621 610 8:1 /volumes/3f9c/_data /var/lib/raftlog rw,relatime master:1 - ext4 /dev/sda1 rw
+            622 610 8:1 /volumes/shop_kafka/_data {folder} rw,relatime master:1 - ext4 /dev/sda1 rw
+            """
+        );
 
     private string Write(string file, string text = "")
     {

@@ -5,17 +5,22 @@ namespace RaftLog.Server.Tests.Configuration;
 /// <summary>Key names of earlier releases keep working in every source.</summary>
 public class KeyAliasTests
 {
-    public static TheoryData<string, string, string> Keys => new()
-    {
-        { "admin.tls", "revoked", "withdrawn" },
-        { "listeners.0.tls", "revoked", "withdrawn" },
-        { "listeners.0.sasl.oauth", "jwksFile", "keysFile" },
-        { "listeners.0.sasl.oauth", "jwksUrl", "keysUrl" },
-    };
+    public static TheoryData<string, string, string> Keys =>
+        new()
+        {
+            { "admin.tls", "revoked", "withdrawn" },
+            { "listeners.0.tls", "revoked", "withdrawn" },
+            { "listeners.0.sasl.oauth", "jwksFile", "keysFile" },
+            { "listeners.0.sasl.oauth", "jwksUrl", "keysUrl" },
+        };
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void Every_source_accepts_both_names_and_overrides_the_file_under_either(string section, string name, string oldName)
+    public void Every_source_accepts_both_names_and_overrides_the_file_under_either(
+        string section,
+        string name,
+        string oldName
+    )
     {
         foreach (var (used, other) in new[] { (name, oldName), (oldName, name) })
         {
@@ -34,7 +39,9 @@ public class KeyAliasTests
                 var entry = Assert.Single(ConfigListing.Of(configuration), listed => listed.Key == $"{section}.{name}");
                 Assert.Equal("chosen", entry.Value);
                 Assert.NotNull(entry.Source);
-                Assert.DoesNotContain(configuration.Errors, error => error.Problem.StartsWith("duplicate key", StringComparison.Ordinal));
+                Assert.DoesNotContain(configuration.Errors, error =>
+                    error.Problem.StartsWith("duplicate key", StringComparison.Ordinal)
+                );
             });
         }
     }
@@ -55,12 +62,18 @@ public class KeyAliasTests
     {
         var configuration = BrokerConfiguration.Parse("broker.yaml", "", [new(Variable(key, "_"), "revoked.pem")], []);
 
-        Assert.Contains($"did you mean {Variable(key, "__")}?", Assert.Single(configuration.Errors).Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            $"did you mean {Variable(key, "__")}?",
+            Assert.Single(configuration.Errors).Problem,
+            StringComparison.Ordinal
+        );
     }
 
     private static string Variable(string key, string separator) =>
         $"raftlog.{key}".Replace(".", separator, StringComparison.Ordinal).ToUpperInvariant();
 
     private static string Yaml(string section, string keys) =>
-        Enumerable.Reverse(section.Split('.')).Aggregate($"{{ {keys} }}", (inner, name) => name == "0" ? $"[{inner}]" : $"{{ {name}: {inner} }}");
+        Enumerable
+            .Reverse(section.Split('.'))
+            .Aggregate($"{{ {keys} }}", (inner, name) => name == "0" ? $"[{inner}]" : $"{{ {name}: {inner} }}");
 }

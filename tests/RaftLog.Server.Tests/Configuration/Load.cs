@@ -10,8 +10,12 @@ internal static class Load
     public static BrokerConfiguration Set(params string[] settings) => All("", [], settings);
 
     public static BrokerConfiguration All(
-        string yaml, Dictionary<string, string> environment, string[]? settings = null, IKafkaConfigRules? rules = null) =>
-        BrokerConfiguration.Parse("broker.yaml", yaml, environment, settings ?? [], rules);
+        string yaml,
+        Dictionary<string, string> environment,
+        string[]? settings = null,
+        IKafkaConfigRules? rules = null
+    ) => BrokerConfiguration.Parse("broker.yaml", yaml, environment, settings ?? [], rules);
 
-    public static string[] Lines(this BrokerConfiguration configuration) => [.. configuration.Errors.Select(e => e.ToString())];
+    public static string[] Lines(this BrokerConfiguration configuration) =>
+        [.. configuration.Errors.Select(e => e.ToString())];
 }

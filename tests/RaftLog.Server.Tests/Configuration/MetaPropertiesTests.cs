@@ -20,14 +20,25 @@ public sealed class MetaPropertiesTests
         Assert.Contains("\nversion=1\n", text, StringComparison.Ordinal);
         Assert.Contains("\nnode.id=2\n", text, StringComparison.Ordinal);
         Assert.Contains($"\ncluster.id={cluster[1].Member.Metadata.ClusterId}\n", text, StringComparison.Ordinal);
-        Assert.Contains($"\ndirectory.id={cluster.Image(1).Brokers[2].NodeUuid.ToKafkaString()}\n", text, StringComparison.Ordinal);
+        Assert.Contains(
+            $"\ndirectory.id={cluster.Image(1).Brokers[2].NodeUuid.ToKafkaString()}\n",
+            text,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Java_reads_paths_and_addresses_back_as_they_are()
     {
-        var text = Encoding.ASCII.GetString(MetaProperties.Write(
-            new NodeId(1), Guid.Empty, "c", "/srv/é\\data", new BrokerEndpoint("external", "::1", 9092, "PLAINTEXT")));
+        var text = Encoding.ASCII.GetString(
+            MetaProperties.Write(
+                new NodeId(1),
+                Guid.Empty,
+                "c",
+                "/srv/é\\data",
+                new BrokerEndpoint("external", "::1", 9092, "PLAINTEXT")
+            )
+        );
 
         Assert.Contains("\nmetadata.log.dir=/srv/\\u00e9\\\\data\n", text, StringComparison.Ordinal);
         Assert.Contains("\nlisteners=CONTROLLER://[::1]:9092\n", text, StringComparison.Ordinal);

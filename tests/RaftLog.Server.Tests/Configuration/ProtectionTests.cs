@@ -15,26 +15,56 @@ public sealed class ProtectionTests
     {
         var line = Assert.Single(Load.Yaml(Open + Logins).Lines());
 
-        Assert.StartsWith("broker.yaml:5:5: cluster.secretFile: is required because a listener uses SASL", line, StringComparison.Ordinal);
-        Assert.EndsWith("set it to a file with a shared secret, or set cluster.listener.tls", line, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "broker.yaml:5:5: cluster.secretFile: is required because a listener uses SASL",
+            line,
+            StringComparison.Ordinal
+        );
+        Assert.EndsWith(
+            "set it to a file with a shared secret, or set cluster.listener.tls",
+            line,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Until TLS is required, any client that reaches the port can connect without a certificate.</summary>
     [Fact]
     public void Authentication_is_enabled_after_tls_between_brokers_is_required()
     {
-        var line = Assert.Single(Load.Yaml(Seeds + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c, required: false } }\n" + Logins).Lines());
+        var line = Assert.Single(
+            Load.Yaml(
+                    Seeds
+                        + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c, required: false } }\n"
+                        + Logins
+                )
+                .Lines()
+        );
 
-        Assert.EndsWith("set it to a file with a shared secret, or remove cluster.listener.tls.required: false", line, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "set it to a file with a shared secret, or remove cluster.listener.tls.required: false",
+            line,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Permissions_come_after_tls_between_brokers_is_required()
     {
         const string Access = "security: { authorizer: acl, superUsers: ['User:ANONYMOUS'] }\n";
-        var line = Assert.Single(Load.Yaml(Seeds + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c, required: false } }\n" + Access).Lines());
+        var line = Assert.Single(
+            Load.Yaml(
+                    Seeds
+                        + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c, required: false } }\n"
+                        + Access
+                )
+                .Lines()
+        );
 
-        Assert.StartsWith("broker.yaml:4:13: cluster.secretFile: is required because ACLs are enforced", line, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "broker.yaml:4:13: cluster.secretFile: is required because ACLs are enforced",
+            line,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -43,13 +73,17 @@ public sealed class ProtectionTests
     [InlineData(Open)]
     [InlineData(Open + "  secretFile: s\n" + Logins)]
     [InlineData(Seeds + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c } }\n" + Logins)]
-    public void Other_brokers_need_no_secret_where_none_is_missing(string yaml) => Assert.Empty(Load.Yaml(yaml).Lines());
+    public void Other_brokers_need_no_secret_where_none_is_missing(string yaml) =>
+        Assert.Empty(Load.Yaml(yaml).Lines());
 
     [Theory]
     [InlineData(Open + "  secretFile: s\n" + Logins, true)]
     [InlineData(Open + "  secretFile: s\n", false)]
     [InlineData(Seeds + "  secretFile: s\n  listener: { address: 127.0.0.1 }\n" + Logins, false)]
-    [InlineData(Seeds + "  secretFile: s\n  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c } }\n" + Logins, false)]
+    [InlineData(
+        Seeds + "  secretFile: s\n  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c } }\n" + Logins,
+        false
+    )]
     public void Credentials_that_cross_between_brokers_in_clear_text_are_warned_of(string yaml, bool isWarned) =>
         Assert.Equal(isWarned, Warnings(yaml).Exists(static w => w.StartsWith(NotEncrypted, StringComparison.Ordinal)));
 
@@ -59,14 +93,21 @@ public sealed class ProtectionTests
     [InlineData("listeners: [{ name: a }, { name: b, port: 9095, security: saslPlaintext }]\n", false)]
     public void An_administrator_is_warned_of_while_nobody_has_to_log_in(string listeners, bool isWarned)
     {
-        const string Warning = "security.administrator has no effect, because no listener uses SASL; set a listener's security to saslTls or saslPlaintext";
+        const string Warning =
+            "security.administrator has no effect, because no listener uses SASL; set a listener's security to saslTls or saslPlaintext";
 
-        Assert.Equal(isWarned, Warnings(listeners + "security: { administrator: { name: admin, password: x } }").Contains(Warning));
+        Assert.Equal(
+            isWarned,
+            Warnings(listeners + "security: { administrator: { name: admin, password: x } }").Contains(Warning)
+        );
     }
 
     [Theory]
     [InlineData("{ name: a, password: *hunter2 }", "unknown anchor; quote a value that starts with *")]
-    [InlineData("{ name: a, password: a,hunter2 }", "unknown key after the password; quote a password that has a comma")]
+    [InlineData(
+        "{ name: a, password: a,hunter2 }",
+        "unknown key after the password; quote a password that has a comma"
+    )]
     public void A_password_that_YAML_misreads_is_in_no_message(string administrator, string end)
     {
         var lines = Load.Yaml($"security:\n  administrator: {administrator}").Lines();

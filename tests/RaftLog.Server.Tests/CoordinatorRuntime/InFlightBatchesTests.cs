@@ -54,7 +54,8 @@ public sealed class InFlightBatchesTests
     private List<PendingAppend> TakeAll()
     {
         var taken = new List<PendingAppend>();
-        while (_inFlight.TryTakeOldest(out var batch)) taken.Add(batch);
+        while (_inFlight.TryTakeOldest(out var batch))
+            taken.Add(batch);
         return taken;
     }
 }

@@ -14,8 +14,16 @@ public sealed class MissingMarkersTests
 
         foreach (var (offset, (producer, isMarker)) in log.Index())
         {
-            var options = new RecordBatchOptions { BaseOffset = new Offset(offset), ProducerId = producer, IsTransactional = true, IsControl = isMarker };
-            missing.Track(new RecordBatchHeader(new RecordBatchBuilder(options).Append(0, new byte[1], new byte[1]).ToArray()));
+            var options = new RecordBatchOptions
+            {
+                BaseOffset = new Offset(offset),
+                ProducerId = producer,
+                IsTransactional = true,
+                IsControl = isMarker,
+            };
+            missing.Track(
+                new RecordBatchHeader(new RecordBatchBuilder(options).Append(0, new byte[1], new byte[1]).ToArray())
+            );
         }
 
         var abort = Assert.Single(missing.Aborts);

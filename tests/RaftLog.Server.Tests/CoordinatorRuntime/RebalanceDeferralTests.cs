@@ -32,9 +32,15 @@ public sealed class RebalanceDeferralTests : IDisposable
         _bench.Shard.Post(new Call((machine, caller, now) => machine.DecideJoin(caller, join, now)));
         Assert.True(_bench.Partition.DeferPreferredLeader);
 
-        var leave = new LeaveGroupRequest { GroupId = "g", Members = [new() { MemberId = "", GroupInstanceId = "one" }] };
-        if (stops) _bench.Shard.Detach();
-        else _bench.Shard.Post(new Call((machine, caller, now) => machine.DecideLeave(caller, leave, now)));
+        var leave = new LeaveGroupRequest
+        {
+            GroupId = "g",
+            Members = [new() { MemberId = "", GroupInstanceId = "one" }],
+        };
+        if (stops)
+            _bench.Shard.Detach();
+        else
+            _bench.Shard.Post(new Call((machine, caller, now) => machine.DecideLeave(caller, leave, now)));
         _bench.Time.Advance(TimeSpan.FromSeconds(11)); // a group's first rebalance waits for further members
         _bench.Shard.Sweep();
         _bench.FlushAll();
@@ -45,7 +51,8 @@ public sealed class RebalanceDeferralTests : IDisposable
 
     private sealed class Call(Func<GroupMachine, GroupCaller, DecisionTime, GroupDecision> decide) : GroupCall
     {
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, new GroupCaller(this, 5, "", ""), now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
+            decide(machine, new GroupCaller(this, 5, "", ""), now);
 
         internal override void Respond(object response)
         {

@@ -17,7 +17,9 @@ public sealed class ShardBatchTests
         bench.Shard.Post(new AppendingCall(bench.Shard, records));
         bench.FlushAll();
 
-        using var first = bench.Partition.ReadFromDisk(default, bytesMax: 1, atLeastOne: true, onlyStable: false).Batches!;
+        using var first = bench
+            .Partition.ReadFromDisk(default, bytesMax: 1, atLeastOne: true, onlyStable: false)
+            .Batches!;
         Assert.Equal(inFirstBatch, first.EndOffset.Value);
     }
 
@@ -25,7 +27,8 @@ public sealed class ShardBatchTests
     {
         internal override void Serve(HostedMachine machine, in DecisionTime now)
         {
-            for (var i = 0; i < records; i++) shard.Append([1], new byte[200_000], now.UnixMs);
+            for (var i = 0; i < records; i++)
+                shard.Append([1], new byte[200_000], now.UnixMs);
         }
 
         internal override void Respond(object response) => Assert.Fail("The call registers no response.");

@@ -19,7 +19,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Tests.CoordinatorRuntime;
 
 /// <summary>
-/// A shard of groups over a real partition. Nothing becomes durable before the test says so, and all of it happens on the test's thread.
+/// A shard of groups over a real partition. Nothing becomes durable before the test says so, and all of it happens on
+/// the test's thread.
 /// </summary>
 internal sealed class ShardHarness : IDisposable
 {
@@ -34,29 +35,44 @@ internal sealed class ShardHarness : IDisposable
     {
         var payloads = new PayloadPool(poisonOnReturn: true);
         _directory = DataDirectory.Open(
-            _disk, new DataDirectoryOptions { Location = "memory", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
+            _disk,
+            new DataDirectoryOptions
+            {
+                Location = "memory",
+                NodeId = new NodeId(1),
+                BootId = "boot",
+                CreatedBy = "test",
+            }
+        );
         _journal = StateJournal.Open(_directory, _flushes);
-        _host = new ReplicationHost(new ReplicationEnvironment
-        {
-            Directory = _directory,
-            Journal = _journal,
-            Flusher = _flushes,
-            Io = new InlineIoScheduler(),
-            Payloads = payloads,
-            TailBudget = new TailCacheBudget(1 << 20),
-            Transport = new NoPeers(),
-            Random = new AlwaysZero(),
-            Time = Time,
-            Loggers = NullLoggerFactory.Instance,
-        });
+        _host = new ReplicationHost(
+            new ReplicationEnvironment
+            {
+                Directory = _directory,
+                Journal = _journal,
+                Flusher = _flushes,
+                Io = new InlineIoScheduler(),
+                Payloads = payloads,
+                TailBudget = new TailCacheBudget(1 << 20),
+                Transport = new NoPeers(),
+                Random = new AlwaysZero(),
+                Time = Time,
+                Loggers = NullLoggerFactory.Instance,
+            }
+        );
         Partition = _host.OpenPartition(
             new RaftGroupId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), 0),
             new TopicPartition(TopicNames.ConsumerOffsets, 0),
             [new Member(new NodeId(1), _directory.NodeUuid)],
-            new PartitionSettings());
+            new PartitionSettings()
+        );
         _services = new CoordinatorServices
         {
-            Cluster = new TestClusterMetadata(_directory.NodeUuid, StaticConfigs.Create(new Dictionary<string, string>(), out _), static (_, _) => { }),
+            Cluster = new TestClusterMetadata(
+                _directory.NodeUuid,
+                StaticConfigs.Create(new Dictionary<string, string>(), out _),
+                static (_, _) => { }
+            ),
             Partitions = new BrokerPartitions(_host, "memory"),
             Blocking = new ThisThread(),
             Payloads = payloads,
@@ -75,7 +91,10 @@ internal sealed class ShardHarness : IDisposable
 
     internal void FlushAll() => _flushes.FlushAll();
 
-    internal void FillDisk() => _disk.Inject(new SimulatedFault(DiskOperation.Write, ".log", Times: int.MaxValue) { Failure = DiskFailure.Full });
+    internal void FillDisk() =>
+        _disk.Inject(
+            new SimulatedFault(DiskOperation.Write, ".log", Times: int.MaxValue) { Failure = DiskFailure.Full }
+        );
 
     internal async Task FreeDiskAsync()
     {
@@ -102,13 +121,18 @@ internal sealed class ShardHarness : IDisposable
     /// <summary>Flushes the vote and no more: there is a leader, and nothing in its term is committed.</summary>
     internal void BecomeLeader()
     {
-        while (!Partition.Status.IsLeader) Assert.True(_flushes.FlushOne());
+        while (!Partition.Status.IsLeader)
+            Assert.True(_flushes.FlushOne());
         Assert.False(Partition.Status.CanServe);
     }
 
     private CoordinatorShard NewShard()
     {
-        var shard = new CoordinatorShard(_services, GroupCoordinator.KindOf(_services, new TestGroupObserver()), Partition);
+        var shard = new CoordinatorShard(
+            _services,
+            GroupCoordinator.KindOf(_services, new TestGroupObserver()),
+            Partition
+        );
         shard.Attach();
         return shard;
     }
@@ -119,21 +143,25 @@ internal sealed class ShardHarness : IDisposable
 
         public void Schedule(IFlushable flushable)
         {
-            if (!_due.Contains(flushable)) _due.Add(flushable);
+            if (!_due.Contains(flushable))
+                _due.Add(flushable);
         }
 
         internal bool FlushOne()
         {
-            if (_due.Count == 0) return false;
+            if (_due.Count == 0)
+                return false;
             var flushable = _due[0];
             _due.RemoveAt(0);
-            if (flushable.Flush()) Schedule(flushable);
+            if (flushable.Flush())
+                Schedule(flushable);
             return true;
         }
 
         internal void FlushAll()
         {
-            while (FlushOne()) continue;
+            while (FlushOne())
+                continue;
         }
     }
 

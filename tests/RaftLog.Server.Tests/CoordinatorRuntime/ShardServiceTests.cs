@@ -2,7 +2,10 @@ using RaftLog.Server.CoordinatorRuntime;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime;
 
-/// <summary>Before directing clients to a coordinator, the broker waits until the coordinator is serving or is no longer meant to serve.</summary>
+/// <summary>
+/// Before directing clients to a coordinator, the broker waits until the coordinator is serving or is no longer meant
+/// to serve.
+/// </summary>
 public sealed class ShardServiceTests : IDisposable
 {
     private readonly ShardHarness _bench = new();

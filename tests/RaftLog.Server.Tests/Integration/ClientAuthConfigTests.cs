@@ -3,7 +3,10 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary><c>ssl.client.auth</c> in DescribeConfigs: one value for all listeners, which promises no more than each of them keeps.</summary>
+/// <summary>
+/// <c>ssl.client.auth</c> in DescribeConfigs: one value for all listeners, which promises no more than each of them
+/// keeps.
+/// </summary>
 public sealed class ClientAuthConfigTests
 {
     [Theory]
@@ -13,11 +16,20 @@ public sealed class ClientAuthConfigTests
     [InlineData("requested", TlsClientAuth.Require, TlsClientAuth.Request)]
     [InlineData("none", TlsClientAuth.None, TlsClientAuth.Require)]
     [InlineData(null)]
-    public void Certificates_that_every_listener_with_tls_asks_for_are_shown(string? shown, params TlsClientAuth[] asked)
+    public void Certificates_that_every_listener_with_tls_asks_for_are_shown(
+        string? shown,
+        params TlsClientAuth[] asked
+    )
     {
-        var encrypted = asked.Select(static auth => new ListenerOptions { Security = ListenerSecurity.Tls, Tls = { ClientAuth = auth } });
+        var encrypted = asked.Select(static auth => new ListenerOptions
+        {
+            Security = ListenerSecurity.Tls,
+            Tls = { ClientAuth = auth },
+        });
 
-        var configs = EffectiveBrokerConfigs.Of(new BrokerOptions { Listeners = [new ListenerOptions(), .. encrypted] });
+        var configs = EffectiveBrokerConfigs.Of(
+            new BrokerOptions { Listeners = [new ListenerOptions(), .. encrypted] }
+        );
 
         Assert.Equal(shown, configs.GetValueOrDefault("ssl.client.auth"));
     }

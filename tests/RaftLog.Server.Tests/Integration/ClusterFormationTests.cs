@@ -15,12 +15,19 @@ public sealed class ClusterFormationTests
         await using var cluster = await TestCluster.FormedAsync(seeds);
 
         await cluster.ControllerAsync();
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Count == seeds));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Count == seeds)
+        );
         Assert.Single(cluster.Brokers.Select(b => b.Member.Metadata.ClusterId).Distinct());
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Values.All(r => !r.IsFenced)));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Values.All(r => !r.IsFenced))
+        );
         Assert.Equal(Enumerable.Range(1, seeds), [.. cluster.Image(1).MetadataVoters]);
         Assert.All(cluster.Brokers, b => Assert.Equal(seeds, b.Member.Metadata.Status.Configuration.Voters.Count));
-        Assert.Equal($"127.0.0.1:{19002}", $"{cluster.Image(1).Brokers[2].Peer?.Host}:{cluster.Image(1).Brokers[2].Peer?.Port}");
+        Assert.Equal(
+            $"127.0.0.1:{19002}",
+            $"{cluster.Image(1).Brokers[2].Peer?.Host}:{cluster.Image(1).Brokers[2].Peer?.Port}"
+        );
     }
 
     [Fact]
@@ -30,11 +37,16 @@ public sealed class ClusterFormationTests
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var starts = new[] { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Log.HasMessage(
+                "forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"
+            )
+        );
         Assert.All(starts, s => Assert.False(s.IsCompleted));
 
         await giveUp.CancelAsync();
-        foreach (var start in starts) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+        foreach (var start in starts)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
         Assert.False(cluster.Log.HasMessage("Persisted the bootstrap state"));
     }
 
@@ -57,12 +69,15 @@ public sealed class ClusterFormationTests
         await using var cluster = await TestCluster.FormedAsync(3);
         var id = cluster[1].Member.Metadata.ClusterId;
         await cluster[2].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
-        foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
+        foreach (var node in (int[])[1, 2, 3])
+            await cluster.KillAsync(node);
 
         await cluster.StartAllAsync(1, 2, 3);
 
         Assert.All(cluster.Brokers, b => Assert.Equal(id, b.Member.Metadata.ClusterId));
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
+        );
     }
 
     [Fact]
@@ -70,7 +85,8 @@ public sealed class ClusterFormationTests
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         var id = cluster[1].Member.Metadata.ClusterId;
-        foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
+        foreach (var node in (int[])[1, 2, 3])
+            await cluster.KillAsync(node);
 
         var first = cluster.StartAsync(1);
         await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
@@ -95,11 +111,17 @@ public sealed class ClusterFormationTests
         Assert.Equal(id, cluster[3].Member.Metadata.ClusterId);
         var after = cluster.Image(3).Brokers[3].NodeUuid;
         Assert.NotEqual(before, after);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
-            b.Member.Metadata.Status.Configuration is { IsJoint: false } c && c.IsVoter(new(new(3), after)) && !c.IsMember(new(new(3), before))));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b =>
+                b.Member.Metadata.Status.Configuration is { IsJoint: false } c
+                && c.IsVoter(new(new(3), after))
+                && !c.IsMember(new(new(3), before))
+            )
+        );
         Assert.True(cluster.Log.HasMessage("metadata quorum: removing 3"));
         Assert.True(cluster.Log.HasMessage("metadata quorum: 3 joining as learner"));
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("metadata quorum: 3 promoted to voter")); // said once it is done, which others see first
+        // said once it is done, which others see first
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("metadata quorum: 3 promoted to voter"));
     }
 
     [Fact]
@@ -107,21 +129,29 @@ public sealed class ClusterFormationTests
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         var id = cluster[3].Member.Metadata.ClusterId;
-        foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
+        foreach (var node in (int[])[1, 2, 3])
+            await cluster.KillAsync(node);
         cluster.Wipe(1);
         cluster.Wipe(2);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
 
-        // While the third seed is down, they wait for it. Once it is up, they are non-members of its cluster, which has no majority.
+        // While the third seed is down, they wait for it. Once it is up, they are non-members of its cluster, which has
+        // no majority.
         var starts = new List<Task> { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
         await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("unreachable: 3"));
         starts.Add(cluster.StartAsync(3, giveUp));
-        await TestCluster.EventuallyAsync(() => cluster.Log.Lines.Count(l => l.Contains("No controller is reachable", StringComparison.Ordinal)) >= 3);
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Log.Lines.Count(l => l.Contains("No controller is reachable", StringComparison.Ordinal)) >= 3
+        );
 
         Assert.All(starts, s => Assert.False(s.IsCompleted));
         await giveUp.CancelAsync();
-        foreach (var start in starts) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
-        Assert.All(cluster.Log.Lines.Where(l => l.Contains("Persisted the bootstrap state", StringComparison.Ordinal)), l => Assert.Contains(id, l, StringComparison.Ordinal));
+        foreach (var start in starts)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+        Assert.All(
+            cluster.Log.Lines.Where(l => l.Contains("Persisted the bootstrap state", StringComparison.Ordinal)),
+            l => Assert.Contains(id, l, StringComparison.Ordinal)
+        );
         Assert.Single(cluster.Log.Lines, l => l.Contains("Formed cluster", StringComparison.Ordinal));
     }
 
@@ -153,7 +183,9 @@ public sealed class ClusterFormationTests
         await cluster.KillAsync(3);
         cluster.Wipe(3);
 
-        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(3, o => o.Cluster.Id = "AAAAAAAAAAAAAAAAAAAAAA"));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() =>
+            cluster.StartAsync(3, o => o.Cluster.Id = "AAAAAAAAAAAAAAAAAAAAAA")
+        );
 
         Assert.Contains("cluster.id is AAAAAAAAAAAAAAAAAAAAAA", rejection.Message, StringComparison.Ordinal);
     }
@@ -164,9 +196,15 @@ public sealed class ClusterFormationTests
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.KillAsync(2);
 
-        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2, static options => options.Cluster.Seeds.Clear()));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() =>
+            cluster.StartAsync(2, static options => options.Cluster.Seeds.Clear())
+        );
 
-        Assert.Contains("belongs to a cluster whose metadata voters are brokers 1, 2, 3, but cluster.seeds lists no other broker", rejection.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "belongs to a cluster whose metadata voters are brokers 1, 2, 3, but cluster.seeds lists no other broker",
+            rejection.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -23,7 +23,9 @@ public sealed class ClusterMembershipTests
 
         Assert.Equal(ErrorCode.None, created["orders"].Error);
         Assert.NotEqual(before, await cluster.ControllerAsync());
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
+        );
     }
 
     [Fact]
@@ -33,12 +35,19 @@ public sealed class ClusterMembershipTests
         var controller = await cluster.ControllerAsync();
         var metadata = cluster[controller].Member.Metadata;
 
-        var failure = await Assert.ThrowsAsync<MetadataUnavailableException>(() => metadata.DecideAsync<int>(
-            static _ => throw new FormatException("a slip"), TestContext.Current.CancellationToken));
+        var failure = await Assert.ThrowsAsync<MetadataUnavailableException>(() =>
+            metadata.DecideAsync<int>(
+                static _ => throw new FormatException("a slip"),
+                TestContext.Current.CancellationToken
+            )
+        );
 
         Assert.Equal(ErrorCode.UnknownServerError, failure.Error);
         Assert.True(cluster.Log.HasMessage("a slip"));
-        Assert.Equal(ErrorCode.None, (await metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken))["orders"].Error);
+        Assert.Equal(
+            ErrorCode.None,
+            (await metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken))["orders"].Error
+        );
         Assert.True(metadata.IsController);
     }
 
@@ -63,7 +72,10 @@ public sealed class ClusterMembershipTests
         foreach (var broker in cluster.Brokers)
         {
             var name = $"topic-{broker.Member.Metadata.SelfId}";
-            var created = await broker.Member.Metadata.AutoCreateAsync([name, name], TestContext.Current.CancellationToken);
+            var created = await broker.Member.Metadata.AutoCreateAsync(
+                [name, name],
+                TestContext.Current.CancellationToken
+            );
 
             Assert.Equal(ErrorCode.None, created[name].Error);
             Assert.Equal(created[name].TopicId, broker.Member.Metadata.Image.TopicsByName[name].Id);
@@ -75,7 +87,8 @@ public sealed class ClusterMembershipTests
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
 
-        var created = await cluster[2].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        var created = await cluster[2]
+            .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
 
         Assert.Equal(ErrorCode.None, created.Error);
         Assert.Equal(3, created.ReplicationFactor);
@@ -86,13 +99,20 @@ public sealed class ClusterMembershipTests
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
 
-        await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        await cluster[1]
+            .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Node.Host.Partitions.Any()));
 
         await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
         var led = cluster.Image(1).TopicsByName["__consumer_offsets"].Partitions;
-        Assert.All(led, p => Assert.True(cluster[p.Leader.Value].Node.Host.TryGet(new TopicPartition("__consumer_offsets", p.Index), out var replica)
-            && replica.Status.IsLeader && replica.Status.LeaderEpoch >= p.LeaderEpoch));
+        Assert.All(led, p =>
+            Assert.True(
+                cluster[p.Leader.Value]
+                    .Node.Host.TryGet(new TopicPartition("__consumer_offsets", p.Index), out var replica)
+                    && replica.Status.IsLeader
+                    && replica.Status.LeaderEpoch >= p.LeaderEpoch
+            )
+        );
     }
 
     [Fact]
@@ -104,10 +124,14 @@ public sealed class ClusterMembershipTests
         await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => !b.IsFenced));
 
         cluster.Network.Isolate(silent, [.. new[] { 1, 2, 3 }.Where(n => n != silent)]);
-        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => b.IsFenced == (b.Id.Value == silent)));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Image(controller).Brokers.Values.All(b => b.IsFenced == (b.Id.Value == silent))
+        );
 
         cluster.Network.Heal();
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => !b.Member.Metadata.Image.Brokers[silent].IsFenced));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => !b.Member.Metadata.Image.Brokers[silent].IsFenced)
+        );
     }
 
     [Fact]
@@ -138,7 +162,9 @@ public sealed class ClusterMembershipTests
         Assert.Equal(cluster[1].Member.Metadata.ClusterId, joined.Member.Metadata.ClusterId);
         Assert.Equal(4, joined.Member.Metadata.Image.Brokers.Count);
         await TestCluster.EventuallyAsync(() => !joined.Member.Metadata.Image.Brokers[7].IsFenced);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Status.Configuration.Learners.Any(l => l.Node.Value == 7)));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Status.Configuration.Learners.Any(l => l.Node.Value == 7))
+        );
         Assert.Equal(3, joined.Member.Metadata.Status.Configuration.Voters.Count);
         var created = await joined.Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         Assert.Equal(ErrorCode.None, created["orders"].Error);
@@ -169,7 +195,9 @@ public sealed class ClusterMembershipTests
             await cluster.StartAsync(id);
         }
 
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static b => b.Member.Metadata.Image.FormatLevel == 2));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(static b => b.Member.Metadata.Image.FormatLevel == 2)
+        );
         cluster.FormatLevelMax = 1;
         await cluster.StopAsync(2);
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2));
@@ -182,7 +210,8 @@ public sealed class ClusterMembershipTests
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
 
-        // Another process with an empty disk and the number of a live broker: it reaches the others under a name of its own.
+        // Another process with an empty disk and the number of a live broker: it reaches the others under a name of its
+        // own.
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
 
         Assert.Contains("Broker 3 is already running elsewhere", rejection.Message, StringComparison.Ordinal);
@@ -198,12 +227,17 @@ public sealed class ClusterMembershipTests
         {
             var id = (byte)broker.Member.Metadata.SelfId.Value;
             broker.Node.Calls.RegisterController((PeerCallKind)200, (from, request, _) =>
-                ValueTask.FromResult<ReadOnlyMemory<byte>>(new[] { id, (byte)from.Node.Value, request.Span[0] }));
+                ValueTask.FromResult<ReadOnlyMemory<byte>>(new[] { id, (byte)from.Node.Value, request.Span[0] })
+            );
         }
 
         foreach (var broker in cluster.Brokers)
         {
-            var response = await broker.Member.Metadata.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
+            var response = await broker.Member.Metadata.CallControllerAsync(
+                (PeerCallKind)200,
+                new byte[] { 42 },
+                TestContext.Current.CancellationToken
+            );
             Assert.Equal([(byte)controller, (byte)broker.Member.Metadata.SelfId.Value, 42], response.Bytes.ToArray());
             Assert.False(response.IsRetried);
         }
@@ -215,11 +249,19 @@ public sealed class ClusterMembershipTests
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var times = 0;
-        cluster[controller].Node.Calls.RegisterController((PeerCallKind)200, (_, request, _) =>
-            Interlocked.Increment(ref times) == 1 ? throw new IOException("The answer is lost.") : ValueTask.FromResult(request));
+        cluster[controller]
+            .Node.Calls.RegisterController((PeerCallKind)200, (_, request, _) =>
+                Interlocked.Increment(ref times) == 1
+                    ? throw new IOException("The answer is lost.")
+                    : ValueTask.FromResult(request)
+            );
         var other = cluster[controller == 1 ? 2 : 1].Member.Metadata;
 
-        var response = await other.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
+        var response = await other.CallControllerAsync(
+            (PeerCallKind)200,
+            new byte[] { 42 },
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal((true, 2), (response.IsRetried, times));
     }
@@ -247,17 +289,27 @@ public sealed class ClusterMembershipTests
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await cluster.StartAsync(7);
         await cluster[7].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
+        );
         var from = cluster.Image(1).TopicsByName["orders"].Partitions[0].Assignment[0].Node.Value;
         var to = from == 7 ? 1 : 7;
         var controller = await cluster.ControllerAsync();
 
-        var moved = await cluster[controller].Member.Metadata.DecideAsync(
-            m => m.DecideReassign([new("orders", 0, [to])], allowReplicationFactorChange: false), TestContext.Current.CancellationToken);
+        var moved = await cluster[controller]
+            .Member.Metadata.DecideAsync(
+                m => m.DecideReassign([new("orders", 0, [to])], allowReplicationFactorChange: false),
+                TestContext.Current.CancellationToken
+            );
 
         Assert.Equal(ErrorCode.None, moved[0].Error);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
-            b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0] is { HasTarget: false } p && p.Assignment[0].Node.Value == to && p.Leader.Value == to));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b =>
+                b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0] is { HasTarget: false } p
+                && p.Assignment[0].Node.Value == to
+                && p.Leader.Value == to
+            )
+        );
         var name = new TopicPartition("orders", 0);
         await TestCluster.EventuallyAsync(() => !cluster[from].Node.Host.TryGet(name, out _));
         Assert.True(cluster[to].Node.Host.TryGet(name, out var there) && there.Status.IsLeader);
@@ -267,7 +319,8 @@ public sealed class ClusterMembershipTests
     public async Task A_broker_that_stops_leads_nothing_any_more_when_it_has_left()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
-        await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        await cluster[1]
+            .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
         await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
         var leaving = cluster.Image(1).TopicsByName["__consumer_offsets"].Partitions[0].Leader.Value;
         var partitions = cluster[leaving].Node.Host.Partitions.ToList();
@@ -286,15 +339,25 @@ public sealed class ClusterMembershipTests
         var controller = await cluster.ControllerAsync();
         var away = controller == 3 ? 2 : 3;
         await cluster[1].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
+        );
         await cluster.KillAsync(away);
         controller = await cluster.ControllerAsync();
 
-        await cluster[controller].Member.Metadata.DecideAsync(m => m.DecideDeleteTopics([new("orders", Guid.Empty)]), TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Image(controller).DeletedTopics.Values.Single().AwaitedBrokers is [var one] && one == away);
+        await cluster[controller]
+            .Member.Metadata.DecideAsync(
+                m => m.DecideDeleteTopics([new("orders", Guid.Empty)]),
+                TestContext.Current.CancellationToken
+            );
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Image(controller).DeletedTopics.Values.Single().AwaitedBrokers is [var one] && one == away
+        );
         await cluster.StartAsync(away);
 
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.DeletedTopics.IsEmpty));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.DeletedTopics.IsEmpty)
+        );
         Assert.DoesNotContain(cluster[away].Node.Host.ListReplicas(), r => r != RaftGroupId.ClusterMetadata);
     }
 }

@@ -19,7 +19,13 @@ public sealed class CompactionTests
         await using var cluster = await TestCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
         using (var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]))
         {
-            await client.CreateTopicAsync("latest", 1, ("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1"), ("delete.retention.ms", "7"));
+            await client.CreateTopicAsync(
+                "latest",
+                1,
+                ("cleanup.policy", "compact"),
+                ("max.compaction.lag.ms", "1"),
+                ("delete.retention.ms", "7")
+            );
             await TestCluster.EventuallyAsync(() => Replica()?.Status.CanServe == true);
             var batch = new RecordBatchBuilder().Append(1000, "a"u8, "1"u8).Append(1000, "a"u8, "2"u8).ToArray();
             Assert.Equal(ErrorCode.None, (await client.ProduceAsync("latest", batch)).ErrorCode);
@@ -35,9 +41,19 @@ public sealed class CompactionTests
             options.TopicDefaults["log.cleaner.io.max.bytes.per.second"] = "1.5E6";
         });
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("Compacted latest-0 up to offset 2 on this broker: removed 1 records"));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Log.HasMessage("Compacted latest-0 up to offset 2 on this broker: removed 1 records")
+        );
         Assert.Equal(new CompactionSettings { MaxLagMs = 1, DeleteRetentionMs = 7 }, Replica()!.Settings.Compaction);
-        Assert.Equal(new CleanerOptions { Interval = TimeSpan.Zero, KeyMapBytes = 1 << 20, BytesPerSecond = 1.5e6 }, cluster[1].Node.Host.Cleaner.Options);
+        Assert.Equal(
+            new CleanerOptions
+            {
+                Interval = TimeSpan.Zero,
+                KeyMapBytes = 1 << 20,
+                BytesPerSecond = 1.5e6,
+            },
+            cluster[1].Node.Host.Cleaner.Options
+        );
 
         Partition? Replica() => cluster[1].Node.Host.Partitions.SingleOrDefault();
     }
@@ -47,13 +63,23 @@ public sealed class CompactionTests
     {
         await using var cluster = await TransactionCluster.StartAsync(1);
         await cluster.CreateAsync("t", 1);
-        var (idle, open) = (await RawProducer.StartAsync(cluster, isV2: true, "idle"), await RawProducer.StartAsync(cluster, isV2: true, "open"));
+        var (idle, open) = (
+            await RawProducer.StartAsync(cluster, isV2: true, "idle"),
+            await RawProducer.StartAsync(cluster, isV2: true, "open")
+        );
         await open.SendAsync("t", "1");
 
         // Each start is a record with the id for its key: together more than a segment.
         var busy = await RawProducer.StartAsync(cluster, isV2: true, new string('b', 30_000));
-        for (var i = 0; i < 150; i++) await busy.InitAsync();
-        await TestCluster.EventuallyAsync(() => cluster.Nodes[1].Node.Host.Partitions.Single(static p => p.Name.Topic == TopicNames.TransactionState).SizeInBytes < 2 << 20);
+        for (var i = 0; i < 150; i++)
+            await busy.InitAsync();
+        await TestCluster.EventuallyAsync(() =>
+            cluster
+                .Nodes[1]
+                .Node.Host.Partitions.Single(static p => p.Name.Topic == TopicNames.TransactionState)
+                .SizeInBytes
+            < 2 << 20
+        );
         await cluster.Nodes.KillAsync(1);
         await cluster.StartBrokerAsync(1);
 

@@ -115,10 +115,21 @@ public sealed class ControlTests
         var current = RaftConfiguration.Create([Member(1)], learners: [Member(2), Member(3), Member(4)]);
         var image = Image([1, 2, 3, 4], voters: [1, 2, 3]);
 
-        Assert.Null(Next(current, image, Progress(2, isInSync: true), Progress(3, isInSync: false), Progress(4, isInSync: true)));
-        var vote = Next(current, image, Progress(2, isInSync: true), Progress(3, isInSync: true), Progress(4, isInSync: true))!;
+        Assert.Null(
+            Next(current, image, Progress(2, isInSync: true), Progress(3, isInSync: false), Progress(4, isInSync: true))
+        );
+        var vote = Next(
+            current,
+            image,
+            Progress(2, isInSync: true),
+            Progress(3, isInSync: true),
+            Progress(4, isInSync: true)
+        )!;
         Assert.Equal([Member(2), Member(3)], vote.AddVoters);
-        Assert.Equal([Member(2)], Next(current, Image([1, 2, 3, 4], voters: [1, 2]), Progress(2, isInSync: true))!.AddVoters);
+        Assert.Equal(
+            [Member(2)],
+            Next(current, Image([1, 2, 3, 4], voters: [1, 2]), Progress(2, isInSync: true))!.AddVoters
+        );
     }
 
     [Fact]
@@ -137,7 +148,10 @@ public sealed class ControlTests
     [Fact]
     public void An_unregistered_broker_leaves_and_a_joining_voter_does_not()
     {
-        Assert.Equal([new NodeId(4)], Next(RaftConfiguration.Create([Member(1)], learners: [Member(4)]), Image([1], voters: [1]))!.Remove);
+        Assert.Equal(
+            [new NodeId(4)],
+            Next(RaftConfiguration.Create([Member(1)], learners: [Member(4)]), Image([1], voters: [1]))!.Remove
+        );
         Assert.Null(Next(RaftConfiguration.Create([Member(1), Member(2)]), Image([1], voters: [1, 2])));
     }
 
@@ -147,7 +161,13 @@ public sealed class ControlTests
         var demote = Next(RaftConfiguration.Create([Member(1), Member(2)]), Image([1, 2], voters: [2]))!;
         Assert.Equal([new NodeId(1)], demote.Remove);
         Assert.Equal([Member(1)], demote.AddLearners);
-        Assert.Null(Next(RaftConfiguration.Create([Member(1)], learners: [Member(2)]), Image([1, 2], voters: [2]), Progress(2, isInSync: false)));
+        Assert.Null(
+            Next(
+                RaftConfiguration.Create([Member(1)], learners: [Member(2)]),
+                Image([1, 2], voters: [2]),
+                Progress(2, isInSync: false)
+            )
+        );
     }
 
     [Fact]
@@ -173,25 +193,54 @@ public sealed class ControlTests
 
     [Fact]
     public void Nothing_is_changed_while_a_change_is_under_way() =>
-        Assert.Null(Next(RaftConfiguration.Create([Member(1), Member(2)], outgoing: [Member(1)]), Image([1, 2, 3], voters: [1, 2, 3])));
+        Assert.Null(
+            Next(
+                RaftConfiguration.Create([Member(1), Member(2)], outgoing: [Member(1)]),
+                Image([1, 2, 3], voters: [1, 2, 3])
+            )
+        );
 
     [Fact]
     public void Broker_requests_round_trip_and_every_truncation_is_rejected()
     {
         ImmutableArray<PartitionReportRow> rows =
         [
-            new(new RaftGroupId(Uuid(9), 3), new Term(7), [new(1), new(2)], [new(new(1), Uuid(1))], [new(new(4), Uuid(4))], new LogIndex(99), Number: 5),
+            new(
+                new RaftGroupId(Uuid(9), 3),
+                new Term(7),
+                [new(1), new(2)],
+                [new(new(1), Uuid(1))],
+                [new(new(4), Uuid(4))],
+                new LogIndex(99),
+                Number: 5
+            ),
             new(new RaftGroupId(Uuid(8), 0), new Term(1), [], [], [], LogIndex.Zero, Number: 1),
         ];
-        RoundTrip(PartitionReportsCodec.Encode(rows), b => PartitionReportsCodec.Encode(PartitionReportsCodec.Decode(b)));
+        RoundTrip(PartitionReportsCodec.Encode(rows), b =>
+            PartitionReportsCodec.Encode(PartitionReportsCodec.Decode(b))
+        );
         RoundTrip(Beat(applied: 5).Encode(), b => BrokerHeartbeatMessage.Decode(b).Encode());
-        RoundTrip(ResultCodec.Encode(new(ErrorCode.InvalidRegistration, "why")), b => ResultCodec.Encode(ResultCodec.Decode(b)));
-        RoundTrip(ProducerIdBlockCodec.Encode(new(ErrorCode.None, 1000, 1000)), b => ProducerIdBlockCodec.Encode(ProducerIdBlockCodec.Decode(b)));
+        RoundTrip(ResultCodec.Encode(new(ErrorCode.InvalidRegistration, "why")), b =>
+            ResultCodec.Encode(ResultCodec.Decode(b))
+        );
+        RoundTrip(ProducerIdBlockCodec.Encode(new(ErrorCode.None, 1000, 1000)), b =>
+            ProducerIdBlockCodec.Encode(ProducerIdBlockCodec.Decode(b))
+        );
         RoundTrip(TopicNamesCodec.Encode(["a", "b"]), b => TopicNamesCodec.Encode(TopicNamesCodec.Decode(b)));
         RoundTrip(TopicIdsCodec.Encode([Uuid(1), Uuid(2)]), b => TopicIdsCodec.Encode(TopicIdsCodec.Decode(b)));
         RoundTrip(
-            CreatedTopicsCodec.Encode([new CreateTopicResult { Name = "t", TopicId = Uuid(3), Partitions = 3, ReplicationFactor = 2, Message = "m" }]),
-            b => CreatedTopicsCodec.Encode(CreatedTopicsCodec.Decode(b)));
+            CreatedTopicsCodec.Encode([
+                new CreateTopicResult
+                {
+                    Name = "t",
+                    TopicId = Uuid(3),
+                    Partitions = 3,
+                    ReplicationFactor = 2,
+                    Message = "m",
+                },
+            ]),
+            b => CreatedTopicsCodec.Encode(CreatedTopicsCodec.Decode(b))
+        );
         var registration = new RegistrationRequest(Uuid(5), Broker(1));
         Assert.Equivalent(registration, RegistrationRequest.Decode(registration.Encode()), strict: true);
     }
@@ -212,7 +261,10 @@ public sealed class ControlTests
     {
         using var log = new RecordedLog();
         var clocks = new BrokerClocks(_time, Timeout, log.CreateLogger("test"));
-        int Said() => log.Lines.Count(line => line.Contains("the clocks of brokers 2 and 3 differ by 80 s", StringComparison.Ordinal));
+        int Said() =>
+            log.Lines.Count(line =>
+                line.Contains("the clocks of brokers 2 and 3 differ by 80 s", StringComparison.Ordinal)
+            );
 
         Beat(seconds: 20, ahead: 40, behind: -40);
         Assert.Equal((1, TimeSpan.FromSeconds(80)), (Said(), clocks.Skew));
@@ -255,7 +307,9 @@ public sealed class ControlTests
 
     [Fact]
     public void A_list_that_claims_more_than_there_are_bytes_is_refused_before_anything_is_made() =>
-        Assert.Throws<MalformedMessageException>(() => TopicIdsCodec.Decode(new byte[] { 0xFF, 0xFF, 0xFF, 0xFF, 0x0F }));
+        Assert.Throws<MalformedMessageException>(() =>
+            TopicIdsCodec.Decode(new byte[] { 0xFF, 0xFF, 0xFF, 0xFF, 0x0F })
+        );
 
     private static void RoundTrip(ReadOnlyMemory<byte> bytes, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> again)
     {
@@ -275,30 +329,59 @@ public sealed class ControlTests
     }
 
     /// <summary>Voters that are not among <paramref name="members"/> are healthy.</summary>
-    private static RaftConfigurationChange? Next(RaftConfiguration current, MetadataImage image, params PeerProgress[] members) => MetadataMembership.NextChange(
-        current, image, [.. members.UnionBy(current.Voters.Select(static voter => Progress(voter.Node.Value, isInSync: true)), static m => m.Member)], new NodeId(1));
+    private static RaftConfigurationChange? Next(
+        RaftConfiguration current,
+        MetadataImage image,
+        params PeerProgress[] members
+    ) =>
+        MetadataMembership.NextChange(
+            current,
+            image,
+            [
+                .. members.UnionBy(
+                    current.Voters.Select(static voter => Progress(voter.Node.Value, isInSync: true)),
+                    static m => m.Member
+                ),
+            ],
+            new NodeId(1)
+        );
 
-    private static PeerProgress Progress(int node, bool isInSync) => new(
-        Member(node), IsVoter: false, new LogIndex(5), new LogIndex(5), IsActive: true, isInSync, IsReceivingSnapshot: false, LostAcknowledgedTail: false, LagTicks: 0);
+    private static PeerProgress Progress(int node, bool isInSync) =>
+        new(
+            Member(node),
+            IsVoter: false,
+            new LogIndex(5),
+            new LogIndex(5),
+            IsActive: true,
+            isInSync,
+            IsReceivingSnapshot: false,
+            LostAcknowledgedTail: false,
+            LagTicks: 0
+        );
 
     private static MetadataImage Image(int[] brokers, int[] voters)
     {
-        var machine = new MetadataMachine(new ConfigLookup(new NodeId(1), StaticConfigs.Create(new Dictionary<string, string>(), out _)));
+        var machine = new MetadataMachine(
+            new ConfigLookup(new NodeId(1), StaticConfigs.Create(new Dictionary<string, string>(), out _))
+        );
         machine.Replay(machine.DecideForm([.. voters]).Records);
-        foreach (var id in brokers) machine.Replay(machine.DecideRegisterBroker(Broker(id)).Records);
+        foreach (var id in brokers)
+            machine.Replay(machine.DecideRegisterBroker(Broker(id)).Records);
         return machine.Image;
     }
 
-    private static BrokerHeartbeatMessage Beat(long applied) => new(Uuid(1), Uuid(1), new LogIndex(applied), IsStopping: false);
+    private static BrokerHeartbeatMessage Beat(long applied) =>
+        new(Uuid(1), Uuid(1), new LogIndex(applied), IsStopping: false);
 
-    private static BrokerImage Broker(int id) => new()
-    {
-        Id = new NodeId(id),
-        NodeUuid = Uuid(id),
-        Endpoints = [new BrokerEndpoint("external", "localhost", 9092, "PLAINTEXT")],
-        FormatLevelMin = ClusterFeatures.FormatLevelMin,
-        FormatLevelMax = ClusterFeatures.FormatLevelMax,
-    };
+    private static BrokerImage Broker(int id) =>
+        new()
+        {
+            Id = new NodeId(id),
+            NodeUuid = Uuid(id),
+            Endpoints = [new BrokerEndpoint("external", "localhost", 9092, "PLAINTEXT")],
+            FormatLevelMin = ClusterFeatures.FormatLevelMin,
+            FormatLevelMax = ClusterFeatures.FormatLevelMax,
+        };
 
     private static Member Member(int id) => new(new NodeId(id), Uuid(id));
 

@@ -5,7 +5,10 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>Coordinators of groups among several brokers: what a lost leadership takes along, and what a scrape shows of other brokers' partitions.</summary>
+/// <summary>
+/// Coordinators of groups among several brokers: what a lost leadership takes along, and what a scrape shows of other
+/// brokers' partitions.
+/// </summary>
 public sealed class GroupCoordinatorTests
 {
     private const string Group = "g";
@@ -26,8 +29,13 @@ public sealed class GroupCoordinatorTests
         await CommitAtCoordinatorAsync(cluster, 3, except: before);
         cluster.Network.Heal();
 
-        Assert.NotEqual(ErrorCode.None, await rejected.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken));
-        await TestCluster.EventuallyAsync(async () => (await FetchAsync(cluster[before])).Error == ErrorCode.NotCoordinator);
+        Assert.NotEqual(
+            ErrorCode.None,
+            await rejected.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
+        );
+        await TestCluster.EventuallyAsync(async () =>
+            (await FetchAsync(cluster[before])).Error == ErrorCode.NotCoordinator
+        );
         Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
     }
 
@@ -54,7 +62,8 @@ public sealed class GroupCoordinatorTests
         for (var round = 1; round <= 3; round++)
         {
             Assert.Equal(round == 1 ? -1 : (round - 1) * 10, (await FetchAtCoordinatorAsync(cluster)).Position);
-            for (var i = 1; i <= 10; i++) await CommitAtCoordinatorAsync(cluster, ((round - 1) * 10) + i);
+            for (var i = 1; i <= 10; i++)
+                await CommitAtCoordinatorAsync(cluster, ((round - 1) * 10) + i);
 
             var coordinator = await CoordinatorAsync(cluster);
             await cluster.KillAsync(coordinator);
@@ -67,7 +76,8 @@ public sealed class GroupCoordinatorTests
     public async Task Lag_is_shown_by_the_coordinator_for_every_partition_regardless_of_its_leader()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
-        for (var i = 0; i < 6; i++) await cluster.CreateAsync(Name(i), (i % 3) + 1);
+        for (var i = 0; i < 6; i++)
+            await cluster.CreateAsync(Name(i), (i % 3) + 1);
         var coordinator = await CoordinatorAsync(cluster);
         for (var i = 0; i < 6; i++)
         {
@@ -78,8 +88,12 @@ public sealed class GroupCoordinatorTests
         var series = new Dictionary<string, string>();
         await TestCluster.EventuallyAsync(async () => (series = await LagsAsync(cluster[coordinator])).Count == 6);
         for (var i = 0; i < 6; i++)
-            Assert.Equal((10 - i).ToString(CultureInfo.InvariantCulture), series[$"raftlog_group_lag{{group=\"{Group}\",topic=\"{Name(i)}\",partition=\"0\"}}"]);
-        foreach (var other in Others(coordinator)) Assert.Empty(await LagsAsync(cluster[other]));
+            Assert.Equal(
+                (10 - i).ToString(CultureInfo.InvariantCulture),
+                series[$"raftlog_group_lag{{group=\"{Group}\",topic=\"{Name(i)}\",partition=\"0\"}}"]
+            );
+        foreach (var other in Others(coordinator))
+            Assert.Empty(await LagsAsync(cluster[other]));
 
         // Each broker leads two. What can be asked is shown; a busy broker may miss one scrape.
         cluster.Network.Isolate(Others(coordinator)[0], coordinator);
@@ -98,11 +112,18 @@ public sealed class GroupCoordinatorTests
         {
             foreach (var broker in cluster.Brokers.Where(b => b.Member.Metadata.SelfId.Value != except))
             {
-                var response = await AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(broker, new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
+                var response = await AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
+                    broker,
+                    new FindCoordinatorRequest { CoordinatorKeys = [Group] },
+                    4
+                );
                 var node = response.Coordinators[0] is { ErrorCode: ErrorCode.None } row ? row.NodeId : 0;
-                if (node == 0 || node == except) continue;
-                if (!cluster.Brokers.Any(b => b.Member.Metadata.SelfId.Value == node)) continue;
-                if ((await FetchAsync(cluster[node])).Error != ErrorCode.None) continue;
+                if (node == 0 || node == except)
+                    continue;
+                if (!cluster.Brokers.Any(b => b.Member.Metadata.SelfId.Value == node))
+                    continue;
+                if ((await FetchAsync(cluster[node])).Error != ErrorCode.None)
+                    continue;
                 coordinator = node;
                 return true;
             }
@@ -113,23 +134,46 @@ public sealed class GroupCoordinatorTests
     }
 
     private static async Task CommitAtCoordinatorAsync(TestCluster cluster, long position, int except = 0) =>
-        Assert.Equal(ErrorCode.None, await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, position), static error => error, except));
+        Assert.Equal(
+            ErrorCode.None,
+            await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, position), static error => error, except)
+        );
 
-    private static Task<(ErrorCode Error, long Position)> FetchAtCoordinatorAsync(TestCluster cluster, int except = 0) =>
-        AskCoordinatorAsync(cluster, FetchAsync, static response => response.Error, except);
+    private static Task<(ErrorCode Error, long Position)> FetchAtCoordinatorAsync(
+        TestCluster cluster,
+        int except = 0
+    ) => AskCoordinatorAsync(cluster, FetchAsync, static response => response.Error, except);
 
-    /// <summary>As clients do: on a busy machine, another broker may coordinate by the time that this one is asked.</summary>
+    /// <summary>
+    /// As clients do: on a busy machine, another broker may coordinate by the time that this one is asked.
+    /// </summary>
     private static async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
-        TestCluster cluster, Func<BrokerServer, Task<TAnswer>> askAsync, Func<TAnswer, ErrorCode> errorOf, int except = 0)
+        TestCluster cluster,
+        Func<BrokerServer, Task<TAnswer>> askAsync,
+        Func<TAnswer, ErrorCode> errorOf,
+        int except = 0
+    )
     {
         while (true)
         {
             var response = await askAsync(cluster[await CoordinatorAsync(cluster, except)]);
-            if (errorOf(response) is not (ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable)) return response;
+            if (
+                errorOf(response)
+                is not (
+                    ErrorCode.NotCoordinator
+                    or ErrorCode.CoordinatorLoadInProgress
+                    or ErrorCode.CoordinatorNotAvailable
+                )
+            )
+                return response;
         }
     }
 
-    private static async Task<TResponse> AskAsync<TRequest, TResponse>(BrokerServer broker, TRequest request, short version)
+    private static async Task<TResponse> AskAsync<TRequest, TResponse>(
+        BrokerServer broker,
+        TRequest request,
+        short version
+    )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -139,12 +183,19 @@ public sealed class GroupCoordinatorTests
 
     private static async Task<ErrorCode> CommitAsync(BrokerServer broker, long position, string topic = "orders")
     {
-        var response = await AskAsync<OffsetCommitRequest, OffsetCommitResponse>(broker, new OffsetCommitRequest
-        {
-            GroupId = Group,
-            GenerationIdOrMemberEpoch = -1,
-            Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] }],
-        }, CommitVersion);
+        var response = await AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
+            broker,
+            new OffsetCommitRequest
+            {
+                GroupId = Group,
+                GenerationIdOrMemberEpoch = -1,
+                Topics =
+                [
+                    new() { Name = topic, Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] },
+                ],
+            },
+            CommitVersion
+        );
         return response.Topics[0].Partitions[0].ErrorCode;
     }
 
@@ -157,8 +208,15 @@ public sealed class GroupCoordinatorTests
     private static async Task<(ErrorCode Error, long Position)> FetchAsync(RawClient client)
     {
         var response = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
-            new OffsetFetchRequest { Groups = [new() { GroupId = Group, Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }] }, FetchVersion);
-        return response.Groups[0] is { ErrorCode: ErrorCode.None } row ? (ErrorCode.None, row.Topics[0].Partitions[0].CommittedOffset) : (response.Groups[0].ErrorCode, -1);
+            new OffsetFetchRequest
+            {
+                Groups = [new() { GroupId = Group, Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }],
+            },
+            FetchVersion
+        );
+        return response.Groups[0] is { ErrorCode: ErrorCode.None } row
+            ? (ErrorCode.None, row.Topics[0].Partitions[0].CommittedOffset)
+            : (response.Groups[0].ErrorCode, -1);
     }
 
     private static async Task ProduceAsync(TestCluster cluster, string topic, int records)
@@ -166,14 +224,20 @@ public sealed class GroupCoordinatorTests
         var leader = cluster[cluster.Image(1).TopicsByName[topic].Partitions[0].Leader.Value];
         using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
         var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
-            Batches.Produce(topic, 0, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])), 9);
+            Batches.Produce(topic, 0, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])),
+            9
+        );
         Assert.Equal(ErrorCode.None, response.Only().ErrorCode);
     }
 
     private static async Task<Dictionary<string, string>> LagsAsync(BrokerServer broker)
     {
         var (_, text) = await HealthTests.GetAsync(broker, "/metrics");
-        return text.Split('\n').Where(static line => line.StartsWith("raftlog_group_lag{", StringComparison.Ordinal))
-            .ToDictionary(static line => line[..line.LastIndexOf(' ')], static line => line[(line.LastIndexOf(' ') + 1)..]);
+        return text.Split('\n')
+            .Where(static line => line.StartsWith("raftlog_group_lag{", StringComparison.Ordinal))
+            .ToDictionary(
+                static line => line[..line.LastIndexOf(' ')],
+                static line => line[(line.LastIndexOf(' ') + 1)..]
+            );
     }
 }

@@ -21,15 +21,23 @@ public sealed class GrowthTests
 
         await cluster.StartAllAsync(1, 2, 3);
 
-        await TestCluster.EventuallyAsync(() => new RestartCheck(cluster[1].Node, cluster[1].Member).Reasons().Count == 0);
+        await TestCluster.EventuallyAsync(() =>
+            new RestartCheck(cluster[1].Node, cluster[1].Member).Reasons().Count == 0
+        );
         Assert.Equal(3, cluster[1].Member.Metadata.Status.Configuration.Voters.Count);
-        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[Offsets].Partitions.All(p => !p.HasTarget && p.State.InSync.Length == 3));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Image(2).TopicsByName[Offsets].Partitions.All(p => !p.HasTarget && p.State.InSync.Length == 3)
+        );
         await cluster.KillAsync(1);
         var controller = await cluster.ControllerAsync();
-        var created = await cluster[controller].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        var created = await cluster[controller]
+            .Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         Assert.Equal(ErrorCode.None, created["orders"].Error);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.Any(b =>
-            b.Node.Host.TryGet(new TopicPartition(Offsets, 0), out var replica) && replica.Status.IsLeader));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.Any(b =>
+                b.Node.Host.TryGet(new TopicPartition(Offsets, 0), out var replica) && replica.Status.IsLeader
+            )
+        );
     }
 
     [Fact]
@@ -40,9 +48,18 @@ public sealed class GrowthTests
         var newcomer = await cluster.StartAsync(4);
         using var client = await RawClient.ConnectAsync(newcomer.KafkaEndpoints[0]);
         var added = await client.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
-            new AddRaftVoterRequest { VoterId = 4, VoterDirectoryId = newcomer.Node.Identity.NodeUuid, TimeoutMs = 30_000 }, 0);
+            new AddRaftVoterRequest
+            {
+                VoterId = 4,
+                VoterDirectoryId = newcomer.Node.Identity.NodeUuid,
+                TimeoutMs = 30_000,
+            },
+            0
+        );
         var removed = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-            new RemoveRaftVoterRequest { VoterId = 1, VoterDirectoryId = cluster[1].Node.Identity.NodeUuid }, 0);
+            new RemoveRaftVoterRequest { VoterId = 1, VoterDirectoryId = cluster[1].Node.Identity.NodeUuid },
+            0
+        );
         Assert.Equal((ErrorCode.None, ErrorCode.None), (added.ErrorCode, removed.ErrorCode));
 
         // Of the voters 2, 3 and 4 only the newcomer is left. It needs the vote of 3, whose metadata do not have it.
@@ -57,11 +74,15 @@ public sealed class GrowthTests
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.StopAsync(3);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers[3].IsFenced));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers[3].IsFenced)
+        );
         using var client = await RawClient.ConnectAsync(cluster[await cluster.ControllerAsync()].KafkaEndpoints[0]);
 
         var removed = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-            new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = cluster[2].Node.Identity.NodeUuid }, 0);
+            new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = cluster[2].Node.Identity.NodeUuid },
+            0
+        );
 
         Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);
         Assert.EndsWith("Start or remove these voters first: 3.", removed.ErrorMessage, StringComparison.Ordinal);
@@ -79,7 +100,8 @@ public sealed class GrowthTests
 
         await cluster.KillAsync(2);
 
-        var created = await cluster[1].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        var created = await cluster[1]
+            .Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         Assert.Equal(ErrorCode.None, created["orders"].Error);
     }
 }

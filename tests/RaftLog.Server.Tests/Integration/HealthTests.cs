@@ -15,7 +15,10 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>What brokers say of themselves while something is wrong: to operators, to Prometheus, and to scripts that restart them.</summary>
+/// <summary>
+/// What brokers say of themselves while something is wrong: to operators, to Prometheus, and to scripts that restart
+/// them.
+/// </summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class HealthTests
 {
@@ -30,21 +33,37 @@ public sealed class HealthTests
             await client.ProduceAsync("orders", Batches.Of("a", "b", "c"));
         }
 
-        disk.Inject(new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access });
+        disk.Inject(
+            new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access }
+        );
         await using var broker = await StartAsync(disk);
 
         var ready = await GetAsync(broker, "/readyz?verbose");
         Assert.Equal(HttpStatusCode.OK, ready.Status);
         Assert.Contains("[!] storage: cannot be opened: orders-0 (", ready.Text, StringComparison.Ordinal);
         Assert.Contains("[!] leaders: missing for orders-0\n", ready.Text, StringComparison.Ordinal);
-        Assert.Equal(("1", "1"), (await GaugeAsync(broker, "raftlog_partitions_failed"), await GaugeAsync(broker, "raftlog_partitions_leaderless")));
+        Assert.Equal(
+            ("1", "1"),
+            (
+                await GaugeAsync(broker, "raftlog_partitions_failed"),
+                await GaugeAsync(broker, "raftlog_partitions_leaderless")
+            )
+        );
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync(broker, "/restartz")).Status);
 
         disk.HealFaults();
-        await TestCluster.EventuallyAsync(() => broker.Node.Host.Partitions.SingleOrDefault()?.Status.CanServe == true && !broker.Member.Unopened.Any());
+        await TestCluster.EventuallyAsync(() =>
+            broker.Node.Host.Partitions.SingleOrDefault()?.Status.CanServe == true && !broker.Member.Unopened.Any()
+        );
         ready = await GetAsync(broker, "/readyz?verbose");
         Assert.DoesNotContain("[!]", ready.Text, StringComparison.Ordinal);
-        Assert.Equal(("0", "0"), (await GaugeAsync(broker, "raftlog_partitions_failed"), await GaugeAsync(broker, "raftlog_partitions_leaderless")));
+        Assert.Equal(
+            ("0", "0"),
+            (
+                await GaugeAsync(broker, "raftlog_partitions_failed"),
+                await GaugeAsync(broker, "raftlog_partitions_leaderless")
+            )
+        );
         Assert.Equal(3, broker.Node.Host.Partitions.Single().Status.HighWatermark.Value);
     }
 
@@ -52,23 +71,51 @@ public sealed class HealthTests
     public async Task A_witness_whose_files_cannot_be_opened_is_named_and_tried_again()
     {
         var disk = new SimulatedDisk(3);
-        await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel, OwnDisk = id => id == 3 ? disk : null };
+        await using var cluster = new TestCluster(3)
+        {
+            FormatLevelMax = ClusterFeatures.WitnessLevel,
+            OwnDisk = id => id == 3 ? disk : null,
+        };
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }] };
-        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
-        await TestCluster.EventuallyAsync(() => disk.ListDirectories("").Any(d => d.EndsWith(".witness", StringComparison.Ordinal) && disk.ListFiles(d).Count > 0));
+        var topic = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = "orders",
+            NumPartitions = -1,
+            ReplicationFactor = -1,
+            Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }],
+        };
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
+            7
+        );
+        await TestCluster.EventuallyAsync(() =>
+            disk.ListDirectories("")
+                .Any(d => d.EndsWith(".witness", StringComparison.Ordinal) && disk.ListFiles(d).Count > 0)
+        );
 
         await cluster.StopAsync(3);
-        disk.Inject(new SimulatedFault(DiskOperation.Open, ".witness", Times: int.MaxValue) { Failure = DiskFailure.Access });
+        disk.Inject(
+            new SimulatedFault(DiskOperation.Open, ".witness", Times: int.MaxValue) { Failure = DiskFailure.Access }
+        );
         await cluster.StartAsync(3);
-        Assert.Contains("[!] storage: cannot be opened: orders-0 (", (await GetAsync(cluster[3], "/readyz?verbose")).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "[!] storage: cannot be opened: orders-0 (",
+            (await GetAsync(cluster[3], "/readyz?verbose")).Text,
+            StringComparison.Ordinal
+        );
 
         // The two copies lead and are in sync, but cannot do without each other.
-        Assert.Contains("cannot be opened here: orders-0\n", (await GetAsync(cluster[3], "/restartz")).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be opened here: orders-0\n",
+            (await GetAsync(cluster[3], "/restartz")).Text,
+            StringComparison.Ordinal
+        );
 
         disk.HealFaults();
-        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.WitnessedPartitions.Any() && !cluster[3].Member.Unopened.Any());
+        await TestCluster.EventuallyAsync(() =>
+            cluster[3].Node.Host.WitnessedPartitions.Any() && !cluster[3].Member.Unopened.Any()
+        );
     }
 
     [Fact]
@@ -81,7 +128,10 @@ public sealed class HealthTests
         await client.CreateTopicAsync("orders");
         await cluster.StopAsync(3);
         const string folder = "__cluster_metadata-0";
-        foreach (var name in disk.ListFiles(folder).Where(static name => name.EndsWith(".log", StringComparison.Ordinal))) disk.FlipBit($"{folder}/{name}", 128 + 64 + 64 + 2, 1);
+        foreach (
+            var name in disk.ListFiles(folder).Where(static name => name.EndsWith(".log", StringComparison.Ordinal))
+        )
+            disk.FlipBit($"{folder}/{name}", 128 + 64 + 64 + 2, 1);
 
         await cluster.StartAsync(3);
 
@@ -100,13 +150,21 @@ public sealed class HealthTests
             await client.ProduceAsync("orders", Batches.Of("a"));
         }
 
-        disk.Inject(new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access });
+        disk.Inject(
+            new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access }
+        );
         await using var broker = await StartAsync(disk);
         Assert.Single(broker.Member.Unopened);
 
         using var other = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await other.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-            new DeleteTopicsRequest { TimeoutMs = 10_000, Topics = [new DeleteTopicsRequest.DeleteTopicState { Name = "orders" }] }, 6);
+            new DeleteTopicsRequest
+            {
+                TimeoutMs = 10_000,
+                Topics = [new DeleteTopicsRequest.DeleteTopicState { Name = "orders" }],
+            },
+            6
+        );
 
         await TestCluster.EventuallyAsync(() => !broker.Member.Unopened.Any());
         Assert.Equal("0", await GaugeAsync(broker, "raftlog_partitions_failed"));
@@ -120,7 +178,8 @@ public sealed class HealthTests
         {
             using var writer = await RawClient.ConnectAsync(before.KafkaEndpoints[0]);
             await writer.CreateTopicAsync("orders");
-            foreach (var value in (string[])["a", "b", "c"]) await writer.ProduceAsync("orders", Batches.Of(value));
+            foreach (var value in (string[])["a", "b", "c"])
+                await writer.ProduceAsync("orders", Batches.Of(value));
         }
 
         var folder = disk.ListDirectories("").Single(d => d.StartsWith("orders-0.", StringComparison.Ordinal));
@@ -131,13 +190,27 @@ public sealed class HealthTests
 
         var errors = new List<ErrorCode>();
         for (var offset = 0; offset < 3; offset++)
-            errors.Add((await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("orders", 0, offset), 11)).Only().ErrorCode);
+            errors.Add(
+                (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("orders", 0, offset), 11))
+                    .Only()
+                    .ErrorCode
+            );
         await client.ProduceAsync("orders", Batches.Of("d"));
 
         Assert.Equal([ErrorCode.CorruptMessage, ErrorCode.None, ErrorCode.None], errors);
         Assert.Equal(4, broker.Node.Host.Partitions.Single().Status.HighWatermark.Value);
-        Assert.Contains("[!] storage: online with corrupt records: orders-0\n", (await GetAsync(broker, "/readyz?verbose")).Text, StringComparison.Ordinal);
-        Assert.Equal(("1", "0"), (await GaugeAsync(broker, "raftlog_partitions_damaged"), await GaugeAsync(broker, "raftlog_partitions_failed")));
+        Assert.Contains(
+            "[!] storage: online with corrupt records: orders-0\n",
+            (await GetAsync(broker, "/readyz?verbose")).Text,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            ("1", "0"),
+            (
+                await GaugeAsync(broker, "raftlog_partitions_damaged"),
+                await GaugeAsync(broker, "raftlog_partitions_failed")
+            )
+        );
     }
 
     [Fact]
@@ -147,7 +220,11 @@ public sealed class HealthTests
         await using var broker = await StartAsync(disk);
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.CreateTopicAsync("orders");
-        Assert.Contains("[+] disk: accepts produce requests\n", (await GetAsync(broker, "/readyz?verbose")).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "[+] disk: accepts produce requests\n",
+            (await GetAsync(broker, "/readyz?verbose")).Text,
+            StringComparison.Ordinal
+        );
 
         disk.CapacityBytes = disk.UsedBytes + 1;
         await TestCluster.EventuallyAsync(() => !broker.Node.Host.AcceptsProduces);
@@ -164,7 +241,10 @@ public sealed class HealthTests
     [Fact]
     public async Task A_clock_that_differs_from_those_of_the_other_brokers_is_said_and_shown_by_the_controller()
     {
-        await using var cluster = new TestCluster(3) { ClockAhead = static id => TimeSpan.FromMinutes(id == 3 ? 5 : 0) };
+        await using var cluster = new TestCluster(3)
+        {
+            ClockAhead = static id => TimeSpan.FromMinutes(id == 3 ? 5 : 0),
+        };
         await cluster.StartAllAsync(1, 2, 3);
 
         await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("the clocks of brokers 3 and "));
@@ -173,8 +253,16 @@ public sealed class HealthTests
         await TestCluster.EventuallyAsync(async () =>
         {
             var controller = cluster[await cluster.ControllerAsync()];
-            return (await GetAsync(controller, "/readyz?verbose")).Text.Contains("[!] clock: clock skew between two brokers is ", StringComparison.Ordinal)
-                && double.Parse(await GaugeAsync(controller, "raftlog_clock_difference_seconds"), CultureInfo.InvariantCulture) is >= 290 and <= 310;
+            return (await GetAsync(controller, "/readyz?verbose")).Text.Contains(
+                    "[!] clock: clock skew between two brokers is ",
+                    StringComparison.Ordinal
+                )
+                && double.Parse(
+                    await GaugeAsync(controller, "raftlog_clock_difference_seconds"),
+                    CultureInfo.InvariantCulture
+                )
+                    is >= 290
+                        and <= 310;
         });
     }
 
@@ -183,8 +271,16 @@ public sealed class HealthTests
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = 3, ReplicationFactor = 3 };
-        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
+        var topic = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = "orders",
+            NumPartitions = 3,
+            ReplicationFactor = 3,
+        };
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
+            7
+        );
         await RestartableAsync(cluster, 1, 2, 3);
 
         await cluster.KillAsync(3);
@@ -192,7 +288,11 @@ public sealed class HealthTests
         {
             (HttpStatusCode Status, string Text) response = default;
             await TestCluster.EventuallyAsync(async () =>
-                (response = await GetAsync(cluster[id], "/restartz")).Text.Contains("the metadata quorum: 2 of 3 voters are available\n", StringComparison.Ordinal));
+                (response = await GetAsync(cluster[id], "/restartz")).Text.Contains(
+                    "the metadata quorum: 2 of 3 voters are available\n",
+                    StringComparison.Ordinal
+                )
+            );
             Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status);
             Assert.StartsWith("not now\n", response.Text, StringComparison.Ordinal);
         }
@@ -207,14 +307,27 @@ public sealed class HealthTests
         await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel };
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }] };
-        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
+        var topic = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = "orders",
+            NumPartitions = -1,
+            ReplicationFactor = -1,
+            Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }],
+        };
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
+            7
+        );
         await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.WitnessedPartitions.Any());
         await RestartableAsync(cluster, 1, 2, 3);
 
         await cluster.KillAsync(2);
 
-        await TestCluster.EventuallyAsync(() => new RestartCheck(cluster[3].Node, cluster[3].Member).Reasons().Contains("orders-0: 1 of 2 replicas are in sync"));
+        await TestCluster.EventuallyAsync(() =>
+            new RestartCheck(cluster[3].Node, cluster[3].Member)
+                .Reasons()
+                .Contains("orders-0: 1 of 2 replicas are in sync")
+        );
     }
 
     [Fact]
@@ -224,14 +337,32 @@ public sealed class HealthTests
         await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { PartitionIndex = 0, BrokerIds = [1] }] };
-        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
+        var topic = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = "orders",
+            NumPartitions = -1,
+            ReplicationFactor = -1,
+            Assignments = [new() { PartitionIndex = 0, BrokerIds = [1] }],
+        };
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
+            7
+        );
         await RestartableAsync(cluster, 1, 2, 3);
-        disk.Inject(new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access });
+        disk.Inject(
+            new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access }
+        );
 
-        await client.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(AdminRequests.Move(("orders", 0, [1, 2, 3])), 0);
+        await client.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+            AdminRequests.Move(("orders", 0, [1, 2, 3])),
+            0
+        );
 
-        await TestCluster.EventuallyAsync(() => new RestartCheck(cluster[1].Node, cluster[1].Member).Reasons().Contains("orders-0: 1 of 3 replicas are in sync"));
+        await TestCluster.EventuallyAsync(() =>
+            new RestartCheck(cluster[1].Node, cluster[1].Member)
+                .Reasons()
+                .Contains("orders-0: 1 of 3 replicas are in sync")
+        );
         disk.HealFaults();
         await RestartableAsync(cluster, 1, 2, 3);
     }
@@ -262,24 +393,44 @@ public sealed class HealthTests
     [InlineData(1, 1, 3, 1, 3, 1, false)] // one copy becomes three
     [InlineData(3, 3, 5, 3, 5, 2, true)] // three become five, and are enough already
     public void A_partition_survives_when_the_remaining_replicas_are_a_majority_and_enough_for_acks_all(
-        int voters, int present, int presentMax, int inSync, int inSyncMax, int inSyncMin, bool survives)
+        int voters,
+        int present,
+        int presentMax,
+        int inSync,
+        int inSyncMax,
+        int inSyncMin,
+        bool survives
+    )
     {
         var uuid = Guid.NewGuid();
-        Member[] all = [.. Enumerable.Range(1, voters).Select(id => new Member(new NodeId(id), id > inSyncMax ? WitnessId.Of(uuid) : uuid))];
+        Member[] all =
+        [
+            .. Enumerable
+                .Range(1, voters)
+                .Select(id => new Member(new NodeId(id), id > inSyncMax ? WitnessId.Of(uuid) : uuid)),
+        ];
         Member[] healthy = [.. all.Take(inSync), .. all.Where(static voter => voter.IsWitness).Take(present - inSync)];
 
-        Assert.Equal(survives, RestartCheck.ToleratesRestart(RaftConfiguration.Create(all), healthy, presentMax, inSyncMax, inSyncMin));
+        Assert.Equal(
+            survives,
+            RestartCheck.ToleratesRestart(RaftConfiguration.Create(all), healthy, presentMax, inSyncMax, inSyncMin)
+        );
     }
 
     private static async Task RestartableAsync(TestCluster cluster, params int[] ids)
     {
-        foreach (var id in ids) await TestCluster.EventuallyAsync(() => new RestartCheck(cluster[id].Node, cluster[id].Member).Reasons().Count == 0);
+        foreach (var id in ids)
+            await TestCluster.EventuallyAsync(() =>
+                new RestartCheck(cluster[id].Node, cluster[id].Member).Reasons().Count == 0
+            );
     }
 
     internal static async Task<string> GaugeAsync(BrokerServer broker, string name)
     {
         var metrics = (await GetAsync(broker, "/metrics")).Text.Split('\n');
-        return Assert.Single(metrics, line => line.StartsWith(name + " ", StringComparison.Ordinal))[(name.Length + 1)..];
+        return Assert.Single(metrics, line => line.StartsWith(name + " ", StringComparison.Ordinal))[
+            (name.Length + 1)..
+        ];
     }
 
     internal static async Task<(HttpStatusCode Status, string Text)> GetAsync(BrokerServer broker, string path)
@@ -289,8 +440,15 @@ public sealed class HealthTests
         return (response.StatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
     }
 
-    private static Task<BrokerServer> StartAsync(IDisk disk) => BrokerServer.StartAsync(
-        new BrokerOptions { Node = { DataDir = "/data/health" }, Listeners = [new ListenerOptions { Port = 0 }], Admin = { Port = 0 } },
-        new BrokerDependencies { OpenDisk = _ => disk },
-        TestContext.Current.CancellationToken);
+    private static Task<BrokerServer> StartAsync(IDisk disk) =>
+        BrokerServer.StartAsync(
+            new BrokerOptions
+            {
+                Node = { DataDir = "/data/health" },
+                Listeners = [new ListenerOptions { Port = 0 }],
+                Admin = { Port = 0 },
+            },
+            new BrokerDependencies { OpenDisk = _ => disk },
+            TestContext.Current.CancellationToken
+        );
 }

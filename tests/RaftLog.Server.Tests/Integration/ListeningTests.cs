@@ -21,11 +21,17 @@ public sealed class ListeningTests
         foreach (var address in (IPAddress[])[IPAddress.Loopback, IPAddress.IPv6Loopback])
         {
             using var client = await RawClient.ConnectAsync(new IPEndPoint(address, kafka.Port));
-            var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
+            var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+                new MetadataRequest { Topics = [] },
+                9
+            );
             Assert.Equal(("127.0.0.1", kafka.Port), (metadata.Brokers[0].Host, metadata.Brokers[0].Port));
 
             using var http = new HttpClient();
-            var health = await http.GetAsync(new Uri($"http://{new IPEndPoint(address, broker.AdminEndpoint.Port)}/healthz"), TestContext.Current.CancellationToken);
+            var health = await http.GetAsync(
+                new Uri($"http://{new IPEndPoint(address, broker.AdminEndpoint.Port)}/healthz"),
+                TestContext.Current.CancellationToken
+            );
             Assert.Equal(HttpStatusCode.OK, health.StatusCode);
         }
     }
@@ -35,10 +41,21 @@ public sealed class ListeningTests
     {
         Loopback.NeedsIPv6();
         using var held = Loopback.HoldPort(out var port);
-        await using var broker = await StartAsync(new BrokerOptions
-        {
-            Listeners = [new ListenerOptions { Port = port }, new ListenerOptions { Name = "six", Address = "::1", Port = port }],
-        });
+        await using var broker = await StartAsync(
+            new BrokerOptions
+            {
+                Listeners =
+                [
+                    new ListenerOptions { Port = port },
+                    new ListenerOptions
+                    {
+                        Name = "six",
+                        Address = "::1",
+                        Port = port,
+                    },
+                ],
+            }
+        );
 
         Assert.Equal([IPAddress.Loopback, IPAddress.IPv6Loopback], broker.KafkaEndpoints.Select(e => e.Address));
     }
@@ -52,28 +69,52 @@ public sealed class ListeningTests
         taken.Start();
         var log = new RecordedLog();
 
-        await using var broker = await StartAsync(new BrokerOptions { Listeners = [new ListenerOptions { Port = port }] }, log);
+        await using var broker = await StartAsync(
+            new BrokerOptions { Listeners = [new ListenerOptions { Port = port }] },
+            log
+        );
 
         using var client = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
         await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
-        Assert.True(log.HasMessage($"Port {port} on ::1 is in use by another process, so listeners.0 listens on 127.0.0.1 only."), string.Join('\n', log.Lines));
+        Assert.True(
+            log.HasMessage(
+                $"Port {port} on ::1 is in use by another process, so listeners.0 listens on 127.0.0.1 only."
+            ),
+            string.Join('\n', log.Lines)
+        );
     }
 
     [Theory]
-    [InlineData("localhost", "port {0} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port")]
-    [InlineData("127.0.0.1", "port {0} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port")]
-    [InlineData("203.0.113.9", "203.0.113.9 is not an address of this machine (listeners.0.address): 0.0.0.0 listens on all interfaces, and 'advertised' sets the address to connect to")]
-    public async Task An_address_that_cannot_be_had_is_one_message_and_nothing_in_the_log(string address, string message)
+    [InlineData(
+        "localhost",
+        "port {0} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port"
+    )]
+    [InlineData(
+        "127.0.0.1",
+        "port {0} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port"
+    )]
+    [InlineData(
+        "203.0.113.9",
+        "203.0.113.9 is not an address of this machine (listeners.0.address): 0.0.0.0 listens on all interfaces, and 'advertised' sets the address to connect to"
+    )]
+    public async Task An_address_that_cannot_be_had_is_one_message_and_nothing_in_the_log(
+        string address,
+        string message
+    )
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         var log = new RecordedLog();
 
-        var rejection = await Assert.ThrowsAsync<BrokerStartException>(
-            () => StartAsync(new BrokerOptions { Listeners = [new ListenerOptions { Address = address, Port = port }] }, log));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() =>
+            StartAsync(new BrokerOptions { Listeners = [new ListenerOptions { Address = address, Port = port }] }, log)
+        );
 
-        Assert.Equal(string.Format(System.Globalization.CultureInfo.InvariantCulture, message, port), rejection.Message);
+        Assert.Equal(
+            string.Format(System.Globalization.CultureInfo.InvariantCulture, message, port),
+            rejection.Message
+        );
         Assert.Empty(log.Lines);
     }
 
@@ -81,6 +122,10 @@ public sealed class ListeningTests
     {
         options.Node.DataDir = NodeOptions.InMemoryDataDir;
         options.Admin.Port = 0;
-        return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = log }, TestContext.Current.CancellationToken);
+        return BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = log },
+            TestContext.Current.CancellationToken
+        );
     }
 }

@@ -7,7 +7,9 @@ namespace RaftLog.Server.Tests.Integration;
 [Slow(SlowBecause.RealTime)]
 public sealed class LostLeadershipTests
 {
-    /// <summary>Clients go at once to a leader that an answer names: one that names itself in vain has them ask without a pause.</summary>
+    /// <summary>
+    /// Clients go at once to a leader that an answer names: one that names itself in vain has them ask without a pause.
+    /// </summary>
     [Fact]
     public async Task A_leader_that_lost_its_followers_sends_nobody_back_to_itself()
     {
@@ -15,26 +17,53 @@ public sealed class LostLeadershipTests
         using var setUp = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var create = new CreateTopicsRequest
         {
-            Topics = [new CreateTopicsRequest.CreatableTopic { Name = "t", NumPartitions = 1, ReplicationFactor = 3 }],
+            Topics =
+            [
+                new CreateTopicsRequest.CreatableTopic
+                {
+                    Name = "t",
+                    NumPartitions = 1,
+                    ReplicationFactor = 3,
+                },
+            ],
             TimeoutMs = 20_000,
         };
-        Assert.Equal(ErrorCode.None, (await setUp.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(create, 6)).Topics[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.None,
+            (await setUp.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(create, 6)).Topics[0].ErrorCode
+        );
         var leader = -1;
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.TryGetValue("t", out var topic)
-            && (leader = topic.Partitions[0].State.Leader.Value) > 0 && leader == cluster.Image(1).TopicsByName["t"].Partitions[0].State.Leader.Value));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b =>
+                b.Member.Metadata.Image.TopicsByName.TryGetValue("t", out var topic)
+                && (leader = topic.Partitions[0].State.Leader.Value) > 0
+                && leader == cluster.Image(1).TopicsByName["t"].Partitions[0].State.Leader.Value
+            )
+        );
         var group = cluster.Image(leader).TopicsByName["t"].GroupOf(0);
         Assert.True(cluster[leader].Node.Partitions.TryGet(group, out var replica));
 
         foreach (var other in (int[])[1, 2, 3])
         {
-            if (other != leader) await cluster.KillAsync(other);
+            if (other != leader)
+                await cluster.KillAsync(other);
         }
 
         await TestCluster.EventuallyAsync(() => !replica.Status.IsLeader);
         using var client = await RawClient.ConnectAsync(cluster[leader].KafkaEndpoints[0]);
-        var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
+        var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce("t", 0, Batches.Of("a")),
+            10
+        );
 
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1, -1), (produced.Only().ErrorCode, produced.Only().CurrentLeader.LeaderId, produced.Only().CurrentLeader.LeaderEpoch));
+        Assert.Equal(
+            (ErrorCode.NotLeaderOrFollower, -1, -1),
+            (
+                produced.Only().ErrorCode,
+                produced.Only().CurrentLeader.LeaderId,
+                produced.Only().CurrentLeader.LeaderEpoch
+            )
+        );
         Assert.Empty(produced.NodeEndpoints);
     }
 
@@ -52,6 +81,8 @@ public sealed class LostLeadershipTests
         await cluster.KillAsync(3);
 
         await TestCluster.EventuallyAsync(async () =>
-            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12)).Only().ErrorCode == ErrorCode.NotLeaderOrFollower);
+            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12)).Only().ErrorCode
+            == ErrorCode.NotLeaderOrFollower
+        );
     }
 }

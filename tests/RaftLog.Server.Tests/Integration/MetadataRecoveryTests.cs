@@ -26,7 +26,10 @@ public sealed class MetadataRecoveryTests
         await TestCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("raftlog broker metadata recover"));
         await scene.KillAsync(1);
         var waiting = scene.Cluster.StartAllAsync(2, 3);
-        await TestCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("was copied, moved or rolled back") && scene.Disk(3).ListDirectories("").Contains("__cluster_metadata-0"));
+        await TestCluster.EventuallyAsync(() =>
+            scene.Cluster.Log.HasMessage("was copied, moved or rolled back")
+            && scene.Disk(3).ListDirectories("").Contains("__cluster_metadata-0")
+        );
 
         var term = scene.Recover(1);
         await scene.Cluster.StartAllAsync(1);
@@ -58,7 +61,9 @@ public sealed class MetadataRecoveryTests
         await scene.AllSeedsVoteAsync(term);
         await scene.ElectUncleanAsync("orders");
         Assert.Equal(1, await scene.ProduceAsync("orders"));
-        await scene.PartitionAsync("orders", static partition => partition is { HasTarget: false, State.InSync.Length: 3 });
+        await scene.PartitionAsync("orders", static partition =>
+            partition is { HasTarget: false, State.InSync.Length: 3 }
+        );
     }
 
     [Fact]
@@ -72,8 +77,25 @@ public sealed class MetadataRecoveryTests
         await scene.KillAsync(1);
         await cluster.CreateAsync("late", 7);
         await scene.ProduceAsync("late");
-        await cluster.DecideAsync(static m => m.DecideCreatePartitions([new NewPartitionsSpec { Topic = "grown", Count = 2, Assignments = [[7]] }], validateOnly: false));
-        await cluster.DecideAsync(static m => m.DecideReassign([new("moved", 0, [7])], allowReplicationFactorChange: false));
+        await cluster.DecideAsync(static m =>
+            m.DecideCreatePartitions(
+                [
+                    new NewPartitionsSpec
+                    {
+                        Topic = "grown",
+                        Count = 2,
+                        Assignments =
+                        [
+                            [7],
+                        ],
+                    },
+                ],
+                validateOnly: false
+            )
+        );
+        await cluster.DecideAsync(static m =>
+            m.DecideReassign([new("moved", 0, [7])], allowReplicationFactorChange: false)
+        );
         await scene.PartitionAsync("moved", static partition => partition is { HasTarget: false, Leader.Value: 7 });
         await scene.PartitionAsync("grown", static partition => partition.Leader.Value == 7);
         var (usedId, _) = await cluster[7].Member.Metadata.NextProducerIdAsync(Token);
@@ -93,7 +115,8 @@ public sealed class MetadataRecoveryTests
         Assert.True(cluster.Log.HasMessage("does not list the topic of the folders late-0."));
         Assert.Contains(OldLog, scene.Quarantined(7));
         Assert.Contains(scene.Quarantined(7), static folder => folder.StartsWith("grown-1.", StringComparison.Ordinal));
-        await scene.PartitionAsync("moved", static partition => partition is { HasTarget: false, Leader.Value: 2 }); // the lost reassignment is undone
+        // the lost reassignment is undone
+        await scene.PartitionAsync("moved", static partition => partition is { HasTarget: false, Leader.Value: 2 });
         Assert.Equal(1, await scene.ProduceAsync("moved"));
         var (newId, error) = await cluster[1].Member.Metadata.NextProducerIdAsync(Token);
         Assert.Equal(ErrorCode.None, error);
@@ -110,7 +133,8 @@ public sealed class MetadataRecoveryTests
         await scene.Cluster.StartAllAsync(1, 7);
         await scene.Cluster.KillAsync(1);
 
-        // Broker 7 is not a seed, so only its own calls reach the old voters. They remember the recovery once it is gone.
+        // Broker 7 is not a seed, so only its own calls reach the old voters. They remember the recovery once it is
+        // gone.
         foreach (var id in new[] { 2, 3 })
         {
             using var giveUp = new CancellationTokenSource();
@@ -131,7 +155,10 @@ public sealed class MetadataRecoveryTests
         await waiting;
         await scene.AllSeedsVoteAsync(term);
 
-        int Waits() => scene.Cluster.Log.Lines.Count(static line => line.Contains("Waiting for the controller of the recovered metadata", StringComparison.Ordinal));
+        int Waits() =>
+            scene.Cluster.Log.Lines.Count(static line =>
+                line.Contains("Waiting for the controller of the recovered metadata", StringComparison.Ordinal)
+            );
     }
 
     [Fact]
@@ -159,7 +186,8 @@ public sealed class MetadataRecoveryTests
 
         var term = scene.Recover(7);
         await scene.Cluster.StartAllAsync(7);
-        foreach (var id in new[] { 1, 2, 3 }) await scene.Cluster.StartAllAsync(id);
+        foreach (var id in new[] { 1, 2, 3 })
+            await scene.Cluster.StartAllAsync(id);
 
         await scene.AllSeedsVoteAsync(term);
         Assert.Equal(1, await scene.ProduceAsync("orders"));
@@ -192,20 +220,29 @@ public sealed class MetadataRecoveryTests
         var before = scene.Inspect(1);
         var seen = new Dictionary<MetadataCopyState, SimulatedDisk>();
 
-        CrashExplorer.Explore(scene.Disk(1), statesPerPointMax: 8, static disk => Recover(disk), disk =>
-        {
-            var found = MetadataRecovery.Inspect(disk, "crashed");
-            seen[found.State] = disk.Clone();
-            if (found.State == MetadataCopyState.Intact) Assert.Equal(before.LastIndex, found.LastIndex);
-            var term = Recover(disk);
-            var after = MetadataRecovery.Inspect(disk, "crashed");
-            Assert.Equal((MetadataCopyState.Recovered, term), (after.State, after.LastTerm));
-            Assert.Equal([1], after.Voters);
-            Assert.Equal(["orders"], after.Image.TopicsByName.Keys);
-            Assert.True(after.Image.NextProducerId > before.Image.NextProducerId);
-        });
+        CrashExplorer.Explore(
+            scene.Disk(1),
+            statesPerPointMax: 8,
+            static disk => Recover(disk),
+            disk =>
+            {
+                var found = MetadataRecovery.Inspect(disk, "crashed");
+                seen[found.State] = disk.Clone();
+                if (found.State == MetadataCopyState.Intact)
+                    Assert.Equal(before.LastIndex, found.LastIndex);
+                var term = Recover(disk);
+                var after = MetadataRecovery.Inspect(disk, "crashed");
+                Assert.Equal((MetadataCopyState.Recovered, term), (after.State, after.LastTerm));
+                Assert.Equal([1], after.Voters);
+                Assert.Equal(["orders"], after.Image.TopicsByName.Keys);
+                Assert.True(after.Image.NextProducerId > before.Image.NextProducerId);
+            }
+        );
 
-        Assert.Equal([MetadataCopyState.Intact, MetadataCopyState.Interrupted, MetadataCopyState.Recovered], seen.Keys.Order());
+        Assert.Equal(
+            [MetadataCopyState.Intact, MetadataCopyState.Interrupted, MetadataCopyState.Recovered],
+            seen.Keys.Order()
+        );
         var interrupted = seen[MetadataCopyState.Interrupted];
         await using var restarted = new TestCluster(3) { OwnDisk = _ => interrupted };
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => restarted.StartAsync(1));
@@ -214,7 +251,8 @@ public sealed class MetadataRecoveryTests
         await restarted.StartAllAsync(1);
         Assert.True(restarted[1].Member.Metadata.IsController);
 
-        static Term Recover(SimulatedDisk disk) => MetadataRecovery.Recover(disk, "crashed", TimeProvider.System.GetUtcNow());
+        static Term Recover(SimulatedDisk disk) =>
+            MetadataRecovery.Recover(disk, "crashed", TimeProvider.System.GetUtcNow());
     }
 
     /// <summary>Every seed has the one record of <c>orders</c>.</summary>
@@ -223,8 +261,14 @@ public sealed class MetadataRecoveryTests
         var scene = await RecoveryScenario.StartAsync(nonVoters);
         await scene.Cluster.CreateAsync("orders", 1, 2, 3);
         await scene.ProduceAsync("orders");
-        await TestCluster.EventuallyAsync(() => Enumerable.Range(1, 3).All(id =>
-            scene.Cluster[id].Node.Host.TryGet(new TopicPartition("orders", 0), out var replica) && replica.Status.HighWatermark.Value == 1));
+        await TestCluster.EventuallyAsync(() =>
+            Enumerable
+                .Range(1, 3)
+                .All(id =>
+                    scene.Cluster[id].Node.Host.TryGet(new TopicPartition("orders", 0), out var replica)
+                    && replica.Status.HighWatermark.Value == 1
+                )
+        );
         return scene;
     }
 }

@@ -36,20 +36,51 @@ public sealed class PermissionTests
             Operation = (sbyte)AclOperation.Create,
             PermissionType = (sbyte)AclPermission.Allow,
         };
-        Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
+        Assert.Empty(
+            ResponseInspector.ErrorsIn(
+                await admin.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)
+            )
+        );
 
         Assert.Equal([ErrorCode.None, ErrorCode.TopicAuthorizationFailed], await CreateAsync(shop, "shop-1", "other"));
-        Assert.Equal(ErrorCode.ClusterAuthorizationFailed.ToString(), ResponseInspector.ErrorsIn(await shop.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
+        Assert.Equal(
+            ErrorCode.ClusterAuthorizationFailed.ToString(),
+            ResponseInspector.ErrorsIn(
+                await shop.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)
+            )
+        );
 
-        var all = new DeleteAclsRequest.DeleteAclsFilter { ResourceTypeFilter = 1, PatternTypeFilter = 1, Operation = 1, PermissionType = 1 };
-        Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.DeleteAcls, new DeleteAclsRequest { Filters = [all] }, 3)));
+        var all = new DeleteAclsRequest.DeleteAclsFilter
+        {
+            ResourceTypeFilter = 1,
+            PatternTypeFilter = 1,
+            Operation = 1,
+            PermissionType = 1,
+        };
+        Assert.Empty(
+            ResponseInspector.ErrorsIn(
+                await admin.RoundTripAsync(ApiKey.DeleteAcls, new DeleteAclsRequest { Filters = [all] }, 3)
+            )
+        );
         Assert.Equal([ErrorCode.TopicAuthorizationFailed], await CreateAsync(shop, "shop-2"));
     }
 
     private static void Guard(BrokerOptions options)
     {
-        options.Security = new() { Authorizer = AuthorizerKind.Acl, Administrator = new() { Name = "admin", Password = Password } };
-        options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.SaslPlaintext, Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] } }];
+        options.Security = new()
+        {
+            Authorizer = AuthorizerKind.Acl,
+            Administrator = new() { Name = "admin", Password = Password },
+        };
+        options.Listeners =
+        [
+            new ListenerOptions
+            {
+                Port = 0,
+                Security = ListenerSecurity.SaslPlaintext,
+                Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] },
+            },
+        ];
     }
 
     private static async Task<RawClient> ConnectAsync(BrokerServer broker, string user)

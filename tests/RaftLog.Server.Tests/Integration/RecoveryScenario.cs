@@ -11,7 +11,9 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>A cluster of three seeds whose disks can be copied, and the operator's steps in docs/operating/lost-majority.md.</summary>
+/// <summary>
+/// A cluster of three seeds whose disks can be copied, and the operator's steps in docs/operating/lost-majority.md.
+/// </summary>
 internal sealed class RecoveryScenario : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<int, SimulatedDisk> _disks = [];
@@ -42,44 +44,69 @@ internal sealed class RecoveryScenario : IAsyncDisposable
 
     internal async Task KillAsync(params int[] ids)
     {
-        foreach (var id in ids) await Cluster.KillAsync(id);
+        foreach (var id in ids)
+            await Cluster.KillAsync(id);
     }
 
-    /// <summary>Acts as the host of a running broker: waits until the broker asks for a restart, and restarts it.</summary>
+    /// <summary>
+    /// Acts as the host of a running broker: waits until the broker asks for a restart, and restarts it.
+    /// </summary>
     internal async Task RestartWhenSupersededAsync(int id)
     {
-        await Assert.ThrowsAsync<MetadataSupersededException>(() => Cluster[id].Completion.WaitAsync(TestCluster.WaitTimeout));
+        await Assert.ThrowsAsync<MetadataSupersededException>(() =>
+            Cluster[id].Completion.WaitAsync(TestCluster.WaitTimeout)
+        );
         Assert.False(Cluster[id].Member.Metadata.IsController);
         await Cluster.KillAsync(id);
         await Cluster.StartAllAsync(id);
     }
 
     /// <summary>Waits until every broker is in the recovered history, and sees the three seeds as voters.</summary>
-    internal Task AllSeedsVoteAsync(Term recovered) => TestCluster.EventuallyAsync(() => Cluster.Brokers.All(broker =>
-        broker.Member.Metadata.Status is { ChangesVoters: false } status && status.Term > recovered && !recovered.IsInOtherHistoryThan(status.Term)
-        && status.Configuration.Voters.Select(static voter => voter.Node.Value).Order().SequenceEqual([1, 2, 3])));
+    internal Task AllSeedsVoteAsync(Term recovered) =>
+        TestCluster.EventuallyAsync(() =>
+            Cluster.Brokers.All(broker =>
+                broker.Member.Metadata.Status is { ChangesVoters: false } status
+                && status.Term > recovered
+                && !recovered.IsInOtherHistoryThan(status.Term)
+                && status.Configuration.Voters.Select(static voter => voter.Node.Value).Order().SequenceEqual([1, 2, 3])
+            )
+        );
 
-    internal Task PartitionAsync(string topic, Func<PartitionImage, bool> holds) => Cluster.EverywhereAsync(topic, holds);
+    internal Task PartitionAsync(string topic, Func<PartitionImage, bool> holds) =>
+        Cluster.EverywhereAsync(topic, holds);
 
     /// <summary>Repeats the unclean election of partition 0 until the partition has a leader.</summary>
-    internal Task ElectUncleanAsync(string topic) => TestCluster.EventuallyAsync(async () =>
-    {
-        var request = AdminRequests.Elect(1, topic, 0);
-        request.TimeoutMs = 20_000;
-        using var client = await RawClient.ConnectAsync(Cluster.Brokers.First().KafkaEndpoints[0]);
-        var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
-        return response.ReplicaElectionResults is [{ PartitionResult: [{ ErrorCode: ErrorCode.None or ErrorCode.ElectionNotNeeded }] }];
-    });
+    internal Task ElectUncleanAsync(string topic) =>
+        TestCluster.EventuallyAsync(async () =>
+        {
+            var request = AdminRequests.Elect(1, topic, 0);
+            request.TimeoutMs = 20_000;
+            using var client = await RawClient.ConnectAsync(Cluster.Brokers.First().KafkaEndpoints[0]);
+            var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
+            return response.ReplicaElectionResults
+                is [{ PartitionResult: [{ ErrorCode: ErrorCode.None or ErrorCode.ElectionNotNeeded }] }];
+        });
 
     /// <summary>Appends one record to partition 0, as a new idempotent producer, and returns its offset.</summary>
     internal async Task<long> ProduceAsync(string topic)
     {
-        var batch = Batches.Of(new RecordBatchOptions { ProducerId = ++_lastProducerId, ProducerEpoch = 0, BaseSequence = 0 }, ["value"]);
+        var batch = Batches.Of(
+            new RecordBatchOptions
+            {
+                ProducerId = ++_lastProducerId,
+                ProducerEpoch = 0,
+                BaseSequence = 0,
+            },
+            ["value"]
+        );
         var offset = -1L;
         await TestCluster.EventuallyAsync(async () =>
         {
-            var leader = Cluster.Brokers.FirstOrDefault(broker => broker.Node.Host.TryGet(new TopicPartition(topic, 0), out var replica) && replica.Status.IsLeader);
-            if (leader is null) return false;
+            var leader = Cluster.Brokers.FirstOrDefault(broker =>
+                broker.Node.Host.TryGet(new TopicPartition(topic, 0), out var replica) && replica.Status.IsLeader
+            );
+            if (leader is null)
+                return false;
             using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
             var response = await client.ProduceAsync(topic, batch);
             offset = response.BaseOffset;

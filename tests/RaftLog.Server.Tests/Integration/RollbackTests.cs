@@ -5,7 +5,9 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>Partitions that leave a broker and come back to it, as when an operator takes a reassignment back.</summary>
+/// <summary>
+/// Partitions that leave a broker and come back to it, as when an operator takes a reassignment back.
+/// </summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class RollbackTests
 {
@@ -19,10 +21,14 @@ public sealed class RollbackTests
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.StartAsync(Joined);
         await cluster[1].Member.Metadata.AutoCreateAsync([Orders.Topic], TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey(Orders.Topic)));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey(Orders.Topic))
+        );
         var first = cluster.Image(1).TopicsByName[Orders.Topic].Partitions[0].Assignment[0].Node.Value;
         var second = first == Joined ? 1 : Joined;
-        await TestCluster.EventuallyAsync(() => cluster[first].Node.Host.TryGet(Orders, out var created) && created.Status.IsLeader);
+        await TestCluster.EventuallyAsync(() =>
+            cluster[first].Node.Host.TryGet(Orders, out var created) && created.Status.IsLeader
+        );
         await ProduceAsync(cluster[first], records: 5);
         await MoveAsync(cluster, Orders, second);
         await TestCluster.EventuallyAsync(() => IsAt(cluster, first, Orders, second));
@@ -33,7 +39,9 @@ public sealed class RollbackTests
         await TestCluster.EventuallyAsync(() => cluster[first].Node.Host.TryGet(Orders, out _));
         await cluster.StartAsync(second);
 
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsAt(cluster, b.Member.Metadata.SelfId.Value, Orders, first)));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => IsAt(cluster, b.Member.Metadata.SelfId.Value, Orders, first))
+        );
         Assert.True(cluster[first].Node.Host.TryGet(Orders, out var partition));
         Assert.Equal((true, 5), (partition.Status.IsLeader, partition.Status.HighWatermark.Value));
     }
@@ -42,7 +50,8 @@ public sealed class RollbackTests
     public async Task A_replica_reassigned_while_its_broker_was_down_is_deleted_permanently_on_restart()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        await cluster[1]
+            .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
         await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
         await cluster.StartAsync(Joined);
         await cluster.KillAsync(3);
@@ -53,9 +62,16 @@ public sealed class RollbackTests
         for (var run = 0; run < 2; run++)
         {
             await cluster.StartAsync(3);
-            await TestCluster.EventuallyAsync(() => !cluster[3].Node.Host.TryGet(moved, out _) && cluster[3].Node.Host.ListLeftovers().Count == 0);
+            await TestCluster.EventuallyAsync(() =>
+                !cluster[3].Node.Host.TryGet(moved, out _) && cluster[3].Node.Host.ListLeftovers().Count == 0
+            );
             Assert.True(cluster[3].Node.Host.TryGet(new TopicPartition("__consumer_offsets", 1), out _));
-            Assert.Equal(1, cluster.Log.Lines.Count(l => l.Contains("__consumer_offsets-0 was reassigned", StringComparison.Ordinal)));
+            Assert.Equal(
+                1,
+                cluster.Log.Lines.Count(l =>
+                    l.Contains("__consumer_offsets-0 was reassigned", StringComparison.Ordinal)
+                )
+            );
             await cluster.KillAsync(3);
         }
     }
@@ -67,7 +83,9 @@ public sealed class RollbackTests
 
     private static async Task MoveAsync(TestCluster cluster, TopicPartition name, params int[] brokers)
     {
-        var moved = await cluster.DecideAsync(m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], allowReplicationFactorChange: false));
+        var moved = await cluster.DecideAsync(m =>
+            m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], allowReplicationFactorChange: false)
+        );
         Assert.Equal(ErrorCode.None, moved[0].Error);
     }
 
@@ -75,7 +93,13 @@ public sealed class RollbackTests
     {
         using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
         var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
-            Batches.Produce(Orders.Topic, Orders.Partition, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])), 9);
+            Batches.Produce(
+                Orders.Topic,
+                Orders.Partition,
+                Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])
+            ),
+            9
+        );
         Assert.Equal(ErrorCode.None, response.Only().ErrorCode);
     }
 }

@@ -22,7 +22,8 @@ public sealed class StandaloneBrokerTests
     public async Task Only_the_start_that_makes_the_data_directory_is_the_first()
     {
         var disk = new MemoryDisk();
-        await using (var first = await StartAsync(disk)) Assert.True(first.IsFirstStart);
+        await using (var first = await StartAsync(disk))
+            Assert.True(first.IsFirstStart);
 
         await using var second = await StartAsync(disk);
 
@@ -33,9 +34,7 @@ public sealed class StandaloneBrokerTests
     public async Task A_start_does_not_forget_how_far_logs_were_durable()
     {
         var disk = new MemoryDisk();
-        await using (await StartAsync(disk))
-        {
-        }
+        await using (await StartAsync(disk)) { }
 
         await using var second = await StartAsync(disk);
 
@@ -48,7 +47,15 @@ public sealed class StandaloneBrokerTests
         await using var broker = await StartAsync(new MemoryDisk(), options =>
         {
             options.Node.Rack = "north";
-            options.Listeners = [new ListenerOptions { Name = "inside", Port = 0, Advertised = "broker.test:9094" }];
+            options.Listeners =
+            [
+                new ListenerOptions
+                {
+                    Name = "inside",
+                    Port = 0,
+                    Advertised = "broker.test:9094",
+                },
+            ];
             options.Network.ConnectionsMax = 77;
             options.Network.ConnectionsPerIpMax = 7;
             options.Network.IdleTimeout = TimeSpan.FromMinutes(3);
@@ -59,12 +66,25 @@ public sealed class StandaloneBrokerTests
 
         (string Name, string Value)[] expected =
         [
-            ("node.id", "1"), ("broker.id", "1"), ("broker.rack", "north"), ("log.dir", "/data/lone"), ("log.dirs", "/data/lone"),
-            ("listeners", "INSIDE://127.0.0.1:0"), ("advertised.listeners", "INSIDE://broker.test:9094"), ("listener.security.protocol.map", "INSIDE:PLAINTEXT"),
-            ("max.connections", "77"), ("max.connections.per.ip", "7"), ("connections.max.idle.ms", "180000"), ("socket.request.max.bytes", "5242880"),
-            ("fetch.max.bytes", "2097152"), ("max.incremental.fetch.session.cache.slots", "1000"), ("auto.create.topics.enable", "true"),
+            ("node.id", "1"),
+            ("broker.id", "1"),
+            ("broker.rack", "north"),
+            ("log.dir", "/data/lone"),
+            ("log.dirs", "/data/lone"),
+            ("listeners", "INSIDE://127.0.0.1:0"),
+            ("advertised.listeners", "INSIDE://broker.test:9094"),
+            ("listener.security.protocol.map", "INSIDE:PLAINTEXT"),
+            ("max.connections", "77"),
+            ("max.connections.per.ip", "7"),
+            ("connections.max.idle.ms", "180000"),
+            ("socket.request.max.bytes", "5242880"),
+            ("fetch.max.bytes", "2097152"),
+            ("max.incremental.fetch.session.cache.slots", "1000"),
+            ("auto.create.topics.enable", "true"),
         ];
-        Assert.All(expected, e => Assert.Equal((e.Value, StaticBroker), (configs[e.Name].Value, configs[e.Name].ConfigSource)));
+        Assert.All(expected, e =>
+            Assert.Equal((e.Value, StaticBroker), (configs[e.Name].Value, configs[e.Name].ConfigSource))
+        );
     }
 
     [Fact]
@@ -73,7 +93,15 @@ public sealed class StandaloneBrokerTests
         await using var broker = await StartAsync(new MemoryDisk());
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.CreateTopicAsync("orders");
-        var batch = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }, "a");
+        var batch = Batches.Of(
+            new RecordBatchOptions
+            {
+                ProducerId = 7,
+                ProducerEpoch = 0,
+                BaseSequence = 0,
+            },
+            "a"
+        );
         await client.ProduceAsync("orders", batch);
         Assert.Equal(1, await CountProducersAsync(client));
 
@@ -89,7 +117,8 @@ public sealed class StandaloneBrokerTests
 
         await RawClient.AssertRefusedAsync(broker.KafkaEndpoints[0]);
         others.ForEach(static other => other.Dispose());
-        while (await CountProducersAsync(client) > 0) await Task.Yield();
+        while (await CountProducersAsync(client) > 0)
+            await Task.Yield();
     }
 
     [Fact]
@@ -101,12 +130,24 @@ public sealed class StandaloneBrokerTests
             using var client = await RawClient.ConnectAsync(first.KafkaEndpoints[0]);
             await AlterAsync(client, "producer.id.expiration.ms", "604800000");
             await client.CreateTopicAsync("orders");
-            await client.ProduceAsync("orders", Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }, "a"));
+            await client.ProduceAsync(
+                "orders",
+                Batches.Of(
+                    new RecordBatchOptions
+                    {
+                        ProducerId = 7,
+                        ProducerEpoch = 0,
+                        BaseSequence = 0,
+                    },
+                    "a"
+                )
+            );
         }
 
         // No mark and no summary of the log is left: it is read again, and in it the producer is silent for two days.
         var second = await StartAsync(disk, time: new LaterTime(days: 2));
-        using (var client = await RawClient.ConnectAsync(second.KafkaEndpoints[0])) await client.ProduceAsync("orders", Batches.Of("b"));
+        using (var client = await RawClient.ConnectAsync(second.KafkaEndpoints[0]))
+            await client.ProduceAsync("orders", Batches.Of("b"));
         await second.CrashAsync();
         await using var third = await StartAsync(disk, time: new LaterTime(days: 2));
         using var last = await RawClient.ConnectAsync(third.KafkaEndpoints[0]);
@@ -124,8 +165,18 @@ public sealed class StandaloneBrokerTests
 
         var configs = await Task.WhenAll(ConfigsOf(alone), ConfigsOf(told), ConfigsOf(cluster[1]));
 
-        Assert.Equal([("0", Default), ("2000", StaticBroker), ("3000", Default)], configs.Select(static c => (c[Delay].Value, c[Delay].ConfigSource)));
-        Assert.Equal([["0"], ["2000", "0"], ["3000"]], configs.Select(static c => c[Delay].Synonyms.Select(static s => s.Value)));
+        Assert.Equal(
+            [("0", Default), ("2000", StaticBroker), ("3000", Default)],
+            configs.Select(static c => (c[Delay].Value, c[Delay].ConfigSource))
+        );
+        Assert.Equal(
+            [
+                ["0"],
+                ["2000", "0"],
+                ["3000"],
+            ],
+            configs.Select(static c => c[Delay].Synonyms.Select(static s => s.Value))
+        );
     }
 
     [Fact]
@@ -158,7 +209,11 @@ public sealed class StandaloneBrokerTests
         var metrics = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
 
         Assert.True(ready.IsSuccessStatusCode);
-        Assert.Contains("[!] storage: corrupt: orders-0", await ready.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "[!] storage: corrupt: orders-0",
+            await ready.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
         Assert.Contains("\nraftlog_partitions_failed 1\n", metrics, StringComparison.Ordinal);
 
         // The group of the cluster's metadata.
@@ -175,25 +230,52 @@ public sealed class StandaloneBrokerTests
 
         await client.CreateTopicAsync("orders");
 
-        await Assert.ThrowsAsync<StateJournalFailedException>(() => broker.Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<StateJournalFailedException>(() =>
+            broker.Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
+        );
     }
 
     private static async Task<int> CountProducersAsync(RawClient client)
     {
         var response = await client.RoundTripAsync<DescribeProducersRequest, DescribeProducersResponse>(
-            new DescribeProducersRequest { Topics = [new DescribeProducersRequest.TopicRequest { Name = "orders", PartitionIndexes = [0] }] }, 0);
+            new DescribeProducersRequest
+            {
+                Topics = [new DescribeProducersRequest.TopicRequest { Name = "orders", PartitionIndexes = [0] }],
+            },
+            0
+        );
         return Assert.Single(Assert.Single(response.Topics).Partitions).ActiveProducers.Count;
     }
 
     private static async Task AlterAsync(RawClient client, string name, string value)
     {
-        var config = new IncrementalAlterConfigsRequest.AlterableConfig { Name = name, ConfigOperation = 0, Value = value };
+        var config = new IncrementalAlterConfigsRequest.AlterableConfig
+        {
+            Name = name,
+            ConfigOperation = 0,
+            Value = value,
+        };
         var response = await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            new IncrementalAlterConfigsRequest { Resources = [new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = 4, ResourceName = "", Configs = [config] }] }, 1);
+            new IncrementalAlterConfigsRequest
+            {
+                Resources =
+                [
+                    new IncrementalAlterConfigsRequest.AlterConfigsResource
+                    {
+                        ResourceType = 4,
+                        ResourceName = "",
+                        Configs = [config],
+                    },
+                ],
+            },
+            1
+        );
         Assert.Equal(ErrorCode.None, Assert.Single(response.Responses).ErrorCode);
     }
 
-    private static async Task<Dictionary<string, DescribeConfigsResponse.DescribeConfigsResourceResult>> ConfigsOf(BrokerServer broker)
+    private static async Task<Dictionary<string, DescribeConfigsResponse.DescribeConfigsResourceResult>> ConfigsOf(
+        BrokerServer broker
+    )
     {
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         var request = new DescribeConfigsRequest
@@ -211,7 +293,11 @@ public sealed class StandaloneBrokerTests
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(days);
     }
 
-    private static Task<BrokerServer> StartAsync(IDisk disk, Action<BrokerOptions>? alter = null, TimeProvider? time = null)
+    private static Task<BrokerServer> StartAsync(
+        IDisk disk,
+        Action<BrokerOptions>? alter = null,
+        TimeProvider? time = null
+    )
     {
         var options = new BrokerOptions
         {
@@ -220,6 +306,10 @@ public sealed class StandaloneBrokerTests
             Admin = { Port = 0 },
         };
         alter?.Invoke(options);
-        return BrokerServer.StartAsync(options, new BrokerDependencies { OpenDisk = _ => disk, Time = time }, TestContext.Current.CancellationToken);
+        return BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { OpenDisk = _ => disk, Time = time },
+            TestContext.Current.CancellationToken
+        );
     }
 }

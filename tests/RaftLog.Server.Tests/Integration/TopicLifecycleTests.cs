@@ -20,19 +20,35 @@ public sealed class TopicLifecycleTests
         var metadata = cluster[controller].Member.Metadata;
         var before = metadata.Image;
         await cluster.KillAsync(away);
-        var stuck = new NewTopic { Name = "stuck", Id = metadata.NewTopicId(), Assignments = [new(0, [controller, away])] };
-        var created = await metadata.DecideAsync(m => m.DecideCreateTopics([stuck], validateOnly: false), TestContext.Current.CancellationToken);
+        var stuck = new NewTopic
+        {
+            Name = "stuck",
+            Id = metadata.NewTopicId(),
+            Assignments = [new(0, [controller, away])],
+        };
+        var created = await metadata.DecideAsync(
+            m => m.DecideCreateTopics([stuck], validateOnly: false),
+            TestContext.Current.CancellationToken
+        );
         Assert.Equal(ErrorCode.None, created[0].Error);
 
         var stuckIsLed = metadata.WaitForLeadersAsync(before, ["stuck"], ControllerTimeouts.LeaderWaitMax);
         using var client = await RawClient.ConnectAsync(cluster[controller].KafkaEndpoints[0]);
         await client.CreateTopicAsync("orders");
         await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
-            new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] }, 3);
+            new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] },
+            3
+        );
 
         Assert.False(stuckIsLed.IsCompleted);
         var deleted = await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-            new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "stuck" }, new() { Name = "orders" }] }, 6);
+            new DeleteTopicsRequest
+            {
+                TimeoutMs = 30_000,
+                Topics = [new() { Name = "stuck" }, new() { Name = "orders" }],
+            },
+            6
+        );
         Assert.All(deleted.Responses, static row => Assert.Equal(ErrorCode.None, row.ErrorCode));
     }
 
@@ -45,11 +61,17 @@ public sealed class TopicLifecycleTests
 
         await client.CreateTopicAsync("orders", partitions: 2);
         await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
-            new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] }, 3);
+            new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] },
+            3
+        );
         await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
-            new MetadataRequest { Topics = [new() { Name = "on-demand" }], AllowAutoTopicCreation = true }, 9);
+            new MetadataRequest { Topics = [new() { Name = "on-demand" }], AllowAutoTopicCreation = true },
+            9
+        );
         await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-            new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders" }] }, 6);
+            new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders" }] },
+            6
+        );
 
         string[] wanted =
         [
@@ -58,7 +80,9 @@ public sealed class TopicLifecycleTests
             "Created topic on-demand (partitions: 1, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
             "Deleted topic orders (partitions: 3, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
         ];
-        Assert.All(wanted, text => Assert.Single(cluster.Log.Lines, line => line.Contains(text, StringComparison.Ordinal)));
+        Assert.All(wanted, text =>
+            Assert.Single(cluster.Log.Lines, line => line.Contains(text, StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -75,18 +99,40 @@ public sealed class TopicLifecycleTests
         await AlterAsync("plain", "segment.bytes", "3000000");
 
         Assert.Contains("every record is kept", Assert.Single(Warnings("latest")), StringComparison.Ordinal);
-        Assert.Contains("old records are deleted by retention.ms", Assert.Single(Warnings("plain")), StringComparison.Ordinal);
+        Assert.Contains(
+            "old records are deleted by retention.ms",
+            Assert.Single(Warnings("plain")),
+            StringComparison.Ordinal
+        );
 
-        IEnumerable<string> Warnings(string topic) => cluster.Log.Lines.Where(l => l.Contains($"Compaction of topic {topic} (", StringComparison.Ordinal));
+        IEnumerable<string> Warnings(string topic) =>
+            cluster.Log.Lines.Where(l => l.Contains($"Compaction of topic {topic} (", StringComparison.Ordinal));
 
         async Task AlterAsync(string topic, string name, string value)
         {
             var response = await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
                 new IncrementalAlterConfigsRequest
                 {
-                    Resources = [new() { ResourceType = 2, ResourceName = topic, Configs = [new() { Name = name, ConfigOperation = 0, Value = value }] }],
+                    Resources =
+                    [
+                        new()
+                        {
+                            ResourceType = 2,
+                            ResourceName = topic,
+                            Configs =
+                            [
+                                new()
+                                {
+                                    Name = name,
+                                    ConfigOperation = 0,
+                                    Value = value,
+                                },
+                            ],
+                        },
+                    ],
                 },
-                1);
+                1
+            );
             Assert.Equal(ErrorCode.None, Assert.Single(response.Responses).ErrorCode);
         }
     }

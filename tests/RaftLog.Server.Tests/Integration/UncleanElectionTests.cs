@@ -10,7 +10,10 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>ADR 0013, through whole brokers: a partition on brokers 1, 7 and 8 loses the last two, while the metadata on 1, 2 and 3 live on.</summary>
+/// <summary>
+/// ADR 0013, through whole brokers: a partition on brokers 1, 7 and 8 loses the last two, while the metadata on 1, 2
+/// and 3 live on.
+/// </summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class UncleanElectionTests
 {
@@ -27,7 +30,11 @@ public sealed class UncleanElectionTests
 
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         Assert.True(cluster.Log.HasMessage("orders-0 has lost its majority and continues from broker 1's replica"));
-        Assert.True(cluster.Log.HasMessage("orders-0 has permanently lost its majority and continues from this broker's replica alone"));
+        Assert.True(
+            cluster.Log.HasMessage(
+                "orders-0 has permanently lost its majority and continues from this broker's replica alone"
+            )
+        );
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
         cluster.Wipe(7);
         cluster.Wipe(8);
@@ -81,9 +88,15 @@ public sealed class UncleanElectionTests
 
         await cluster.StartAllAsync(7, 8);
 
-        await TestCluster.EventuallyAsync(() => new[] { 7, 8 }.All(id => cluster[id].Node.Host.TryGet(Orders, out var replica) && replica.IsRefilling));
+        await TestCluster.EventuallyAsync(() =>
+            new[] { 7, 8 }.All(id => cluster[id].Node.Host.TryGet(Orders, out var replica) && replica.IsRefilling)
+        );
         var ready = await HealthTests.GetAsync(cluster[7], "/readyz?verbose");
-        Assert.Contains("[!] storage: recovering, may lack records until resynchronized by a leader: orders-0\n", ready.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "[!] storage: recovering, may lack records until resynchronized by a leader: orders-0\n",
+            ready.Text,
+            StringComparison.Ordinal
+        );
         Assert.Equal("1", await HealthTests.GaugeAsync(cluster[7], "raftlog_partitions_refilling"));
         Assert.Equal(1, cluster.Image(2).TopicsByName["orders"].Partitions[0].Leader.Value);
         await cluster.StartAsync(1);
@@ -94,19 +107,30 @@ public sealed class UncleanElectionTests
     public async Task Partitions_whose_majority_is_there_are_left_alone_when_all_are_asked_for()
     {
         await using var cluster = await WithRecordsAsync(1);
-        await cluster[2].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        await cluster[2]
+            .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
         await MoveAsync(cluster, new TopicPartition("__consumer_offsets", 4), 2, 7, 8);
         await LoseAsync(cluster, 7, 8);
 
-        var response = await AskAsync(cluster, new() { ElectionType = 1, TopicPartitions = null, TimeoutMs = 20_000 });
+        var response = await AskAsync(
+            cluster,
+            new()
+            {
+                ElectionType = 1,
+                TopicPartitions = null,
+                TimeoutMs = 20_000,
+            }
+        );
 
-        var rows = response.ReplicaElectionResults.SelectMany(static t => t.PartitionResult.Select(row => (t.Topic, row.PartitionId, row.ErrorCode)));
+        var rows = response.ReplicaElectionResults.SelectMany(static t =>
+            t.PartitionResult.Select(row => (t.Topic, row.PartitionId, row.ErrorCode))
+        );
         Assert.Contains(("orders", 0, ErrorCode.None), rows);
         Assert.Contains(("__consumer_offsets", 4, ErrorCode.None), rows);
         var image = cluster.Image(await cluster.ControllerAsync());
-        Assert.All(
-            image.TopicsByName.Values.SelectMany(static topic => topic.Partitions),
-            static p => Assert.Equal(p.Assignment.Count(static r => r.Node.Value >= 7) >= 2, p.Survivor is not null));
+        Assert.All(image.TopicsByName.Values.SelectMany(static topic => topic.Partitions), static p =>
+            Assert.Equal(p.Assignment.Count(static r => r.Node.Value >= 7) >= 2, p.Survivor is not null)
+        );
     }
 
     [Fact]
@@ -121,7 +145,11 @@ public sealed class UncleanElectionTests
         var (error, message) = await ElectAsync(cluster);
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, error);
-        Assert.Contains("registered with a release that does not support unclean election", message, StringComparison.Ordinal);
+        Assert.Contains(
+            "registered with a release that does not support unclean election",
+            message,
+            StringComparison.Ordinal
+        );
     }
 
     private static async Task<TestCluster> WithRecordsAsync(int count)
@@ -133,30 +161,41 @@ public sealed class UncleanElectionTests
         Assert.Equal(0, await ProduceAsync(cluster, count));
 
         // The other two are a majority without the one that is to survive.
-        await TestCluster.EventuallyAsync(() => cluster[1].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == count);
+        await TestCluster.EventuallyAsync(() =>
+            cluster[1].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == count
+        );
         return cluster;
     }
 
     private static async Task MoveAsync(TestCluster cluster, TopicPartition name, params int[] brokers)
     {
-        var moved = await cluster.DecideAsync(m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true));
+        var moved = await cluster.DecideAsync(m =>
+            m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true)
+        );
         Assert.Equal(ErrorCode.None, moved[0].Error);
-        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
-            && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
+            && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers)
+        );
     }
 
     /// <summary>Kills brokers, and waits until the controller has noticed.</summary>
     private static async Task LoseAsync(TestCluster cluster, params int[] brokers)
     {
-        foreach (var id in brokers) await cluster.KillAsync(id);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => brokers.All(id => b.Member.Metadata.Image.Brokers[id].IsFenced)));
+        foreach (var id in brokers)
+            await cluster.KillAsync(id);
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b => brokers.All(id => b.Member.Metadata.Image.Brokers[id].IsFenced))
+        );
     }
 
     private static async Task<(ErrorCode Error, string? Message)> ElectAsync(TestCluster cluster)
     {
         var request = AdminRequests.Elect(1, "orders", 0);
         request.TimeoutMs = 20_000;
-        var row = Assert.Single(Assert.Single((await AskAsync(cluster, request)).ReplicaElectionResults).PartitionResult);
+        var row = Assert.Single(
+            Assert.Single((await AskAsync(cluster, request)).ReplicaElectionResults).PartitionResult
+        );
         return (row.ErrorCode, row.ErrorMessage);
     }
 
@@ -166,16 +205,27 @@ public sealed class UncleanElectionTests
         return await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
     }
 
-    /// <summary>Produces to the current leader as a new idempotent producer, so a retried batch is written once. Returns the first offset.</summary>
+    /// <summary>
+    /// Produces to the current leader as a new idempotent producer, so a retried batch is written once. Returns the
+    /// first offset.
+    /// </summary>
     private static async Task<long> ProduceAsync(TestCluster cluster, int records)
     {
-        var producer = new RecordBatchOptions { ProducerId = Interlocked.Increment(ref _lastProducerId), ProducerEpoch = 0, BaseSequence = 0 };
+        var producer = new RecordBatchOptions
+        {
+            ProducerId = Interlocked.Increment(ref _lastProducerId),
+            ProducerEpoch = 0,
+            BaseSequence = 0,
+        };
         var batch = Batches.Of(producer, [.. Enumerable.Range(0, records).Select(static i => $"v{i}")]);
         ProduceResponse.PartitionProduceResponse response = new();
         await TestCluster.EventuallyAsync(async () =>
         {
-            var leader = cluster.Brokers.FirstOrDefault(static broker => broker.Node.Host.TryGet(Orders, out var replica) && replica.Status.IsLeader);
-            if (leader is null) return false;
+            var leader = cluster.Brokers.FirstOrDefault(static broker =>
+                broker.Node.Host.TryGet(Orders, out var replica) && replica.Status.IsLeader
+            );
+            if (leader is null)
+                return false;
             using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
             response = await client.ProduceAsync(Orders.Topic, batch);
             return response.ErrorCode != ErrorCode.NotLeaderOrFollower;
@@ -186,9 +236,16 @@ public sealed class UncleanElectionTests
 
     private static async Task WholeAsync(TestCluster cluster, int records)
     {
-        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName["orders"].Partitions[0] is { HasTarget: false, State.InSync.Length: 3 });
-        await TestCluster.EventuallyAsync(() => new[] { 1, 7, 8 }.All(id =>
-            cluster[id].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == records && !replica.IsRefilling));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Image(2).TopicsByName["orders"].Partitions[0] is { HasTarget: false, State.InSync.Length: 3 }
+        );
+        await TestCluster.EventuallyAsync(() =>
+            new[] { 1, 7, 8 }.All(id =>
+                cluster[id].Node.Host.TryGet(Orders, out var replica)
+                && replica.Status.HighWatermark.Value == records
+                && !replica.IsRefilling
+            )
+        );
     }
 
     private static MemoryDisk Copy(MemoryDisk disk)
@@ -199,7 +256,8 @@ public sealed class UncleanElectionTests
 
         void CopyFolder(string folder)
         {
-            if (folder.Length > 0) copy.CreateDirectory(folder);
+            if (folder.Length > 0)
+                copy.CreateDirectory(folder);
             foreach (var path in disk.ListFiles(folder).Select(name => PathOf(folder, name)))
             {
                 using var from = disk.Open(path, DiskOpenMode.Read);
@@ -209,7 +267,8 @@ public sealed class UncleanElectionTests
                 to.Write(bytes, 0);
             }
 
-            foreach (var name in disk.ListDirectories(folder)) CopyFolder(PathOf(folder, name));
+            foreach (var name in disk.ListDirectories(folder))
+                CopyFolder(PathOf(folder, name));
         }
 
         static string PathOf(string folder, string name) => folder.Length > 0 ? $"{folder}/{name}" : name;

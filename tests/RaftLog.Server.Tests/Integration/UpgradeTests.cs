@@ -15,7 +15,9 @@ public sealed class UpgradeTests : IAsyncDisposable
 {
     private static readonly int[] Ids = [1, 2, 3];
 
-    private readonly TransactionCluster _cluster = new(new TestCluster(Ids.Length) { FormatLevelMax = ClusterFeatures.TransactionsLevel - 1 });
+    private readonly TransactionCluster _cluster = new(
+        new TestCluster(Ids.Length) { FormatLevelMax = ClusterFeatures.TransactionsLevel - 1 }
+    );
 
     [Fact]
     public async Task Transactions_and_compaction_begin_with_the_last_broker_and_protocol_v2_with_its_feature()
@@ -25,7 +27,8 @@ public sealed class UpgradeTests : IAsyncDisposable
         await client.CommitAsync(7, "early");
 
         // More than the segment of a compacted internal topic, and far less than this one's segment.bytes.
-        for (var i = 0; i < 22; i++) await client.CommitAsync(1, records: 50);
+        for (var i = 0; i < 22; i++)
+            await client.CommitAsync(1, records: 50);
         await TestCluster.EventuallyAsync(() => _cluster.Nodes.Log.HasMessage("__consumer_offsets is not compacted"));
 
         _cluster.Nodes.FormatLevelMax = ClusterFeatures.TransactionsLevel;
@@ -33,7 +36,9 @@ public sealed class UpgradeTests : IAsyncDisposable
         {
             Assert.Equal([ErrorCode.TransactionalIdAuthorizationFailed], await client.TrySendAsync(99));
             Assert.Equal(ErrorCode.InvalidUpdateVersion, await UpgradeFeatureAsync());
-            await EveryReplicaAsync(static replica => replica.SizeInBytes > 4 << 20 && replica.Settings.Compaction is null);
+            await EveryReplicaAsync(static replica =>
+                replica.SizeInBytes > 4 << 20 && replica.Settings.Compaction is null
+            );
             await _cluster.Nodes.StopAsync(id);
             await _cluster.StartBrokerAsync(id);
         }
@@ -60,17 +65,25 @@ public sealed class UpgradeTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    private static bool HasProtocolV2(BrokerServer broker) => broker.Member.Metadata.Image.Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2;
+    private static bool HasProtocolV2(BrokerServer broker) =>
+        broker.Member.Metadata.Image.Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2;
 
     private static Partition? OffsetsOn(BrokerServer broker) =>
-        broker.Node.Host.TryGet(new TopicPartition(TopicNames.ConsumerOffsets, 0), out var partition) ? partition : null;
+        broker.Node.Host.TryGet(new TopicPartition(TopicNames.ConsumerOffsets, 0), out var partition)
+            ? partition
+            : null;
 
     private Task EveryReplicaAsync(Func<Partition, bool> holds) =>
-        TestCluster.EventuallyAsync(() => _cluster.Nodes.Brokers.All(broker => OffsetsOn(broker) is { } replica && holds(replica)));
+        TestCluster.EventuallyAsync(() =>
+            _cluster.Nodes.Brokers.All(broker => OffsetsOn(broker) is { } replica && holds(replica))
+        );
 
     private Task<ErrorCode> UpgradeFeatureAsync()
     {
-        var request = new UpdateFeaturesRequest { FeatureUpdates = [new() { Feature = ClusterFeatures.TransactionVersion, MaxVersionLevel = 2 }] };
+        var request = new UpdateFeaturesRequest
+        {
+            FeatureUpdates = [new() { Feature = ClusterFeatures.TransactionVersion, MaxVersionLevel = 2 }],
+        };
         return _cluster.ErrorAsync<UpdateFeaturesResponse>(request, 2);
     }
 }

@@ -40,10 +40,18 @@ public sealed class WitnessTests
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         using var client = await RawClient.ConnectAsync(cluster[3].KafkaEndpoints[0]);
 
-        var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 9);
+        var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+            new MetadataRequest { Topics = [new() { Name = "orders" }] },
+            9
+        );
         var described = await client.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
-            new DescribeTopicPartitionsRequest { Topics = [new() { Name = "orders" }], ResponsePartitionLimit = 10 }, 0);
-        var folders = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
+            new DescribeTopicPartitionsRequest { Topics = [new() { Name = "orders" }], ResponsePartitionLimit = 10 },
+            0
+        );
+        var folders = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
+            new DescribeLogDirsRequest { Topics = null },
+            4
+        );
 
         var partition = Assert.Single(Assert.Single(metadata.Topics).Partitions);
         Assert.Equal([1, 2], partition.ReplicaNodes);
@@ -60,27 +68,61 @@ public sealed class WitnessTests
         await using var cluster = await TestCluster.FormedAsync(2);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", NumPartitions = 1, ReplicationFactor = 2, Assignments = [], Configs = [] }] }, 7);
+            new CreateTopicsRequest
+            {
+                TimeoutMs = 30_000,
+                Topics =
+                [
+                    new()
+                    {
+                        Name = "orders",
+                        NumPartitions = 1,
+                        ReplicationFactor = 2,
+                        Assignments = [],
+                        Configs = [],
+                    },
+                ],
+            },
+            7
+        );
         Assert.Equal(ErrorCode.None, Assert.Single(created.Topics).ErrorCode);
-        Assert.Contains("no other broker is available to host its witnesses", created.Topics[0].ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains(
+            "no other broker is available to host its witnesses",
+            created.Topics[0].ErrorMessage,
+            StringComparison.Ordinal
+        );
         Assert.True(cluster.Log.HasMessage("Topic orders has 2 replicas, and no spare broker to host its witnesses"));
 
         await cluster.StartAsync(3);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         Assert.Single(cluster[3].Node.Host.WitnessedPartitions);
 
-        var moved = await client.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+        var moved = await client.RoundTripAsync<
+            AlterPartitionReassignmentsRequest,
+            AlterPartitionReassignmentsResponse
+        >(
             new AlterPartitionReassignmentsRequest
             {
                 TimeoutMs = 30_000,
                 Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, Replicas = [3, 1] }] }],
             },
-            0);
+            0
+        );
         Assert.Equal(ErrorCode.None, Assert.Single(Assert.Single(moved.Responses).Partitions).ErrorCode);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")
-            && b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0].Replicas.SequenceEqual([new NodeId(3), new NodeId(1)])));
-        await TestCluster.EventuallyAsync(() => cluster[2].Node.Host.WitnessedPartitions.Any() && !cluster[3].Node.Host.WitnessedPartitions.Any());
-        await TestCluster.EventuallyAsync(() => !cluster[2].Node.Host.Partitions.Any() && cluster[3].Node.Host.Partitions.Any());
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(b =>
+                IsWhole(b.Member.Metadata.Image, "orders")
+                && b.Member.Metadata.Image.TopicsByName["orders"]
+                    .Partitions[0]
+                    .Replicas.SequenceEqual([new NodeId(3), new NodeId(1)])
+            )
+        );
+        await TestCluster.EventuallyAsync(() =>
+            cluster[2].Node.Host.WitnessedPartitions.Any() && !cluster[3].Node.Host.WitnessedPartitions.Any()
+        );
+        await TestCluster.EventuallyAsync(() =>
+            !cluster[2].Node.Host.Partitions.Any() && cluster[3].Node.Host.Partitions.Any()
+        );
 
         // Each broker opens again what it had.
         await cluster.KillAsync(2);
@@ -97,7 +139,9 @@ public sealed class WitnessTests
         cluster.FormatLevelMax = ClusterFeatures.WitnessLevel;
         for (var id = 1; id <= 3; id++)
         {
-            Assert.All(cluster.Brokers, static b => Assert.True(b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0].LacksWitness));
+            Assert.All(cluster.Brokers, static b =>
+                Assert.True(b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0].LacksWitness)
+            );
             await cluster.StopAsync(id);
             await cluster.StartAsync(id);
         }
@@ -115,7 +159,10 @@ public sealed class WitnessTests
             ReplicationFactor = -1,
             Assignments = [new() { PartitionIndex = 0, BrokerIds = [.. replicas] }],
         };
-        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [topic] }, 7);
+        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [topic] },
+            7
+        );
         Assert.Equal((ErrorCode.None, null), (Assert.Single(created.Topics).ErrorCode, created.Topics[0].ErrorMessage));
         await cluster.EverywhereAsync(name, static partition => !partition.Leader.IsNone);
     }
@@ -123,9 +170,13 @@ public sealed class WitnessTests
     /// <summary>All replicas vote and keep up, the witness votes, and nothing is under way.</summary>
     private static bool IsWhole(MetadataImage image, string name)
     {
-        if (!image.TryGetTopic(name, out var topic)) return false;
+        if (!image.TryGetTopic(name, out var topic))
+            return false;
         var partition = topic.Partitions[0];
-        return !partition.HasTarget && !partition.LacksWitness && partition.State.IsReported && partition.HasExactVoters(partition.Assignment)
+        return !partition.HasTarget
+            && !partition.LacksWitness
+            && partition.State.IsReported
+            && partition.HasExactVoters(partition.Assignment)
             && partition.State.InSync.Length == partition.Replicas.Length
             && partition.Assignment.All(image.IsReplicaLive);
     }
@@ -135,8 +186,11 @@ public sealed class WitnessTests
     {
         while (true)
         {
-            using var client = await RawClient.ConnectAsync(cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]);
-            if ((await client.ProduceAsync(topic, Batches.Of(value))).ErrorCode == ErrorCode.None) return;
+            using var client = await RawClient.ConnectAsync(
+                cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]
+            );
+            if ((await client.ProduceAsync(topic, Batches.Of(value))).ErrorCode == ErrorCode.None)
+                return;
         }
     }
 
@@ -145,7 +199,9 @@ public sealed class WitnessTests
         FetchResponse.PartitionData read = new();
         await TestCluster.EventuallyAsync(async () =>
         {
-            using var client = await RawClient.ConnectAsync(cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]);
+            using var client = await RawClient.ConnectAsync(
+                cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]
+            );
             read = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(topic, 0, 0), 11)).Only();
             return read is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 };
         });
@@ -155,11 +211,14 @@ public sealed class WitnessTests
     private static async Task<int> LeaderAsync(TestCluster cluster, string topic)
     {
         var leader = 0;
-        await TestCluster.EventuallyAsync(() => (leader = cluster.Brokers.FirstOrDefault(LeadsHere)?.Node.Identity.Node.Value ?? 0) > 0);
+        await TestCluster.EventuallyAsync(() =>
+            (leader = cluster.Brokers.FirstOrDefault(LeadsHere)?.Node.Identity.Node.Value ?? 0) > 0
+        );
         return leader;
 
         bool LeadsHere(BrokerServer broker) =>
             broker.Member.Metadata.Image.TryGetTopic(topic, out var image)
-            && broker.Node.Partitions.TryGet(image.GroupOf(0), out var replica) && replica.Status is { IsLeader: true, CanServe: true };
+            && broker.Node.Partitions.TryGet(image.GroupOf(0), out var replica)
+            && replica.Status is { IsLeader: true, CanServe: true };
     }
 }

@@ -29,10 +29,13 @@ public sealed class BudgetAndPoolTests
     {
         var budget = new ByteBudget(100);
         var holders = Enumerable.Range(0, 4).Select(static _ => new object()).ToArray();
-        foreach (var holder in holders) Assert.True(budget.TryTake(holder, 25));
+        foreach (var holder in holders)
+            Assert.True(budget.TryTake(holder, 25));
 
         // All of them want more than there is: one at a time gets it, and never more than its own is exceeded by.
-        var waits = holders.Select(holder => budget.TakeAsync(holder, 50, TestContext.Current.CancellationToken)).ToArray();
+        var waits = holders
+            .Select(holder => budget.TakeAsync(holder, 50, TestContext.Current.CancellationToken))
+            .ToArray();
         Assert.True(waits[0].IsCompletedSuccessfully);
         Assert.All(waits[1..], static wait => Assert.False(wait.IsCompleted));
         for (var i = 0; i < holders.Length; i++)
@@ -66,7 +69,8 @@ public sealed class BudgetAndPoolTests
     {
         using var pool = new SocketBlockPool(retainedBytesMax: 2 * SocketBlockPool.BlockBytes);
         var blocks = Enumerable.Range(0, 3).Select(_ => pool.Rent()).ToList();
-        foreach (var block in blocks) block.Dispose();
+        foreach (var block in blocks)
+            block.Dispose();
         blocks[0].Dispose();
 
         Assert.Equal(2 * SocketBlockPool.BlockBytes, pool.RetainedBytes);

@@ -12,19 +12,29 @@ public sealed class FrameCollectorTests
     [Fact]
     public void However_large_and_small_frames_arrive_they_come_out_whole_and_in_order()
     {
-        var bytes = Gen.OneOf(Gen.Int[1, 100], Gen.Int[FrameCollector.CollectedBytesMin - 10, FrameCollector.CollectedBytesMin + 10], Gen.Int[1, Large]);
-        Gen.Select(bytes.Array[1, 6], Gen.Int[1, 200_000].Array[1, 8]).ForAll((lengths, arrivals) =>
-        {
-            var contents = lengths.Select(static (length, i) => Content(length, i)).ToList();
-            var pool = new PayloadPool();
-            var frames = new FrameCollector(pool, Large);
+        var bytes = Gen.OneOf(
+            Gen.Int[1, 100],
+            Gen.Int[FrameCollector.CollectedBytesMin - 10, FrameCollector.CollectedBytesMin + 10],
+            Gen.Int[1, Large]
+        );
+        Gen.Select(bytes.Array[1, 6], Gen.Int[1, 200_000].Array[1, 8])
+            .ForAll(
+                (lengths, arrivals) =>
+                {
+                    var contents = lengths.Select(static (length, i) => Content(length, i)).ToList();
+                    var pool = new PayloadPool();
+                    var frames = new FrameCollector(pool, Large);
 
-            var found = Receive(frames, [.. contents.SelectMany(Pieces.Framed)], [.. arrivals, 100_000]);
+                    var found = Receive(frames, [.. contents.SelectMany(Pieces.Framed)], [.. arrivals, 100_000]);
 
-            Assert.Equal(contents.Count, found.Count);
-            Assert.All(contents.Zip(found), static pair => Assert.True(pair.First.AsSpan().SequenceEqual(pair.Second)));
-            Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
-        }, runs: 100);
+                    Assert.Equal(contents.Count, found.Count);
+                    Assert.All(contents.Zip(found), static pair =>
+                        Assert.True(pair.First.AsSpan().SequenceEqual(pair.Second))
+                    );
+                    Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
+                },
+                runs: 100
+            );
     }
 
     [Fact]
@@ -79,7 +89,8 @@ public sealed class FrameCollectorTests
     private static byte[] Content(int length, int seed)
     {
         var content = new byte[length];
-        for (var i = 0; i < length; i++) content[i] = (byte)((i * 31) + (i >> 8) + seed);
+        for (var i = 0; i < length; i++)
+            content[i] = (byte)((i * 31) + (i >> 8) + seed);
         return content;
     }
 }

@@ -11,16 +11,22 @@ public sealed class FrameReaderTests
     public void However_a_stream_is_cut_the_frames_come_out_whole_and_in_order()
     {
         var frames = Gen.Byte.Array[1, 40].List[0, 8];
-        Gen.Select(frames, Gen.Int[1, 50]).ForAll((contents, pieceBytes) =>
-        {
-            var stream = contents.SelectMany(Pieces.Framed).ToArray();
-            var buffer = Pieces.Of(stream.Chunk(pieceBytes));
-            var found = new List<byte[]>();
-            while (FrameReader.TryRead(ref buffer, 100, out var content, out _) == FrameStatus.Done) found.Add(content.ToArray());
-            Assert.True(buffer.IsEmpty);
-            Assert.Equal(contents.Count, found.Count);
-            for (var i = 0; i < found.Count; i++) Assert.Equal(contents[i], found[i]);
-        }, runs: 50);
+        Gen.Select(frames, Gen.Int[1, 50])
+            .ForAll(
+                (contents, pieceBytes) =>
+                {
+                    var stream = contents.SelectMany(Pieces.Framed).ToArray();
+                    var buffer = Pieces.Of(stream.Chunk(pieceBytes));
+                    var found = new List<byte[]>();
+                    while (FrameReader.TryRead(ref buffer, 100, out var content, out _) == FrameStatus.Done)
+                        found.Add(content.ToArray());
+                    Assert.True(buffer.IsEmpty);
+                    Assert.Equal(contents.Count, found.Count);
+                    for (var i = 0; i < found.Count; i++)
+                        Assert.Equal(contents[i], found[i]);
+                },
+                runs: 50
+            );
     }
 
     [Fact]

@@ -26,11 +26,15 @@ public sealed class GatheringWriterTests
             // More parts than one call takes, and more bytes than one block.
             for (var i = random.Next(3 * SegmentSender.CallSegmentsMax); i >= 0; i--)
             {
-                var part = new byte[random.Next(2) == 0 ? random.Next(200) : random.Next(2 * GatheringWriter.ReferenceBytesMin)];
+                var part = new byte[
+                    random.Next(2) == 0 ? random.Next(200) : random.Next(2 * GatheringWriter.ReferenceBytesMin)
+                ];
                 random.NextBytes(part);
                 expected.Write(part);
-                if (random.Next(2) == 0) ends.Writer.Write(part);
-                else ends.Writer.WriteReference(part);
+                if (random.Next(2) == 0)
+                    ends.Writer.Write(part);
+                else
+                    ends.Writer.WriteReference(part);
             }
 
             var bytes = (int)ends.Writer.UnflushedBytes;
@@ -66,7 +70,8 @@ public sealed class GatheringWriterTests
         Assert.Equal(0, ends.Blocks.Rented);
 
         // What was referred to belongs to its owner again, whether the other end has read it or not.
-        foreach (var part in large) Array.Fill(part, (byte)0xDD);
+        foreach (var part in large)
+            Array.Fill(part, (byte)0xDD);
         var received = await rest;
         for (var i = 1; i < 100; i++)
         {
@@ -81,7 +86,8 @@ public sealed class GatheringWriterTests
     {
         await using var ends = await Ends.ConnectAsync();
         ends.Writer.Write("head"u8);
-        for (var i = 0; i < 100; i++) ends.Writer.WriteReference(new byte[1 << 20]);
+        for (var i = 0; i < 100; i++)
+            ends.Writer.WriteReference(new byte[1 << 20]);
         var flush = ends.Writer.FlushAsync(Stop);
         Assert.False(flush.IsCompleted);
 
@@ -98,7 +104,8 @@ public sealed class GatheringWriterTests
     public async Task A_client_that_goes_away_in_the_middle_ends_the_flush()
     {
         await using var ends = await Ends.ConnectAsync();
-        for (var i = 0; i < 100; i++) ends.Writer.WriteReference(new byte[1 << 20]);
+        for (var i = 0; i < 100; i++)
+            ends.Writer.WriteReference(new byte[1 << 20]);
         var flush = ends.Writer.FlushAsync(Stop);
 
         ends.Client.Close(timeout: 0);

@@ -20,7 +20,10 @@ public sealed class ListenEndPointTests
         await using var listener = await Factory().BindAsync(ListenEndPoint.Localhost(0), stop);
         var port = ((IPEndPoint)listener.EndPoint).Port;
 
-        foreach (var address in (IPAddress[])[IPAddress.IPv6Loopback, IPAddress.IPv6Loopback, IPAddress.Loopback, IPAddress.IPv6Loopback])
+        foreach (
+            var address in (IPAddress[])
+                [IPAddress.IPv6Loopback, IPAddress.IPv6Loopback, IPAddress.Loopback, IPAddress.IPv6Loopback]
+        )
         {
             using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
             await client.ConnectAsync(new IPEndPoint(address, port), stop);
@@ -56,7 +59,10 @@ public sealed class ListenEndPointTests
 
         var rejection = Assert.Throws<ListenException>(both.Open);
 
-        Assert.Equal((new IPEndPoint(IPAddress.Loopback, port), SocketError.AddressAlreadyInUse), (rejection.Address, rejection.Error));
+        Assert.Equal(
+            (new IPEndPoint(IPAddress.Loopback, port), SocketError.AddressAlreadyInUse),
+            (rejection.Address, rejection.Error)
+        );
         Assert.Equal(0, both.OpenCount);
     }
 
@@ -71,7 +77,8 @@ public sealed class ListenEndPointTests
         Assert.Equal(SocketError.AddressNotAvailable, Assert.Throws<ListenException>(alone.Open).Error);
     }
 
-    private static SocketListenerFactory Factory() => new(new OptionsFactory<SocketTransportOptions>([], []), NullLoggerFactory.Instance);
+    private static SocketListenerFactory Factory() =>
+        new(new OptionsFactory<SocketTransportOptions>([], []), NullLoggerFactory.Instance);
 
     private static Socket Listen(IPAddress address, int port = 0)
     {

@@ -7,15 +7,17 @@ namespace RaftLog.Server.Tests.Net;
 internal static class Loopback
 {
     /// <summary>
-    /// A port that is free at both addresses of localhost. On Linux the system gives it to nobody else until the socket is disposed, and a listener
-    /// may have it meanwhile. Elsewhere the two cannot have it together, and the socket is closed already.
+    /// A port that is free at both addresses of localhost. On Linux the system gives it to nobody else until the socket
+    /// is disposed, and a listener may have it meanwhile. Elsewhere the two cannot have it together, and the socket is
+    /// closed already.
     /// </summary>
     internal static Socket HoldPort(out int port)
     {
         var socket = new Socket(AddressFamily.InterNetworkV6, SocketType.Stream, ProtocolType.Tcp) { DualMode = true };
         socket.Bind(new IPEndPoint(IPAddress.IPv6Any, 0));
         port = ((IPEndPoint)socket.LocalEndPoint!).Port; // bound
-        if (!OperatingSystem.IsLinux()) socket.Dispose();
+        if (!OperatingSystem.IsLinux())
+            socket.Dispose();
         return socket;
     }
 

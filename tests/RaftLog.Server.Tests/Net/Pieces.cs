@@ -24,7 +24,10 @@ internal static class Pieces
             first ??= last;
         }
 
-        return first is null ? ReadOnlySequence<byte>.Empty : new ReadOnlySequence<byte>(first, 0, last!, last!.Memory.Length); // a last if a first
+        // a last if a first
+        return first is null
+            ? ReadOnlySequence<byte>.Empty
+            : new ReadOnlySequence<byte>(first, 0, last!, last!.Memory.Length);
     }
 
     private sealed class Segment : ReadOnlySequenceSegment<byte>
@@ -32,7 +35,8 @@ internal static class Pieces
         internal Segment(byte[] bytes, Segment? previous)
         {
             Memory = bytes;
-            if (previous is null) return;
+            if (previous is null)
+                return;
             RunningIndex = previous.RunningIndex + previous.Memory.Length;
             previous.Next = this;
         }

@@ -14,7 +14,10 @@ public sealed class SocketListenerFactoryTests
     public async Task Connections_beyond_those_that_keep_a_block_are_served_alike()
     {
         var stop = TestContext.Current.CancellationToken;
-        var factory = new SocketListenerFactory(new OptionsFactory<SocketTransportOptions>([], []), NullLoggerFactory.Instance);
+        var factory = new SocketListenerFactory(
+            new OptionsFactory<SocketTransportOptions>([], []),
+            NullLoggerFactory.Instance
+        );
         await using var listener = await factory.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), stop);
         var ends = new List<IAsyncDisposable>();
         for (var i = 0; i < SocketListenerFactory.EagerMax + 2; i++)
@@ -28,7 +31,8 @@ public sealed class SocketListenerFactoryTests
             ends.Add(connection);
         }
 
-        foreach (var end in ends) await end.DisposeAsync();
+        foreach (var end in ends)
+            await end.DisposeAsync();
         await listener.UnbindAsync(stop);
         Assert.Null(await listener.AcceptAsync(stop));
     }
@@ -37,7 +41,10 @@ public sealed class SocketListenerFactoryTests
     public async Task An_address_in_use_is_reported_as_Kestrel_reports_it()
     {
         var stop = TestContext.Current.CancellationToken;
-        var factory = new SocketListenerFactory(new OptionsFactory<SocketTransportOptions>([], []), NullLoggerFactory.Instance);
+        var factory = new SocketListenerFactory(
+            new OptionsFactory<SocketTransportOptions>([], []),
+            NullLoggerFactory.Instance
+        );
         await using var first = await factory.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), stop);
 
         await Assert.ThrowsAsync<AddressInUseException>(async () => await factory.BindAsync(first.EndPoint, stop));

@@ -18,15 +18,18 @@ public sealed class SocketTransportTests
         var blockBytes = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         ListenOptions? listening = null;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseSocketTransport().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
-        {
-            listening = listen;
-            listen.Run(connection =>
-            {
-                blockBytes.SetResult(connection.Features.Get<IMemoryPoolFeature>()!.MemoryPool.MaxBufferSize); // every connection of Kestrel has one
-                return Task.CompletedTask;
-            });
-        }));
+        builder
+            .WebHost.UseSocketTransport()
+            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
+                {
+                    listening = listen;
+                    listen.Run(connection =>
+                    {
+                        // every connection of Kestrel has one
+                        blockBytes.SetResult(connection.Features.Get<IMemoryPoolFeature>()!.MemoryPool.MaxBufferSize);
+                        return Task.CompletedTask;
+                    });
+                }));
         await using var server = builder.Build();
         await server.StartAsync(stop);
         using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);

@@ -23,7 +23,10 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         _application = builder.Build();
-        _application.MapAdminEndpoints(new BrokerMetrics(new MetricsOptions(), new MetricNames(new Dictionary<short, string>(), _ => "")), _health);
+        _application.MapAdminEndpoints(
+            new BrokerMetrics(new MetricsOptions(), new MetricNames(new Dictionary<short, string>(), _ => "")),
+            _health
+        );
     }
 
     public async ValueTask InitializeAsync()
@@ -43,7 +46,13 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
     [InlineData(BrokerState.Starting, 200, 503, 503, "starting\n")]
     [InlineData(BrokerState.Ready, 200, 200, 200, "ok\n")]
     [InlineData(BrokerState.Draining, 200, 503, 200, "draining\n")]
-    public async Task Probes_respond_for_each_state(BrokerState state, int alive, int ready, int started, string readyText)
+    public async Task Probes_respond_for_each_state(
+        BrokerState state,
+        int alive,
+        int ready,
+        int started,
+        string readyText
+    )
     {
         _health.State = state;
 
@@ -61,7 +70,10 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
         var (status, text) = await GetAsync("/readyz?verbose");
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
-        Assert.Equal("[+] state: ready\n[+] storage: recovered 3 logs\n[-] metadata: waiting for a leader\nnot ready\n", text);
+        Assert.Equal(
+            "[+] state: ready\n[+] storage: recovered 3 logs\n[-] metadata: waiting for a leader\nnot ready\n",
+            text
+        );
         Assert.Equal("not ready\n", (await GetAsync("/readyz")).Text);
     }
 
@@ -107,7 +119,9 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
         var (status, text) = await GetAsync("/");
 
         Assert.Equal(HttpStatusCode.OK, status);
-        Assert.All(["/metrics", "/healthz", "/readyz", "/startupz", "/restartz"], path => Assert.Contains(path, text, StringComparison.Ordinal));
+        Assert.All(["/metrics", "/healthz", "/readyz", "/startupz", "/restartz"], path =>
+            Assert.Contains(path, text, StringComparison.Ordinal)
+        );
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync("/console")).Status);
         using var post = await _client.PostAsync("/healthz", null, TestContext.Current.CancellationToken);
         Assert.Equal(HttpStatusCode.MethodNotAllowed, post.StatusCode);

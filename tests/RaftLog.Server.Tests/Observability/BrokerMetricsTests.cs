@@ -9,8 +9,20 @@ namespace RaftLog.Server.Tests.Observability;
 public class BrokerMetricsTests
 {
     private static readonly MetricNames Names = new(
-        new Dictionary<short, string> { [0] = "Produce", [1] = "Fetch", [18] = "ApiVersions" },
-        code => code switch { -1 => "UNKNOWN_SERVER_ERROR", 3 => "UNKNOWN_TOPIC_OR_PARTITION", _ => "CODE_" + code });
+        new Dictionary<short, string>
+        {
+            [0] = "Produce",
+            [1] = "Fetch",
+            [18] = "ApiVersions",
+        },
+        code =>
+            code switch
+            {
+                -1 => "UNKNOWN_SERVER_ERROR",
+                3 => "UNKNOWN_TOPIC_OR_PARTITION",
+                _ => "CODE_" + code,
+            }
+    );
 
     [Fact]
     public async Task Every_promised_series_is_there_with_help_for_an_operator()
@@ -23,21 +35,55 @@ public class BrokerMetricsTests
 
         string[] promised =
         [
-            "raftlog_build_info", "raftlog_broker_info", "raftlog_uptime_seconds",
-            "raftlog_kafka_requests_total", "raftlog_kafka_request_errors_total", "raftlog_kafka_request_duration_seconds", "raftlog_kafka_request_phase_seconds",
-            "raftlog_kafka_connections", "raftlog_kafka_connections_opened_total", "raftlog_kafka_connections_refused_total",
-            "raftlog_kafka_connections_aborted_total", "raftlog_kafka_client_software",
-            "raftlog_topic_received_bytes_total", "raftlog_topic_sent_bytes_total", "raftlog_topic_records_in_total", "raftlog_topic_size_bytes",
-            "raftlog_partition_log_start_offset", "raftlog_partition_high_watermark_offset", "raftlog_partition_last_stable_offset", "raftlog_partition_log_end_offset",
-            "raftlog_partition_in_sync_replicas", "raftlog_partition_leader",
-            "raftlog_partitions_leaderless", "raftlog_partitions_under_replicated", "raftlog_partitions_under_min_isr", "raftlog_partitions_failed",
-            "raftlog_disk_free_bytes", "raftlog_disk_total_bytes",
-            "raftlog_raft_groups", "raftlog_raft_leader_changes_total", "raftlog_raft_elections_total", "raftlog_raft_commit_latency_seconds",
-            "raftlog_raft_follower_lag_entries", "raftlog_raft_snapshot_sent_total", "raftlog_raft_snapshot_received_total",
-            "raftlog_partitions_moving", "raftlog_peer_messages_dropped_total",
-            "raftlog_storage_append_duration_seconds", "raftlog_storage_fsync_duration_seconds", "raftlog_storage_fsyncs_total", "raftlog_storage_segments",
-            "raftlog_compaction_runs_total", "raftlog_compaction_reclaimed_bytes_total", "raftlog_compaction_failures_total", "raftlog_compaction_pending_partitions",
-            "process_cpu_seconds_total", "process_open_handles", "dotnet_collection_count_total", "dotnet_gc_heap_total_allocated_bytes_total",
+            "raftlog_build_info",
+            "raftlog_broker_info",
+            "raftlog_uptime_seconds",
+            "raftlog_kafka_requests_total",
+            "raftlog_kafka_request_errors_total",
+            "raftlog_kafka_request_duration_seconds",
+            "raftlog_kafka_request_phase_seconds",
+            "raftlog_kafka_connections",
+            "raftlog_kafka_connections_opened_total",
+            "raftlog_kafka_connections_refused_total",
+            "raftlog_kafka_connections_aborted_total",
+            "raftlog_kafka_client_software",
+            "raftlog_topic_received_bytes_total",
+            "raftlog_topic_sent_bytes_total",
+            "raftlog_topic_records_in_total",
+            "raftlog_topic_size_bytes",
+            "raftlog_partition_log_start_offset",
+            "raftlog_partition_high_watermark_offset",
+            "raftlog_partition_last_stable_offset",
+            "raftlog_partition_log_end_offset",
+            "raftlog_partition_in_sync_replicas",
+            "raftlog_partition_leader",
+            "raftlog_partitions_leaderless",
+            "raftlog_partitions_under_replicated",
+            "raftlog_partitions_under_min_isr",
+            "raftlog_partitions_failed",
+            "raftlog_disk_free_bytes",
+            "raftlog_disk_total_bytes",
+            "raftlog_raft_groups",
+            "raftlog_raft_leader_changes_total",
+            "raftlog_raft_elections_total",
+            "raftlog_raft_commit_latency_seconds",
+            "raftlog_raft_follower_lag_entries",
+            "raftlog_raft_snapshot_sent_total",
+            "raftlog_raft_snapshot_received_total",
+            "raftlog_partitions_moving",
+            "raftlog_peer_messages_dropped_total",
+            "raftlog_storage_append_duration_seconds",
+            "raftlog_storage_fsync_duration_seconds",
+            "raftlog_storage_fsyncs_total",
+            "raftlog_storage_segments",
+            "raftlog_compaction_runs_total",
+            "raftlog_compaction_reclaimed_bytes_total",
+            "raftlog_compaction_failures_total",
+            "raftlog_compaction_pending_partitions",
+            "process_cpu_seconds_total",
+            "process_open_handles",
+            "dotnet_collection_count_total",
+            "dotnet_gc_heap_total_allocated_bytes_total",
         ];
         foreach (var name in promised)
         {
@@ -54,10 +100,18 @@ public class BrokerMetricsTests
 
         var text = await ScrapeAsync(new BrokerMetrics(new MetricsOptions(), Names));
 
-        Assert.InRange(ValueOf(text, "process_resident_memory_bytes"), 1 << 20, ValueOf(text, "process_virtual_memory_bytes"));
+        Assert.InRange(
+            ValueOf(text, "process_resident_memory_bytes"),
+            1 << 20,
+            ValueOf(text, "process_virtual_memory_bytes")
+        );
         Assert.InRange(ValueOf(text, "process_open_fds"), 4, ValueOf(text, "process_max_fds"));
         Assert.InRange(ValueOf(text, "process_cpu_seconds_total"), 0.001, double.MaxValue);
-        Assert.InRange(ValueOf(text, "process_start_time_seconds"), 1_500_000_000, DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1);
+        Assert.InRange(
+            ValueOf(text, "process_start_time_seconds"),
+            1_500_000_000,
+            DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1
+        );
     }
 
     [Fact]
@@ -79,12 +133,38 @@ public class BrokerMetricsTests
         metrics.Requests.InPhase(1, RequestPhase.Wait, 0.0002);
         var text = await ScrapeAsync(metrics);
 
-        string[] steps = ["0.0005", "0.001", "0.0025", "0.005", "0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1", "2.5", "5", "10", "+Inf"];
+        string[] steps =
+        [
+            "0.0005",
+            "0.001",
+            "0.0025",
+            "0.005",
+            "0.01",
+            "0.025",
+            "0.05",
+            "0.1",
+            "0.25",
+            "0.5",
+            "1",
+            "2.5",
+            "5",
+            "10",
+            "+Inf",
+        ];
         foreach (var step in steps)
         {
-            Assert.Equal(1, ValueOf(text, $"raftlog_kafka_request_duration_seconds_bucket{{api=\"Fetch\",le=\"{step}\"}}"));
+            Assert.Equal(
+                1,
+                ValueOf(text, $"raftlog_kafka_request_duration_seconds_bucket{{api=\"Fetch\",le=\"{step}\"}}")
+            );
             foreach (var phase in (string[])["local", "wait", "send"])
-                Assert.Equal(1, ValueOf(text, $"raftlog_kafka_request_phase_seconds_bucket{{api=\"Fetch\",phase=\"{phase}\",le=\"{step}\"}}"));
+                Assert.Equal(
+                    1,
+                    ValueOf(
+                        text,
+                        $"raftlog_kafka_request_phase_seconds_bucket{{api=\"Fetch\",phase=\"{phase}\",le=\"{step}\"}}"
+                    )
+                );
         }
     }
 
@@ -101,9 +181,11 @@ public class BrokerMetricsTests
         string[] zeros =
         [
             "raftlog_kafka_requests_total{api=\"Produce\",result=\"error\"}",
-            "raftlog_kafka_connections{listener=\"external\"}", "raftlog_kafka_connections_refused_total{listener=\"external\",limit=\"connectionsMax\"}",
+            "raftlog_kafka_connections{listener=\"external\"}",
+            "raftlog_kafka_connections_refused_total{listener=\"external\",limit=\"connectionsMax\"}",
             "raftlog_kafka_connections_aborted_total{listener=\"external\",cause=\"internal\"}",
-            "raftlog_topic_records_in_total{topic=\"orders\"}", "raftlog_raft_elections_total{result=\"lost\"}",
+            "raftlog_topic_records_in_total{topic=\"orders\"}",
+            "raftlog_raft_elections_total{result=\"lost\"}",
         ];
         Assert.All(zeros, series => Assert.Equal(0, ValueOf(text, series)));
     }
@@ -124,10 +206,16 @@ public class BrokerMetricsTests
         Assert.Equal(2, ValueOf(first, "raftlog_raft_groups{role=\"leader\"}"));
 
         static PartitionSample OffsetsPartition(int partition, long end) =>
-            new("__consumer_offsets", partition, ReplicaRole.Leader, 1, 0, end, end, 1, 1, 1, 100, 1) { IsInternal = true };
+            new("__consumer_offsets", partition, ReplicaRole.Leader, 1, 0, end, end, 1, 1, 1, 100, 1)
+            {
+                IsInternal = true,
+            };
 
         static bool Shows(string text, int partition) =>
-            text.Contains($"raftlog_partition_leader{{topic=\"__consumer_offsets\",partition=\"{partition}\"}} 1\n", StringComparison.Ordinal);
+            text.Contains(
+                $"raftlog_partition_leader{{topic=\"__consumer_offsets\",partition=\"{partition}\"}} 1\n",
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]
@@ -139,10 +227,18 @@ public class BrokerMetricsTests
         one.Requests.Completed(0, 0, 0.001);
         two.Requests.Completed(1, 3, 0.001);
 
-        Assert.Contains("raftlog_kafka_requests_total{api=\"Produce\",result=\"ok\"} 1\n", await ScrapeAsync(one), StringComparison.Ordinal);
+        Assert.Contains(
+            "raftlog_kafka_requests_total{api=\"Produce\",result=\"ok\"} 1\n",
+            await ScrapeAsync(one),
+            StringComparison.Ordinal
+        );
         var text = await ScrapeAsync(two);
         Assert.DoesNotContain("Produce", text, StringComparison.Ordinal);
-        Assert.Contains("raftlog_kafka_request_errors_total{api=\"Fetch\",error=\"UNKNOWN_TOPIC_OR_PARTITION\"} 1\n", text, StringComparison.Ordinal);
+        Assert.Contains(
+            "raftlog_kafka_request_errors_total{api=\"Fetch\",error=\"UNKNOWN_TOPIC_OR_PARTITION\"} 1\n",
+            text,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -182,7 +278,8 @@ public class BrokerMetricsTests
 
         var allocated = Allocations.Of(() =>
         {
-            for (var i = 0; i < 1000; i++) Record(metrics, traffic);
+            for (var i = 0; i < 1000; i++)
+                Record(metrics, traffic);
         });
 
         Assert.Equal(0, allocated);
@@ -212,15 +309,26 @@ public class BrokerMetricsTests
 
         string[] expectedFirst =
         [
-            "raftlog_partition_high_watermark_offset{topic=\"orders\",partition=\"0\"} 42", "raftlog_partition_leader{topic=\"orders\",partition=\"1\"} -1",
-            "raftlog_partitions_leaderless 1", "raftlog_partitions_under_replicated 1", "raftlog_partitions_under_min_isr 1",
-            "raftlog_raft_groups{role=\"leader\"} 2", "raftlog_raft_groups{role=\"follower\"} 1", "raftlog_raft_groups{role=\"failed\"} 1",
+            "raftlog_partition_high_watermark_offset{topic=\"orders\",partition=\"0\"} 42",
+            "raftlog_partition_leader{topic=\"orders\",partition=\"1\"} -1",
+            "raftlog_partitions_leaderless 1",
+            "raftlog_partitions_under_replicated 1",
+            "raftlog_partitions_under_min_isr 1",
+            "raftlog_raft_groups{role=\"leader\"} 2",
+            "raftlog_raft_groups{role=\"follower\"} 1",
+            "raftlog_raft_groups{role=\"failed\"} 1",
             "raftlog_partitions_failed 1",
-            "raftlog_topic_size_bytes{topic=\"orders\"} 3000", "raftlog_topic_size_bytes{topic=\"audit\"} 500", "raftlog_storage_segments 6",
+            "raftlog_topic_size_bytes{topic=\"orders\"} 3000",
+            "raftlog_topic_size_bytes{topic=\"audit\"} 500",
+            "raftlog_storage_segments 6",
             "raftlog_disk_free_bytes{path=\"/data\"} 10",
         ];
         Assert.All(expectedFirst, line => Assert.Contains(line + "\n", first, StringComparison.Ordinal));
-        Assert.Contains("raftlog_partition_high_watermark_offset{topic=\"orders\",partition=\"0\"} 43\n", second, StringComparison.Ordinal);
+        Assert.Contains(
+            "raftlog_partition_high_watermark_offset{topic=\"orders\",partition=\"0\"} 43\n",
+            second,
+            StringComparison.Ordinal
+        );
         Assert.Contains("raftlog_partitions_leaderless 0\n", second, StringComparison.Ordinal);
         Assert.DoesNotContain("partition=\"1\"", second, StringComparison.Ordinal);
         Assert.DoesNotContain("\"audit\"", second, StringComparison.Ordinal);
@@ -246,7 +354,11 @@ public class BrokerMetricsTests
         metrics.State.ReadFrom(samples);
         var traffic = metrics.Topics.Of("orders");
         traffic.Received(10, 1);
-        Assert.Contains("raftlog_topic_received_bytes_total{topic=\"orders\"} 10", await ScrapeAsync(metrics), StringComparison.Ordinal);
+        Assert.Contains(
+            "raftlog_topic_received_bytes_total{topic=\"orders\"} 10",
+            await ScrapeAsync(metrics),
+            StringComparison.Ordinal
+        );
 
         samples.Rows = [.. samples.Rows.Where(row => row.Topic != "orders")];
         await ScrapeAsync(metrics);
@@ -256,7 +368,9 @@ public class BrokerMetricsTests
         Assert.NotSame(traffic, metrics.Topics.Of("orders"));
     }
 
-    /// <summary>A scrape drops the series of deleted topics while producers already write to new ones of the same names.</summary>
+    /// <summary>
+    /// A scrape drops the series of deleted topics while producers already write to new ones of the same names.
+    /// </summary>
     [Fact]
     public async Task Topics_that_are_deleted_and_created_at_once_are_counted_on()
     {
@@ -264,17 +378,25 @@ public class BrokerMetricsTests
         var names = Enumerable.Range(0, 2000).Select(static i => $"orders-{i:d4}").ToArray();
         for (var round = 0; round < 10; round++)
         {
-            foreach (var name in names) metrics.Topics.Of(name);
-            var scrape = Task.Run(() => metrics.Topics.KeepOnly(new Dictionary<string, long>()), TestContext.Current.CancellationToken);
+            foreach (var name in names)
+                metrics.Topics.Of(name);
+            var scrape = Task.Run(
+                () => metrics.Topics.KeepOnly(new Dictionary<string, long>()),
+                TestContext.Current.CancellationToken
+            );
             while (!scrape.IsCompleted)
             {
-                foreach (var name in names) metrics.Topics.Of(name).Received(10, 1);
+                foreach (var name in names)
+                    metrics.Topics.Of(name).Received(10, 1);
             }
 
             await scrape;
-            foreach (var name in names) metrics.Topics.Of(name).Received(10, 1);
+            foreach (var name in names)
+                metrics.Topics.Of(name).Received(10, 1);
             var series = (await ScrapeAsync(metrics)).Split('\n').Select(static line => line.Split(' ')[0]);
-            Assert.Empty(names.Select(static name => $"raftlog_topic_records_in_total{{topic=\"{name}\"}}").Except(series));
+            Assert.Empty(
+                names.Select(static name => $"raftlog_topic_records_in_total{{topic=\"{name}\"}}").Except(series)
+            );
         }
     }
 
@@ -283,14 +405,26 @@ public class BrokerMetricsTests
     {
         var metrics = new BrokerMetrics(new MetricsOptions(), Names);
 
-        for (var i = 0; i < 200; i++) metrics.Connections.SoftwareSeen("client", $"{i}");
+        for (var i = 0; i < 200; i++)
+            metrics.Connections.SoftwareSeen("client", $"{i}");
         metrics.Connections.SoftwareGone("client", "0");
         metrics.Connections.SoftwareGone("client", "199");
 
         var text = await ScrapeAsync(metrics);
-        Assert.Equal(65, text.Split('\n').Count(l => l.StartsWith("raftlog_kafka_client_software{", StringComparison.Ordinal)));
-        Assert.Contains("raftlog_kafka_client_software{name=\"client\",version=\"0\"} 0\n", text, StringComparison.Ordinal);
-        Assert.Contains("raftlog_kafka_client_software{name=\"other\",version=\"other\"} 135\n", text, StringComparison.Ordinal);
+        Assert.Equal(
+            65,
+            text.Split('\n').Count(l => l.StartsWith("raftlog_kafka_client_software{", StringComparison.Ordinal))
+        );
+        Assert.Contains(
+            "raftlog_kafka_client_software{name=\"client\",version=\"0\"} 0\n",
+            text,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "raftlog_kafka_client_software{name=\"other\",version=\"other\"} 135\n",
+            text,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -333,12 +467,23 @@ public class BrokerMetricsTests
 
     private sealed class Samples : IBrokerMetricsSource
     {
-        public ClusterSample Cluster() => new(ControllerId: 2, IsController: true, Brokers: 3, FencedBrokers: 1, Peers: 2, ConnectedPeers: 1, MetadataIndex: 77, MetadataRole: ReplicaRole.Follower, SleepingGroups: 5)
-        {
-            Moves = 4,
-            MessagesDropped = 6,
-            FollowerLags = [(3, 9)],
-        };
+        public ClusterSample Cluster() =>
+            new(
+                ControllerId: 2,
+                IsController: true,
+                Brokers: 3,
+                FencedBrokers: 1,
+                Peers: 2,
+                ConnectedPeers: 1,
+                MetadataIndex: 77,
+                MetadataRole: ReplicaRole.Follower,
+                SleepingGroups: 5
+            )
+            {
+                Moves = 4,
+                MessagesDropped = 6,
+                FollowerLags = [(3, 9)],
+            };
 
         public PartitionSample[] Rows { get; set; } =
         [

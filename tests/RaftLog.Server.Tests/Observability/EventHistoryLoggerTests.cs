@@ -25,7 +25,10 @@ public sealed partial class EventHistoryLoggerTests
 
         Connected(logger, 3);
 
-        var kept = history.List().OrderBy(static each => each.Number).ToLookup(static each => each.IsRoutine, static each => each.Text);
+        var kept = history
+            .List()
+            .OrderBy(static each => each.Number)
+            .ToLookup(static each => each.IsRoutine, static each => each.Text);
         Assert.Equal(["Broker 3 is fenced", "peer[3] cannot be reached"], kept[false]);
         Assert.Equal((RecentHistory.PerKindMax, "peer[3] connected"), (kept[true].Count(), kept[true].Last()));
     }

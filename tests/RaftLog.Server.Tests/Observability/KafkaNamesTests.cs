@@ -19,19 +19,52 @@ public class KafkaNamesTests
     private const string BytesIn = "kafka_server_brokertopicmetrics_bytesin_total";
 
     [Fact]
-    public async Task They_are_there_only_when_asked_for() => Assert.Empty(await new Broker(new MetricsOptions()).ScrapeAsync());
+    public async Task They_are_there_only_when_asked_for() =>
+        Assert.Empty(await new Broker(new MetricsOptions()).ScrapeAsync());
 
     [Fact]
     public async Task Leaders_tell_offsets_and_every_replica_its_log()
     {
         var series = await new Broker().ScrapeAsync();
 
-        Assert.Equal((42, 5), (series["kafka_topic_partition_current_offset" + Orders0], series["kafka_topic_partition_oldest_offset" + Orders0]));
+        Assert.Equal(
+            (42, 5),
+            (
+                series["kafka_topic_partition_current_offset" + Orders0],
+                series["kafka_topic_partition_oldest_offset" + Orders0]
+            )
+        );
         Assert.DoesNotContain("kafka_topic_partition_current_offset" + Orders1, series);
-        Assert.Equal((1000, 2000, 44), (series["kafka_log_log_size" + Orders0], series["kafka_log_log_size" + Orders1], series["kafka_log_log_logendoffset" + Orders0]));
-        Assert.Equal((1, 0), (series["kafka_cluster_partition_atminisr" + Orders0], series["kafka_cluster_partition_underminisr" + Orders0]));
-        Assert.Equal((3, 0), (series["kafka_cluster_partition_replicascount" + Orders0], series["kafka_cluster_partition_replicascount" + Orders1]));
-        Assert.Equal((2, 1, 1), (series[Manager + "partitioncount"], series[Manager + "leadercount"], series[Manager + "underreplicatedpartitions"]));
+        Assert.Equal(
+            (1000, 2000, 44),
+            (
+                series["kafka_log_log_size" + Orders0],
+                series["kafka_log_log_size" + Orders1],
+                series["kafka_log_log_logendoffset" + Orders0]
+            )
+        );
+        Assert.Equal(
+            (1, 0),
+            (
+                series["kafka_cluster_partition_atminisr" + Orders0],
+                series["kafka_cluster_partition_underminisr" + Orders0]
+            )
+        );
+        Assert.Equal(
+            (3, 0),
+            (
+                series["kafka_cluster_partition_replicascount" + Orders0],
+                series["kafka_cluster_partition_replicascount" + Orders1]
+            )
+        );
+        Assert.Equal(
+            (2, 1, 1),
+            (
+                series[Manager + "partitioncount"],
+                series[Manager + "leadercount"],
+                series[Manager + "underreplicatedpartitions"]
+            )
+        );
     }
 
     [Fact]
@@ -43,12 +76,34 @@ public class KafkaNamesTests
         broker.IsController = false;
         var after = await broker.ScrapeAsync();
 
-        Assert.Equal((2, 1, 3), (before["kafka_brokers"], before["kafka_broker_info{id=\"2\",address=\"two:9092\"}"], before["kafka_topic_partitions{topic=\"orders\"}"]));
-        Assert.Equal((1, 0), (before["kafka_topic_partition_leader_is_preferred" + Orders0], before["kafka_topic_partition_leader_is_preferred" + Orders1]));
+        Assert.Equal(
+            (2, 1, 3),
+            (
+                before["kafka_brokers"],
+                before["kafka_broker_info{id=\"2\",address=\"two:9092\"}"],
+                before["kafka_topic_partitions{topic=\"orders\"}"]
+            )
+        );
+        Assert.Equal(
+            (1, 0),
+            (
+                before["kafka_topic_partition_leader_is_preferred" + Orders0],
+                before["kafka_topic_partition_leader_is_preferred" + Orders1]
+            )
+        );
         Assert.DoesNotContain("kafka_topic_partition_leader{topic=\"orders\",partition=\"2\"}", before);
-        Assert.Equal((1, 2), (before[Controller + "offlinepartitionscount"], before[Controller + "preferredreplicaimbalancecount"]));
-        Assert.All((string[])["kafka_brokers", "kafka_topic_partitions{topic=\"orders\"}", "kafka_topic_partition_leader" + Orders0], name => Assert.DoesNotContain(name, after));
-        Assert.All(after.Where(static s => s.Key.StartsWith(Controller, StringComparison.Ordinal)), static s => Assert.Equal(0, s.Value));
+        Assert.Equal(
+            (1, 2),
+            (before[Controller + "offlinepartitionscount"], before[Controller + "preferredreplicaimbalancecount"])
+        );
+        Assert.All(
+            (string[])
+                ["kafka_brokers", "kafka_topic_partitions{topic=\"orders\"}", "kafka_topic_partition_leader" + Orders0],
+            name => Assert.DoesNotContain(name, after)
+        );
+        Assert.All(after.Where(static s => s.Key.StartsWith(Controller, StringComparison.Ordinal)), static s =>
+            Assert.Equal(0, s.Value)
+        );
     }
 
     [Fact]
@@ -69,18 +124,28 @@ public class KafkaNamesTests
                 [$"kafka_consumergroup_lag{Billing},partition=\"0\"}}"] = 12,
                 [$"kafka_consumergroup_lag{Billing},partition=\"1\"}}"] = -1,
             },
-            series.Where(static s => s.Key.StartsWith("kafka_consumergroup", StringComparison.Ordinal)).ToDictionary());
+            series.Where(static s => s.Key.StartsWith("kafka_consumergroup", StringComparison.Ordinal)).ToDictionary()
+        );
     }
 
     [Fact]
     public async Task Of_too_many_groups_those_furthest_behind_have_series_under_both_names()
     {
-        var level = Enumerable.Range(0, GroupMetrics.GroupSeriesMax).Select(static i => new GroupSample($"a-{i:D4}", default, "Empty", 0, [new("orders", 0, 42)]));
-        GroupSample behind = new("z", default, "Empty", 0, [new("orders", 0, 2)]), unset = new("a", default, "Empty", 0, [new("orders", 0, -1)]);
+        var level = Enumerable
+            .Range(0, GroupMetrics.GroupSeriesMax)
+            .Select(static i => new GroupSample($"a-{i:D4}", default, "Empty", 0, [new("orders", 0, 42)]));
+        GroupSample behind = new("z", default, "Empty", 0, [new("orders", 0, 2)]),
+            unset = new("a", default, "Empty", 0, [new("orders", 0, -1)]);
 
         var series = await new Broker { Groups = [.. level, behind, unset] }.ScrapeAsync("raftlog_group");
 
-        Assert.Equal((40, 40), (series["raftlog_group_lag_max{group=\"z\"}"], series["kafka_consumergroup_lag_sum{consumergroup=\"z\",topic=\"orders\"}"]));
+        Assert.Equal(
+            (40, 40),
+            (
+                series["raftlog_group_lag_max{group=\"z\"}"],
+                series["kafka_consumergroup_lag_sum{consumergroup=\"z\",topic=\"orders\"}"]
+            )
+        );
         Assert.Equal((2, 0), (series["raftlog_groups_without_series"], series["raftlog_group_members{group=\"a\"}"]));
         Assert.DoesNotContain("raftlog_group_lag_max{group=\"a\"}", series);
     }
@@ -96,7 +161,13 @@ public class KafkaNamesTests
         broker.Metrics.Topics.Of("audit").Received(10, 1);
         var after = await broker.ScrapeAsync();
 
-        Assert.Equal((100, 3), (before[BytesIn + "{topic=\"orders\"}"], before["kafka_server_brokertopicmetrics_messagesin_total{topic=\"orders\"}"]));
+        Assert.Equal(
+            (100, 3),
+            (
+                before[BytesIn + "{topic=\"orders\"}"],
+                before["kafka_server_brokertopicmetrics_messagesin_total{topic=\"orders\"}"]
+            )
+        );
         Assert.Equal(110, after[BytesIn + "{topic=\"\"}"]);
         Assert.DoesNotContain(BytesIn + "{topic=\"orders\"}", after);
         Assert.DoesNotContain("kafka_log_log_size" + Orders0, after);
@@ -105,49 +176,99 @@ public class KafkaNamesTests
     [Fact]
     public async Task Without_series_for_each_partition_the_sums_remain()
     {
-        var series = await new Broker(new MetricsOptions { KafkaNames = true, PerPartition = false }) { Ends = { [new("orders", 2)] = 8 } }.ScrapeAsync();
+        var series = await new Broker(new MetricsOptions { KafkaNames = true, PerPartition = false })
+        {
+            Ends = { [new("orders", 2)] = 8 },
+        }.ScrapeAsync();
 
         Assert.DoesNotContain(series.Keys, static name => name.Contains("partition=", StringComparison.Ordinal));
-        Assert.Equal((13, 1), (series["kafka_consumergroup_lag_sum{consumergroup=\"billing\",topic=\"orders\"}"], series[Controller + "offlinepartitionscount"]));
+        Assert.Equal(
+            (13, 1),
+            (
+                series["kafka_consumergroup_lag_sum{consumergroup=\"billing\",topic=\"orders\"}"],
+                series[Controller + "offlinepartitionscount"]
+            )
+        );
     }
 
     [Fact]
     public async Task Sums_over_the_brokers_of_a_cluster_count_everything_once_also_after_the_loss_of_the_controller()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(id => cluster.StartAsync(id, static options =>
-        {
-            options.Metrics.KafkaNames = true;
-            options.TopicDefaults = new() { ["num.partitions"] = "4", ["default.replication.factor"] = "3" };
-        })));
+        await Task.WhenAll(
+            Enumerable
+                .Range(1, 3)
+                .Select(id => cluster.StartAsync(id, static options =>
+                    {
+                        options.Metrics.KafkaNames = true;
+                        options.TopicDefaults = new()
+                        {
+                            ["num.partitions"] = "4",
+                            ["default.replication.factor"] = "3",
+                        };
+                    }))
+        );
         await cluster[1].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         using var http = new HttpClient();
 
-        await AddUpAsync(("kafka_brokers", 3), ("kafka_topic_partitions", 4), ("kafka_topic_partition_in_sync_replica", 12), (Manager + "leadercount", 4),
-            (Manager + "partitioncount", 12), ("kafka_cluster_partition_replicascount", 12), (Controller + "activecontrollercount", 1));
+        await AddUpAsync(
+            ("kafka_brokers", 3),
+            ("kafka_topic_partitions", 4),
+            ("kafka_topic_partition_in_sync_replica", 12),
+            (Manager + "leadercount", 4),
+            (Manager + "partitioncount", 12),
+            ("kafka_cluster_partition_replicascount", 12),
+            (Controller + "activecontrollercount", 1)
+        );
         await cluster.KillAsync(await cluster.ControllerAsync());
 
-        await AddUpAsync(("kafka_broker_info", 2), ("kafka_topic_partition_under_replicated_partition", 4), ("kafka_topic_partition_replicas", 12),
-            (Manager + "leadercount", 4), (Controller + "fencedbrokercount", 1), (Controller + "offlinepartitionscount", 0));
+        await AddUpAsync(
+            ("kafka_broker_info", 2),
+            ("kafka_topic_partition_under_replicated_partition", 4),
+            ("kafka_topic_partition_replicas", 12),
+            (Manager + "leadercount", 4),
+            (Controller + "fencedbrokercount", 1),
+            (Controller + "offlinepartitionscount", 0)
+        );
 
-        Task AddUpAsync(params (string Name, double Sum)[] wanted) => TestCluster.EventuallyAsync(async () =>
-        {
-            var texts = await Task.WhenAll(cluster.Brokers.Select(b => http.GetStringAsync($"http://{IPAddress.Loopback}:{b.AdminEndpoint.Port}/metrics")));
-            var values = texts.SelectMany(static text => Read(text)).ToLookup(static s => s.Key.Split('{')[0], static s => s.Value);
-            return wanted.All(each => values[each.Name].Sum() == each.Sum);
-        }, string.Join(", ", wanted));
+        Task AddUpAsync(params (string Name, double Sum)[] wanted) =>
+            TestCluster.EventuallyAsync(
+                async () =>
+                {
+                    var texts = await Task.WhenAll(
+                        cluster.Brokers.Select(b =>
+                            http.GetStringAsync($"http://{IPAddress.Loopback}:{b.AdminEndpoint.Port}/metrics")
+                        )
+                    );
+                    var values = texts
+                        .SelectMany(static text => Read(text))
+                        .ToLookup(static s => s.Key.Split('{')[0], static s => s.Value);
+                    return wanted.All(each => values[each.Name].Sum() == each.Sum);
+                },
+                string.Join(", ", wanted)
+            );
     }
 
-    private static Dictionary<string, double> Read(string text, params string[] alsoOwn) => text.Split('\n')
-        .Where(line => alsoOwn.Append("kafka_").Any(prefix => line.StartsWith(prefix, StringComparison.Ordinal)))
-        .ToDictionary(static line => line[..line.LastIndexOf(' ')], static line => double.Parse(line[line.LastIndexOf(' ')..], CultureInfo.InvariantCulture));
+    private static Dictionary<string, double> Read(string text, params string[] alsoOwn) =>
+        text.Split('\n')
+            .Where(line => alsoOwn.Append("kafka_").Any(prefix => line.StartsWith(prefix, StringComparison.Ordinal)))
+            .ToDictionary(
+                static line => line[..line.LastIndexOf(' ')],
+                static line => double.Parse(line[line.LastIndexOf(' ')..], CultureInfo.InvariantCulture)
+            );
 
-    /// <summary>Broker 1 of three, of which the third is lost. It leads orders-0, follows in orders-1, and nobody leads orders-2.</summary>
+    /// <summary>
+    /// Broker 1 of three, of which the third is lost. It leads orders-0, follows in orders-1, and nobody leads
+    /// orders-2.
+    /// </summary>
     private sealed class Broker : IBrokerMetricsSource, IGroupMetricsSource, ILayoutSource
     {
         internal Broker(MetricsOptions? options = null)
         {
-            Metrics = new BrokerMetrics(options ?? new MetricsOptions { KafkaNames = true }, new MetricNames(new Dictionary<short, string>(), static _ => ""));
+            Metrics = new BrokerMetrics(
+                options ?? new MetricsOptions { KafkaNames = true },
+                new MetricNames(new Dictionary<short, string>(), static _ => "")
+            );
             Metrics.State.ReadFrom(this);
             Metrics.Groups.ReadFrom(this);
             Metrics.KafkaNames?.ReadFrom(this);
@@ -157,7 +278,8 @@ public class KafkaNamesTests
 
         internal bool IsController { get; set; } = true;
 
-        internal IReadOnlyList<GroupSample> Groups { get; init; } = [new("billing", default, "Stable", 4, [new("orders", 0, 30), new("orders", 2, 7)])];
+        internal IReadOnlyList<GroupSample> Groups { get; init; } =
+        [new("billing", default, "Stable", 4, [new("orders", 0, 30), new("orders", 2, 7)])];
 
         internal Dictionary<TopicPartition, long> Ends { get; } = new() { [new("orders", 0)] = 42 };
 
@@ -167,7 +289,8 @@ public class KafkaNamesTests
             new("orders", 1, ReplicaRole.Follower, 2, 0, 9, 9, 3, 0, 2, 2000, 3),
         ];
 
-        public ClusterSample Cluster() => new(1, IsController, Brokers: 3, FencedBrokers: 1, 2, 1, 77, ReplicaRole.Leader, 0);
+        public ClusterSample Cluster() =>
+            new(1, IsController, Brokers: 3, FencedBrokers: 1, 2, 1, 77, ReplicaRole.Leader, 0);
 
         public IEnumerable<DiskSample> Disks() => [];
 
@@ -175,14 +298,18 @@ public class KafkaNamesTests
 
         public IEnumerable<(int Id, string Address)> Brokers() => [(1, "one:9092"), (2, "two:9092")];
 
-        IEnumerable<PartitionLayout> ILayoutSource.Partitions() => [new("orders", 0, 1, 1, 3, 2), new("orders", 1, 2, 3, 3, 2), new("orders", 2, -1, 3, 1, 0)];
+        IEnumerable<PartitionLayout> ILayoutSource.Partitions() =>
+            [new("orders", 0, 1, 1, 3, 2), new("orders", 1, 2, 3, 3, 2), new("orders", 2, -1, 3, 1, 0)];
 
         public int PartitionCountOf(string topic) => 3;
 
-        public Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) => Task.FromResult(Groups);
+        public Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) =>
+            Task.FromResult(Groups);
 
-        public Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
-            Task.FromResult<IReadOnlyDictionary<TopicPartition, long>>(Ends);
+        public Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(
+            IReadOnlyCollection<TopicPartition> partitions,
+            CancellationToken cancellationToken
+        ) => Task.FromResult<IReadOnlyDictionary<TopicPartition, long>>(Ends);
 
         internal async Task<Dictionary<string, double>> ScrapeAsync(params string[] alsoOwn)
         {

@@ -8,7 +8,9 @@ using static RaftLog.Server.Tests.Configuration.ConfigurationReferenceTests;
 
 namespace RaftLog.Server.Tests.Observability;
 
-/// <summary>Generates the table of docs/reference/metrics.md from the registry. RAFTLOG_REWRITE=1 updates the page.</summary>
+/// <summary>
+/// Generates the table of docs/reference/metrics.md from the registry. RAFTLOG_REWRITE=1 updates the page.
+/// </summary>
 public partial class MetricsReferenceTests
 {
     private const string TableHead = "| Metric | Type | Labels | Description |\n|---|---|---|---|\n";
@@ -17,7 +19,10 @@ public partial class MetricsReferenceTests
     public void Reference_matches_the_registry()
     {
         var path = Path.Combine(RepositoryRoot(), "docs", "reference", "metrics.md");
-        var rows = Collectors().Select(static c => $"| `{c.Name}` | {c.GetType().Name} | {string.Join(", ", c.LabelNames)} | {c.Help} |\n");
+        var rows = Collectors()
+            .Select(static c =>
+                $"| `{c.Name}` | {c.GetType().Name} | {string.Join(", ", c.LabelNames)} | {c.Help} |\n"
+            );
         var expected = File.ReadAllText(path).Split(TableHead)[0] + TableHead + string.Concat(rows);
 
         Rewrite(path, expected);
@@ -28,7 +33,12 @@ public partial class MetricsReferenceTests
     [Fact]
     public void Reference_includes_the_metrics_that_are_registered_on_demand()
     {
-        var declared = Directory.GetFiles(Path.Combine(RepositoryRoot(), "src", "RaftLog.Server.Observability"), "*.cs", SearchOption.AllDirectories)
+        var declared = Directory
+            .GetFiles(
+                Path.Combine(RepositoryRoot(), "src", "RaftLog.Server.Observability"),
+                "*.cs",
+                SearchOption.AllDirectories
+            )
             .SelectMany(static file => MetricName().Matches(File.ReadAllText(file)))
             .Select(static match => match.Groups[1].Value)
             .ToList();
@@ -39,7 +49,10 @@ public partial class MetricsReferenceTests
 
     private static IEnumerable<Collector> Collectors()
     {
-        var metrics = new BrokerMetrics(new MetricsOptions(), new MetricNames(new Dictionary<short, string>(), static _ => ""));
+        var metrics = new BrokerMetrics(
+            new MetricsOptions(),
+            new MetricNames(new Dictionary<short, string>(), static _ => "")
+        );
         metrics.Resources.SetMemoryBudget(1);
         metrics.Resources.WatchOutOfFiles(static () => 0);
         metrics.Resources.WatchDiskReserve(static () => 0);
@@ -50,7 +63,9 @@ public partial class MetricsReferenceTests
             .OrderBy(static c => c.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>prometheus-net cannot list its collectors, and a scrape lacks the label names of a metric without samples.</summary>
+    /// <summary>
+    /// prometheus-net cannot list its collectors, and a scrape lacks the label names of a metric without samples.
+    /// </summary>
     private static IEnumerable<object> ValuesOf(object owner, string field)
     {
         var value = owner.GetType().GetField(field, BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(owner);

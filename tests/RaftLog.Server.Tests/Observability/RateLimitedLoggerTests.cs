@@ -33,45 +33,64 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
         }
 
         Assert.Equal(
-            ["127.0.0.1:50000 may not read orders", "127.0.0.1:50059 may not read orders (59 more times within 1m)", "127.0.0.1:50119 may not read orders (60 more times within 1m)"],
-            Written);
+            [
+                "127.0.0.1:50000 may not read orders",
+                "127.0.0.1:50059 may not read orders (59 more times within 1m)",
+                "127.0.0.1:50119 may not read orders (60 more times within 1m)",
+            ],
+            Written
+        );
     }
 
     [Fact]
     public void Lines_that_name_something_else_are_all_written()
     {
-        foreach (var topic in (string[])["orders", "payments", "orders", "payments"]) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
-        for (var partition = 0; partition < 3; partition++) Damaged(_logger, "orders", partition, 512 + partition);
+        foreach (var topic in (string[])["orders", "payments", "orders", "payments"])
+            Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
+        for (var partition = 0; partition < 3; partition++)
+            Damaged(_logger, "orders", partition, 512 + partition);
         Damaged(_logger, "orders", 0, 7);
 
         Assert.Equal(
             [
-                "127.0.0.1:1 may not read orders", "127.0.0.1:1 may not read payments",
-                "orders-0 lacks 512 bytes", "orders-1 lacks 513 bytes", "orders-2 lacks 514 bytes",
+                "127.0.0.1:1 may not read orders",
+                "127.0.0.1:1 may not read payments",
+                "orders-0 lacks 512 bytes",
+                "orders-1 lacks 513 bytes",
+                "orders-2 lacks 514 bytes",
             ],
-            Written);
+            Written
+        );
     }
 
     [Fact]
     public void Deferred_lines_are_written_at_shutdown_in_order_of_last_occurrence()
     {
-        foreach (var topic in (string[])["a", "b", "b", "a", "b", "a"]) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
+        foreach (var topic in (string[])["a", "b", "b", "a", "b", "a"])
+            Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
         _time.Advance(TimeSpan.FromSeconds(7));
 
         _lines.Dispose();
         Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
 
         Assert.Equal(
-            ["127.0.0.1:1 may not read b (2 more times within 7s)", "127.0.0.1:1 may not read a (2 more times within 7s)", "127.0.0.1:1 may not read a"],
-            Written.Skip(2));
+            [
+                "127.0.0.1:1 may not read b (2 more times within 7s)",
+                "127.0.0.1:1 may not read a (2 more times within 7s)",
+                "127.0.0.1:1 may not read a",
+            ],
+            Written.Skip(2)
+        );
     }
 
     [Fact]
     public void Lines_flushed_when_shutdown_begins_are_deferred_again_until_it_ends()
     {
-        for (var i = 0; i < 3; i++) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
+        for (var i = 0; i < 3; i++)
+            Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
         _lines.FlushSuppressed();
-        for (var i = 0; i < 5; i++) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
+        for (var i = 0; i < 5; i++)
+            Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
 
         Assert.Equal(["127.0.0.1:1 may not read a", "127.0.0.1:1 may not read a (2 more times within 1s)"], Written);
         _lines.Dispose();
@@ -82,7 +101,8 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     public void A_deferred_log_line_can_outlive_its_arguments()
     {
         var request = new Request();
-        for (var i = 0; i < 2; i++) Ended(_logger, request);
+        for (var i = 0; i < 2; i++)
+            Ended(_logger, request);
         request.IsGone = true;
 
         _lines.Dispose();
@@ -93,8 +113,10 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     [Fact]
     public void Of_more_different_lines_than_are_remembered_none_is_lost()
     {
-        for (var i = 0; i < 3; i++) Damaged(_logger, "t", 0, 1);
-        for (var partition = 1; partition <= RateLimitedLogger.LinesMax; partition++) Damaged(_logger, "t", partition, 1);
+        for (var i = 0; i < 3; i++)
+            Damaged(_logger, "t", 0, 1);
+        for (var partition = 1; partition <= RateLimitedLogger.LinesMax; partition++)
+            Damaged(_logger, "t", partition, 1);
 
         Assert.Equal(RateLimitedLogger.LinesMax + 2, Written.Count());
         Assert.Contains("t-0 lacks 1 bytes (2 more times within 1s)", Written);
@@ -105,18 +127,22 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     {
         using var lines = new RateLimitedLogger(new FailingLog(_log, "orders"), _time);
         var logger = lines.CreateLogger("test");
-        foreach (var topic in (string[])["orders", "payments", "orders", "payments"]) Refused(logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
+        foreach (var topic in (string[])["orders", "payments", "orders", "payments"])
+            Refused(logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
 
         _time.Advance(RateLimitedLogger.Interval);
-        foreach (var topic in (string[])["orders", "payments"]) Refused(logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
+        foreach (var topic in (string[])["orders", "payments"])
+            Refused(logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
         lines.Dispose();
 
         Assert.Equal(
             [
-                "127.0.0.1:1 may not read payments", "127.0.0.1:1 may not read payments (1 more time within 1m)",
+                "127.0.0.1:1 may not read payments",
+                "127.0.0.1:1 may not read payments (1 more time within 1m)",
                 "127.0.0.1:1 may not read payments (1 more time within 1s)",
             ],
-            Written);
+            Written
+        );
     }
 
     /// <summary>A host's log that fails at some lines, as one does whose disk is full.</summary>
@@ -138,9 +164,16 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
 
             public bool IsEnabled(LogLevel logLevel) => inner.IsEnabled(logLevel);
 
-            public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+            public void Log<TState>(
+                LogLevel logLevel,
+                EventId eventId,
+                TState state,
+                Exception? exception,
+                Func<TState, Exception?, string> formatter
+            )
             {
-                if (formatter(state, exception).Contains(word, StringComparison.Ordinal)) throw new IOException("No space left on device");
+                if (formatter(state, exception).Contains(word, StringComparison.Ordinal))
+                    throw new IOException("No space left on device");
                 inner.Log(logLevel, eventId, state, exception, formatter);
             }
         }

@@ -48,9 +48,14 @@ public class UnitsTests
 
     [Fact]
     public void Written_values_round_trip() =>
-        Gen.Long[0, long.MaxValue].Select(Gen.Int[0, 62], (value, shift) => value >> shift).ForAll(value =>
-            Units.TryParseSize(Units.FormatSize(value), out var bytes) && bytes == value
-            && Units.TryParseMilliseconds(Units.FormatMilliseconds(value), out var milliseconds) && milliseconds == value);
+        Gen.Long[0, long.MaxValue]
+            .Select(Gen.Int[0, 62], (value, shift) => value >> shift)
+            .ForAll(value =>
+                Units.TryParseSize(Units.FormatSize(value), out var bytes)
+                && bytes == value
+                && Units.TryParseMilliseconds(Units.FormatMilliseconds(value), out var milliseconds)
+                && milliseconds == value
+            );
 
     [Theory]
     [InlineData("prot", "port")]

@@ -8,7 +8,8 @@ public sealed class UserTextTests
     [InlineData("Zoë 中\tb", "Zoë 中\tb")]
     [InlineData("a\r\n\u001b[2J\u0007", @"a\r\n\u001b[2J\u0007")]
     [InlineData("a\u202eb\u009b", @"a\u202eb\u009b")]
-    public void Controls_and_direction_changes_are_escaped(string text, string escaped) => Assert.Equal(escaped, UserText.Escape(text));
+    public void Controls_and_direction_changes_are_escaped(string text, string escaped) =>
+        Assert.Equal(escaped, UserText.Escape(text));
 
     [Fact]
     public void A_document_keeps_its_layout_and_its_values()
@@ -25,5 +26,6 @@ public sealed class UserTextTests
     [InlineData("it's $(x)", @"'it'\''s $(x)'")]
     [InlineData("a\u001b[201~\u0015>marker #", "NAME")]
     [InlineData("a\nb", "NAME")]
-    public void A_shell_word_runs_nothing(string text, string word) => Assert.Equal(word, UserText.ShellWord(text, "NAME"));
+    public void A_shell_word_runs_nothing(string text, string word) =>
+        Assert.Equal(word, UserText.ShellWord(text, "NAME"));
 }

@@ -25,7 +25,11 @@ internal sealed class AuthenticationHarness : IDisposable
     internal AuthenticationHarness(Guid? nodeUuid = null)
     {
         _cluster = new TestClusterMetadata(nodeUuid ?? Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
-        Services = new AuthenticationServices(new UserDirectory(() => _cluster.Image, ("admin", "first-secret")), Time, Log.CreateLogger("logins"));
+        Services = new AuthenticationServices(
+            new UserDirectory(() => _cluster.Image, ("admin", "first-secret")),
+            Time,
+            Log.CreateLogger("logins")
+        );
     }
 
     internal FakeTimeProvider Time { get; } = new();
@@ -41,22 +45,36 @@ internal sealed class AuthenticationHarness : IDisposable
 
     public void Dispose() => Log.Dispose();
 
-    internal SaslAuthenticator NewLogin(TimeSpan? sessionLifetime = null, IPAddress? from = null) => new(
-        Services,
-        new SaslListenerSettings([Plain, Sha256, Sha512], sessionLifetime),
-        from is null ? Client : new ClientIdentity("external", new IPEndPoint(from, 40_000)),
-        ClientGone);
+    internal SaslAuthenticator NewLogin(TimeSpan? sessionLifetime = null, IPAddress? from = null) =>
+        new(
+            Services,
+            new SaslListenerSettings([Plain, Sha256, Sha512], sessionLifetime),
+            from is null ? Client : new ClientIdentity("external", new IPEndPoint(from, 40_000)),
+            ClientGone
+        );
 
     /// <summary>Gives a user a password for one mechanism; null takes it away.</summary>
-    internal async Task SetAsync(string user, string? password, ScramMechanism mechanism = ScramMechanism.Sha256, byte[]? salt = null, int iterations = 4096)
+    internal async Task SetAsync(
+        string user,
+        string? password,
+        ScramMechanism mechanism = ScramMechanism.Sha256,
+        byte[]? salt = null,
+        int iterations = 4096
+    )
     {
         ImmutableArray<byte> salted = [.. salt ?? "some salt"u8.ToArray()];
-        var credential = password is null ? null : ScramKeys.OfPassword(mechanism, Encoding.UTF8.GetBytes(password), salted, iterations);
-        var results = await _cluster.DecideAsync(machine => machine.DecideAlterScramCredentials([new(user, mechanism, credential)]), TestContext.Current.CancellationToken);
+        var credential = password is null
+            ? null
+            : ScramKeys.OfPassword(mechanism, Encoding.UTF8.GetBytes(password), salted, iterations);
+        var results = await _cluster.DecideAsync(
+            machine => machine.DecideAlterScramCredentials([new(user, mechanism, credential)]),
+            TestContext.Current.CancellationToken
+        );
         Assert.Equal(ErrorCode.None, Assert.Single(results).Error);
     }
 
-    internal static Task<SaslTokenResponse> SayAsync(SaslAuthenticator login, string token) => login.AuthenticateAsync(Encoding.UTF8.GetBytes(token));
+    internal static Task<SaslTokenResponse> SayAsync(SaslAuthenticator login, string token) =>
+        login.AuthenticateAsync(Encoding.UTF8.GetBytes(token));
 
     /// <summary>A whole login by SCRAM-SHA-256, from the handshake on.</summary>
     internal static async Task<SaslTokenResponse> LogInAsync(SaslAuthenticator login, string user, string password)
@@ -64,6 +82,8 @@ internal sealed class AuthenticationHarness : IDisposable
         Assert.Equal((ErrorCode.None, false), login.SelectMechanism(Sha256, 1));
         var client = new ScramClient(System.Security.Cryptography.HashAlgorithmName.SHA256, user, password);
         var challenge = await SayAsync(login, client.First);
-        return challenge.Error == ErrorCode.None ? await SayAsync(login, client.Final(Encoding.UTF8.GetString(challenge.Token))) : challenge;
+        return challenge.Error == ErrorCode.None
+            ? await SayAsync(login, client.Final(Encoding.UTF8.GetString(challenge.Token)))
+            : challenge;
     }
 }

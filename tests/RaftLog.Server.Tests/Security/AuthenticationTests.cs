@@ -21,7 +21,9 @@ public sealed class AuthenticationTests : IDisposable
         var login = _bench.NewLogin();
 
         Assert.NotNull(login.CheckRequest(ApiKey.Metadata));
-        Assert.All([ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api => Assert.Null(login.CheckRequest(api)));
+        Assert.All([ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api =>
+            Assert.Null(login.CheckRequest(api))
+        );
         Assert.Equal(ClientIdentity.Anonymous, _bench.Client.Principal);
         await LogInAsync(login, "alice", "secret");
 
@@ -32,7 +34,10 @@ public sealed class AuthenticationTests : IDisposable
     [Theory]
     [InlineData("alice", "wrong")]
     [InlineData("nobody", "secret")]
-    public async Task Wrong_credentials_get_the_same_response_for_any_user_and_end_authentication(string user, string password)
+    public async Task Wrong_credentials_get_the_same_response_for_any_user_and_end_authentication(
+        string user,
+        string password
+    )
     {
         await _bench.SetAsync("alice", "secret");
         var login = _bench.NewLogin();
@@ -40,9 +45,14 @@ public sealed class AuthenticationTests : IDisposable
         var response = await LogInAsync(login, user, password);
 
         Assert.Equal((ErrorCode.SaslAuthenticationFailed, true), (response.Error, response.Ends));
-        Assert.Equal("Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256", response.Message);
+        Assert.Equal(
+            "Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256",
+            response.Message
+        );
         Assert.Empty(response.Token);
-        Assert.All([ApiKey.Metadata, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api => Assert.NotNull(login.CheckRequest(api)));
+        Assert.All([ApiKey.Metadata, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api =>
+            Assert.NotNull(login.CheckRequest(api))
+        );
         Assert.Equal(ClientIdentity.Anonymous, _bench.Client.Principal);
     }
 
@@ -132,7 +142,10 @@ public sealed class AuthenticationTests : IDisposable
         await _bench.SetAsync("alice", null);
         var withoutUser = await LogInAsync(other, "alice", "changed");
 
-        Assert.Equal("Authentication failed during re-authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256", withOld.Message);
+        Assert.Equal(
+            "Authentication failed during re-authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256",
+            withOld.Message
+        );
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, withoutUser.Error);
         Assert.NotNull(login.CheckRequest(ApiKey.Produce));
     }
@@ -152,7 +165,10 @@ public sealed class AuthenticationTests : IDisposable
         var byPlain = await SayAsync(other, "\0alice\0secret");
 
         Assert.Equal("Cannot change principals during re-authentication from User.alice: User.bob", asBob.Message);
-        Assert.Equal("SASL mechanism 'PLAIN' requested by client is not supported for re-authentication of mechanism 'SCRAM-SHA-256'", byPlain.Message);
+        Assert.Equal(
+            "SASL mechanism 'PLAIN' requested by client is not supported for re-authentication of mechanism 'SCRAM-SHA-256'",
+            byPlain.Message
+        );
         Assert.All([asBob, byPlain], static response => Assert.True(response.Ends));
         Assert.Equal("User:alice", _bench.Client.Principal);
     }
@@ -161,7 +177,8 @@ public sealed class AuthenticationTests : IDisposable
     public async Task Failed_attempts_increase_the_delay_even_for_correct_passwords()
     {
         await _bench.SetAsync("alice", "secret");
-        for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
+        for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++)
+            await LogInAsync(_bench.NewLogin(), "alice", "wrong");
 
         var login = _bench.NewLogin();
         login.SelectMechanism(Plain, 1);
@@ -194,9 +211,13 @@ public sealed class AuthenticationTests : IDisposable
     public async Task Connections_of_an_address_that_guesses_wait_side_by_side()
     {
         await _bench.SetAsync("alice", "secret");
-        for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
+        for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++)
+            await LogInAsync(_bench.NewLogin(), "alice", "wrong");
 
-        Task<SaslTokenResponse>[] waiting = [.. Enumerable.Range(0, 5).Select(_ => LogInAsync(_bench.NewLogin(), "alice", "secret"))];
+        Task<SaslTokenResponse>[] waiting =
+        [
+            .. Enumerable.Range(0, 5).Select(_ => LogInAsync(_bench.NewLogin(), "alice", "secret")),
+        ];
         Assert.All(waiting, static login => Assert.False(login.IsCompleted));
         _bench.Time.Advance(TimeSpan.FromMilliseconds(100));
 
@@ -214,8 +235,16 @@ public sealed class AuthenticationTests : IDisposable
         login.SelectMechanism(Plain, 1);
         await SayAsync(login, "\0my-password\0other-word");
 
-        Assert.True(_bench.Log.HasMessage("Authentication failed for 127.0.0.1:40000 as 'alice' on listener external: wrong user or password."));
-        Assert.True(_bench.Log.HasMessage("Authentication failed for 127.0.0.1:40000 on listener external: wrong user or password."));
+        Assert.True(
+            _bench.Log.HasMessage(
+                "Authentication failed for 127.0.0.1:40000 as 'alice' on listener external: wrong user or password."
+            )
+        );
+        Assert.True(
+            _bench.Log.HasMessage(
+                "Authentication failed for 127.0.0.1:40000 on listener external: wrong user or password."
+            )
+        );
         Assert.False(_bench.Log.HasMessage("my-password"));
         Assert.False(_bench.Log.HasMessage("word'"));
         Assert.False(_bench.Log.HasMessage("other-word"));
@@ -237,7 +266,10 @@ public sealed class AuthenticationTests : IDisposable
 
     [Fact]
     public void Log_lines_about_versions_that_are_not_supported_count_as_repeated_whatever_the_number() =>
-        Assert.Equal(ProtocolViolation.Version(ApiKey.SaslHandshake, 98).RepeatName, ProtocolViolation.Version(ApiKey.SaslHandshake, 99).RepeatName);
+        Assert.Equal(
+            ProtocolViolation.Version(ApiKey.SaslHandshake, 98).RepeatName,
+            ProtocolViolation.Version(ApiKey.SaslHandshake, 99).RepeatName
+        );
 
     [Fact]
     public async Task Arbitrary_client_input_gets_a_response()
@@ -253,8 +285,13 @@ public sealed class AuthenticationTests : IDisposable
             {
                 var noise = new byte[random.Next(30)];
                 random.NextBytes(noise);
-                var response = await login.AuthenticateAsync([.. Encoding.UTF8.GetBytes(starts[random.Next(starts.Length)]), .. noise]);
-                Assert.True(response.Error is ErrorCode.None or ErrorCode.SaslAuthenticationFailed or ErrorCode.IllegalSaslState);
+                var response = await login.AuthenticateAsync([
+                    .. Encoding.UTF8.GetBytes(starts[random.Next(starts.Length)]),
+                    .. noise,
+                ]);
+                Assert.True(
+                    response.Error is ErrorCode.None or ErrorCode.SaslAuthenticationFailed or ErrorCode.IllegalSaslState
+                );
             }
 
             Assert.False(login.IsAuthenticated);

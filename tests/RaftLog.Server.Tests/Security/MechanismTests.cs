@@ -18,7 +18,10 @@ public sealed class MechanismTests : IDisposable
     [Theory]
     [InlineData("alice", ErrorCode.None)]
     [InlineData("admin", ErrorCode.SaslAuthenticationFailed)]
-    public async Task The_configured_administrator_fails_a_running_SCRAM_exchange_only_if_the_new_user_replaces_it(string newUser, ErrorCode expected)
+    public async Task The_configured_administrator_fails_a_running_SCRAM_exchange_only_if_the_new_user_replaces_it(
+        string newUser,
+        ErrorCode expected
+    )
     {
         var login = _bench.NewLogin();
         login.SelectMechanism(AuthenticationHarness.Sha256, 1);
@@ -35,13 +38,21 @@ public sealed class MechanismTests : IDisposable
     public async Task The_example_of_RFC_7677_comes_out()
     {
         await _bench.SetAsync("user", "pencil", salt: Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ=="));
-        var exchange = new ScramExchange(_bench.Services.Users, ScramMechanism.Sha256, "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0");
+        var exchange = new ScramExchange(
+            _bench.Services.Users,
+            ScramMechanism.Sha256,
+            "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0"
+        );
 
         var challenge = await exchange.NextAsync("n,,n=user,r=rOprNGfwEbeRWgbNEkqO"u8.ToArray());
         var end = await exchange.NextAsync(
-            "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="u8.ToArray());
+            "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="u8.ToArray()
+        );
 
-        Assert.Equal("r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", Encoding.UTF8.GetString(challenge.Token));
+        Assert.Equal(
+            "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096",
+            Encoding.UTF8.GetString(challenge.Token)
+        );
         Assert.Equal("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", Encoding.UTF8.GetString(end.Token));
         Assert.Equal("user", end.User);
     }
@@ -54,7 +65,10 @@ public sealed class MechanismTests : IDisposable
         var tooLong = new ScramClient(HashAlgorithmName.SHA256, "alice", "secret", new string('n', 5000));
 
         Assert.Null((await NewExchange().NextAsync(Encoding.UTF8.GetBytes(longest.First))).Failure);
-        Assert.Equal("malformed SCRAM message", (await NewExchange().NextAsync(Encoding.UTF8.GetBytes(tooLong.First))).Failure?.Reason);
+        Assert.Equal(
+            "malformed SCRAM message",
+            (await NewExchange().NextAsync(Encoding.UTF8.GetBytes(tooLong.First))).Failure?.Reason
+        );
 
         ScramExchange NewExchange() => new(_bench.Services.Users, ScramMechanism.Sha256);
     }
@@ -66,7 +80,11 @@ public sealed class MechanismTests : IDisposable
     public async Task Both_sides_prove_themselves(ScramMechanism mechanism, string user)
     {
         await _bench.SetAsync(user, "sécret", mechanism, iterations: 8192);
-        var client = new ScramClient(mechanism == ScramMechanism.Sha512 ? HashAlgorithmName.SHA512 : HashAlgorithmName.SHA256, user, "sécret");
+        var client = new ScramClient(
+            mechanism == ScramMechanism.Sha512 ? HashAlgorithmName.SHA512 : HashAlgorithmName.SHA256,
+            user,
+            "sécret"
+        );
 
         var (end, _) = await ExchangeAsync(client, mechanism);
 
@@ -80,12 +98,20 @@ public sealed class MechanismTests : IDisposable
         await _bench.SetAsync("alice", "secret");
         Func<string, string, string>[] wrong =
         [
-            static (own, _) => own, static (own, whole) => whole[own.Length..], static (own, whole) => own + own + whole, static (_, whole) => whole + "x",
-            static (_, whole) => whole[..^1], static (_, _) => "",
+            static (own, _) => own,
+            static (own, whole) => whole[own.Length..],
+            static (own, whole) => own + own + whole,
+            static (_, whole) => whole + "x",
+            static (_, whole) => whole[..^1],
+            static (_, _) => "",
         ];
 
-        Assert.Equal("alice", (await ExchangeAsync(NewClient(), ScramMechanism.Sha256, static (own, whole) => own + whole)).End.User);
-        foreach (var nonce in wrong) Assert.NotNull((await ExchangeAsync(NewClient(), ScramMechanism.Sha256, nonce)).End.Failure);
+        Assert.Equal(
+            "alice",
+            (await ExchangeAsync(NewClient(), ScramMechanism.Sha256, static (own, whole) => own + whole)).End.User
+        );
+        foreach (var nonce in wrong)
+            Assert.NotNull((await ExchangeAsync(NewClient(), ScramMechanism.Sha256, nonce)).End.Failure);
     }
 
     [Theory]
@@ -99,7 +125,9 @@ public sealed class MechanismTests : IDisposable
         var challenge = await exchange.NextAsync(Encoding.UTF8.GetBytes(client.First));
 
         await _bench.SetAsync("alice", password);
-        var end = await exchange.NextAsync(Encoding.UTF8.GetBytes(client.Final(Encoding.UTF8.GetString(challenge.Token))));
+        var end = await exchange.NextAsync(
+            Encoding.UTF8.GetBytes(client.Final(Encoding.UTF8.GetString(challenge.Token)))
+        );
 
         Assert.NotNull(end.Failure);
         Assert.Null(end.User);
@@ -131,19 +159,28 @@ public sealed class MechanismTests : IDisposable
         foreach (var user in (string[])["eve", "eve", "mallory", "admin"])
         {
             var exchange = new ScramExchange(_bench.Services.Users, ScramMechanism.Sha256);
-            challenges.Add(Encoding.UTF8.GetString((await exchange.NextAsync(Encoding.UTF8.GetBytes($"n,,n={user},r=abc"))).Token).Split(','));
+            challenges.Add(
+                Encoding
+                    .UTF8.GetString((await exchange.NextAsync(Encoding.UTF8.GetBytes($"n,,n={user},r=abc"))).Token)
+                    .Split(',')
+            );
         }
 
         Assert.Equal(challenges[0][1], challenges[1][1]);
         Assert.Equal(3, challenges.Select(static parts => parts[1]).Distinct().Count());
         Assert.All(challenges, static parts => Assert.Equal("i=8192", parts[2]));
-        Assert.All(challenges, static parts => Assert.Matches("^[0-9a-z]{20,26}$", Encoding.ASCII.GetString(Convert.FromBase64String(parts[1][2..]))));
+        Assert.All(challenges, static parts =>
+            Assert.Matches("^[0-9a-z]{20,26}$", Encoding.ASCII.GetString(Convert.FromBase64String(parts[1][2..])))
+        );
     }
 
     [Theory]
     [InlineData(ScramMechanism.Sha256, 4096)]
     [InlineData(ScramMechanism.Sha512, 8192)]
-    public async Task Unknown_users_get_the_iteration_count_of_known_users_of_the_same_mechanism(ScramMechanism mechanism, int expected)
+    public async Task Unknown_users_get_the_iteration_count_of_known_users_of_the_same_mechanism(
+        ScramMechanism mechanism,
+        int expected
+    )
     {
         await _bench.SetAsync("alice", "secret", ScramMechanism.Sha256, iterations: 4096);
         await _bench.SetAsync("bob", "secret", ScramMechanism.Sha512, iterations: 8192);
@@ -162,7 +199,8 @@ public sealed class MechanismTests : IDisposable
         Assert.Equal(SaltIn(one), SaltIn(same));
         Assert.NotEqual(SaltIn(one), SaltIn(other)); // clusters of the same id
 
-        static byte[] SaltIn(AuthenticationHarness bench) => [.. bench.Services.Users.Find("eve", ScramMechanism.Sha256).Credential.Salt];
+        static byte[] SaltIn(AuthenticationHarness bench) =>
+            [.. bench.Services.Users.Find("eve", ScramMechanism.Sha256).Credential.Salt];
     }
 
     [Theory]
@@ -188,7 +226,10 @@ public sealed class MechanismTests : IDisposable
     [InlineData("\0eve\0secret", "Authentication failed: Invalid username or password")]
     [InlineData("\0\0secret", "Authentication failed: username not specified")]
     [InlineData("\0alice\0", "Authentication failed: password not specified")]
-    [InlineData("bob\0alice\0secret", "Authentication failed: Client requested an authorization id that is different from username")]
+    [InlineData(
+        "bob\0alice\0secret",
+        "Authentication failed: Client requested an authorization id that is different from username"
+    )]
     [InlineData("alice\0secret", "Invalid SASL/PLAIN response: expected 3 tokens")]
     [InlineData("\0alice\0sec\0ret", "Invalid SASL/PLAIN response: expected 3 tokens")]
     [InlineData("", "Invalid SASL/PLAIN response: expected 3 tokens")]
@@ -201,14 +242,20 @@ public sealed class MechanismTests : IDisposable
 
         var response = await SayAsync(login, token);
 
-        Assert.Equal((problem is null ? ErrorCode.None : ErrorCode.SaslAuthenticationFailed, problem), (response.Error, response.Message));
+        Assert.Equal(
+            (problem is null ? ErrorCode.None : ErrorCode.SaslAuthenticationFailed, problem),
+            (response.Error, response.Message)
+        );
         Assert.Equal(problem is null, login.IsAuthenticated);
     }
 
     [Theory]
     [InlineData("new", ErrorCode.None)]
     [InlineData("old", ErrorCode.SaslAuthenticationFailed)]
-    public async Task A_password_that_was_replaced_for_sha_512_no_longer_passes_by_plain(string password, ErrorCode expected)
+    public async Task A_password_that_was_replaced_for_sha_512_no_longer_passes_by_plain(
+        string password,
+        ErrorCode expected
+    )
     {
         await _bench.SetAsync("alice", "old", ScramMechanism.Sha256);
         await _bench.SetAsync("alice", "old", ScramMechanism.Sha512);
@@ -227,7 +274,10 @@ public sealed class MechanismTests : IDisposable
         // Only the other mechanism: the first password must not live on in this one.
         await _bench.SetAsync("admin", "changed", ScramMechanism.Sha512);
 
-        Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await LogInAsync(_bench.NewLogin(), "admin", "first-secret")).Error);
+        Assert.Equal(
+            ErrorCode.SaslAuthenticationFailed,
+            (await LogInAsync(_bench.NewLogin(), "admin", "first-secret")).Error
+        );
         var login = _bench.NewLogin();
         login.SelectMechanism(Plain, 1);
         Assert.Equal(ErrorCode.None, (await SayAsync(login, "\0admin\0changed")).Error);
@@ -236,10 +286,18 @@ public sealed class MechanismTests : IDisposable
     private static ScramClient NewClient() => new(HashAlgorithmName.SHA256, "alice", "secret");
 
     private async Task<(SaslStep End, SaslStep Challenge)> ExchangeAsync(
-        ScramClient client, ScramMechanism mechanism, Func<string, string, string>? nonce = null)
+        ScramClient client,
+        ScramMechanism mechanism,
+        Func<string, string, string>? nonce = null
+    )
     {
         var exchange = new ScramExchange(_bench.Services.Users, mechanism);
         var challenge = await exchange.NextAsync(Encoding.UTF8.GetBytes(client.First));
-        return (await exchange.NextAsync(Encoding.UTF8.GetBytes(client.Final(Encoding.UTF8.GetString(challenge.Token), nonce))), challenge);
+        return (
+            await exchange.NextAsync(
+                Encoding.UTF8.GetBytes(client.Final(Encoding.UTF8.GetString(challenge.Token), nonce))
+            ),
+            challenge
+        );
     }
 }

@@ -62,14 +62,24 @@ public sealed class PasswordChecksTests : IDisposable
         Assert.Equal(["repeated", "first", "new"], _checked);
     }
 
-    private Task<bool> BeginLongCheck() => _checks.CheckAsync(Flooding, false, () =>
-    {
-        _firstMayEnd.Wait(Ct);
-        return Note("first");
-    }, Ct);
+    private Task<bool> BeginLongCheck() =>
+        _checks.CheckAsync(
+            Flooding,
+            false,
+            () =>
+            {
+                _firstMayEnd.Wait(Ct);
+                return Note("first");
+            },
+            Ct
+        );
 
-    private Task<bool> CheckAsync(string name, IPAddress from, bool isRepeated = false, CancellationToken? clientGone = null) =>
-        _checks.CheckAsync(from, isRepeated, () => Note(name), clientGone ?? Ct);
+    private Task<bool> CheckAsync(
+        string name,
+        IPAddress from,
+        bool isRepeated = false,
+        CancellationToken? clientGone = null
+    ) => _checks.CheckAsync(from, isRepeated, () => Note(name), clientGone ?? Ct);
 
     private bool Note(string name)
     {

@@ -8,12 +8,22 @@ public sealed class PrincipalTests
 {
     /// <summary>Each row: a subject, and what Java's X500Principal.getName() makes of it, as Kafka does.</summary>
     [Theory]
-    [InlineData("303a310b3009060355040613025553310d300b060355040a130441636d65310c300a060355040b1303656e67310e300c06035504031305616c696365", "CN=alice,OU=eng,O=Acme,C=US")]
+    [InlineData(
+        "303a310b3009060355040613025553310d300b060355040a130441636d65310c300a060355040b1303656e67310e300c06035504031305616c696365",
+        "CN=alice,OU=eng,O=Acme,C=US"
+    )]
     [InlineData(
         "3081a931123010060a0992268993f22c64010113026a6431133011060a0992268993f22c6401191603636f6d31173015060a0992268993f22c64011916076578616d706c65310e300c060355040913055761792031310d300b060355040713044265726e310d300b060355040813044265726e31233021060355040a0c1a41636d65202b20536f6e73203d20227822203c793e3b20237a5c3112301006035504031309446f652c204a6f686e",
-        """CN=Doe\, John,O=Acme \+ Sons \= \"x\" \<y\>\; \#z\\,ST=Bern,L=Bern,STREET=Way 1,DC=example,DC=com,UID=jd""")]
-    [InlineData("3036310b30090603550405130231323111300f06035504030c08c385736520e4b8ad3114301206092a864886f70d01090116056140622e63", "1.2.840.113549.1.9.1=#16056140622e63,CN=Åse 中,2.5.4.5=#13023132")]
-    [InlineData("3028310b3009060355040b0c0223783119301706035504031310206c65616420616e6420747261696c20", """CN=\ lead and trail\ ,OU=\#x""")]
+        """CN=Doe\, John,O=Acme \+ Sons \= \"x\" \<y\>\; \#z\\,ST=Bern,L=Bern,STREET=Way 1,DC=example,DC=com,UID=jd"""
+    )]
+    [InlineData(
+        "3036310b30090603550405130231323111300f06035504030c08c385736520e4b8ad3114301206092a864886f70d01090116056140622e63",
+        "1.2.840.113549.1.9.1=#16056140622e63,CN=Åse 中,2.5.4.5=#13023132"
+    )]
+    [InlineData(
+        "3028310b3009060355040b0c0223783119301706035504031310206c65616420616e6420747261696c20",
+        """CN=\ lead and trail\ ,OU=\#x"""
+    )]
     public void A_subject_is_written_as_Kafka_writes_it(string encoded, string text) =>
         Assert.Equal(text, SubjectName.Of(new X500DistinguishedName(Convert.FromHexString(encoded))));
 
@@ -37,7 +47,10 @@ public sealed class PrincipalTests
         Assert.Equal("CN=" + text, SubjectName.Of(subject.Build()));
     }
 
-    /// <summary>Each row: a common name with its type, and what Java 17 makes of it, which takes the bytes of every type of text for UTF-8.</summary>
+    /// <summary>
+    /// Each row: a common name with its type, and what Java 17 makes of it, which takes the bytes of every type of text
+    /// for UTF-8.
+    /// </summary>
     [Theory]
     [InlineData("130741636d65202331", @"CN=Acme \#1")]
     [InlineData("16056123624063", @"CN=a\#b@c")]
@@ -51,7 +64,8 @@ public sealed class PrincipalTests
     {
         var attribute = "0603550403" + value;
         var name = $"30{attribute.Length / 2:x2}{attribute}";
-        foreach (var tag in (string[])["31", "30"]) name = $"{tag}{name.Length / 2:x2}{name}";
+        foreach (var tag in (string[])["31", "30"])
+            name = $"{tag}{name.Length / 2:x2}{name}";
 
         Assert.Equal(text, SubjectName.Of(new X500DistinguishedName(Convert.FromHexString(name))));
     }
@@ -83,7 +97,8 @@ public sealed class PrincipalTests
     [Theory]
     [InlineData(@"RULE:CN=(\w+)/$1/")]
     [InlineData(@"RULE:CN=([\w-]+)/$1/")]
-    public void Predefined_classes_hold_ASCII_only(string rules) => Assert.Null(PrincipalRules.Parse(rules).NameOf("CN=Zoë"));
+    public void Predefined_classes_hold_ASCII_only(string rules) =>
+        Assert.Null(PrincipalRules.Parse(rules).NameOf("CN=Zoë"));
 
     [Theory]
     [InlineData("CN=(.*)", "'CN=(.*)' begins with neither RULE: nor DEFAULT")]
@@ -97,5 +112,9 @@ public sealed class PrincipalTests
     [InlineData("RULE:(a)/$2/", "'$2' in '$2' names no group")]
     [InlineData("RULE:(a)/$&/", "'$' in '$&' names no group")]
     public void Invalid_rules_are_reported(string rules, string why) =>
-        Assert.StartsWith(why, Assert.Throws<FormatException>(() => PrincipalRules.Parse(rules)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            why,
+            Assert.Throws<FormatException>(() => PrincipalRules.Parse(rules)).Message,
+            StringComparison.Ordinal
+        );
 }

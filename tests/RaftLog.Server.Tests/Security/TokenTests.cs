@@ -12,7 +12,9 @@ using static RaftLog.Server.Tests.Security.AuthenticationHarness;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>OAUTHBEARER, with an issuer whose keys the test has made. Tokens are written here, from RFC 7519 alone.</summary>
+/// <summary>
+/// OAUTHBEARER, with an issuer whose keys the test has made. Tokens are written here, from RFC 7519 alone.
+/// </summary>
 public sealed class TokenTests : IDisposable
 {
     // Making one takes up to a second.
@@ -76,7 +78,8 @@ public sealed class TokenTests : IDisposable
             "nbf" => Token(startsInSeconds: 60),
             "key" => Token(key: OtherKey),
             "none" => Unsigned("none") + ".",
-            "hmac" => $"{Unsigned("HS256")}.{Encode(HMACSHA256.HashData(Key.ExportSubjectPublicKeyInfo(), Encoding.UTF8.GetBytes(Unsigned("HS256"))))}",
+            "hmac" =>
+                $"{Unsigned("HS256")}.{Encode(HMACSHA256.HashData(Key.ExportSubjectPublicKeyInfo(), Encoding.UTF8.GetBytes(Unsigned("HS256"))))}",
             "jwe" => Unsigned("ES256") + "!.a.b.c",
             _ => "no.token",
         };
@@ -85,7 +88,10 @@ public sealed class TokenTests : IDisposable
         var first = await SayAsync(login, Message(token));
         var second = await SayAsync(login, "\u0001");
 
-        Assert.Equal((ErrorCode.None, """{"status":"invalid_token"}"""), (first.Error, Encoding.UTF8.GetString(first.Token)));
+        Assert.Equal(
+            (ErrorCode.None, """{"status":"invalid_token"}"""),
+            (first.Error, Encoding.UTF8.GetString(first.Token))
+        );
         Assert.Equal((ErrorCode.SaslAuthenticationFailed, true), (second.Error, second.Ends));
         Assert.Equal(ClientIdentity.Anonymous, client.Principal);
         Assert.True(_bench.Log.HasMessage(reason), string.Join('\n', _bench.Log.Lines));
@@ -114,7 +120,10 @@ public sealed class TokenTests : IDisposable
         using var rules = Open(options);
 
         Assert.Equal("its token has no name in the claim email", (await rules.AuthenticateAsync(Token())).Problem);
-        Assert.Equal("a@example.test", (await rules.AuthenticateAsync(Token(more: "\"email\":\"a@example.test\","))).User);
+        Assert.Equal(
+            "a@example.test",
+            (await rules.AuthenticateAsync(Token(more: "\"email\":\"a@example.test\","))).User
+        );
         Assert.Null((await rules.AuthenticateAsync(Token(more: "\"email\":[\"a\",\"b\"],"))).User);
         Assert.Null((await rules.AuthenticateAsync(Token(more: "\"email\":7,"))).User);
     }
@@ -141,7 +150,13 @@ public sealed class TokenTests : IDisposable
     public async Task An_empty_key_set_revokes_all_keys(string text, string? user)
     {
         var source = new Source { Text = text };
-        using var rules = OAuthTokenValidator.Of(Options(), source, KeysOf(Key), _bench.Time, _bench.Log.CreateLogger("keys"));
+        using var rules = OAuthTokenValidator.Of(
+            Options(),
+            source,
+            KeysOf(Key),
+            _bench.Time,
+            _bench.Log.CreateLogger("keys")
+        );
 
         await rules.AuthenticateAsync(Token(key: OtherKey));
 
@@ -155,25 +170,38 @@ public sealed class TokenTests : IDisposable
     {
         File.WriteAllText(KeysFile, KeysOf(Key).Replace("\"use\":\"sig\"", purpose, StringComparison.Ordinal));
 
-        Assert.EndsWith("the JWK set has no public signing keys", Assert.Throws<BrokerStartException>(() => Open(Options())).Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "the JWK set has no public signing keys",
+            Assert.Throws<BrokerStartException>(() => Open(Options())).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
-    [InlineData("""{"alg":"RS256","kid":"1","crit":["x"],"x":1}""", "its token has a critical header, which is not supported")]
+    [InlineData(
+        """{"alg":"RS256","kid":"1","crit":["x"],"x":1}""",
+        "its token has a critical header, which is not supported"
+    )]
     [InlineData("""{"alg":"EdDSA","kid":"2"}""", "its token is signed with an unsupported algorithm")]
     public async Task An_unsupported_header_is_rejected_with_its_reason(string header, string problem)
     {
         WriteKeys(Key);
         using var rules = Open(Options());
         var unsigned = $"{Encode(Encoding.UTF8.GetBytes(header))}.{Token().Split('.')[1]}";
-        var signature = Key.SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        var signature = Key.SignData(
+            Encoding.UTF8.GetBytes(unsigned),
+            HashAlgorithmName.SHA256,
+            RSASignaturePadding.Pkcs1
+        );
 
         Assert.Equal(problem, (await rules.AuthenticateAsync($"{unsigned}.{Encode(signature)}")).Problem);
     }
 
     [Theory]
     [InlineData("""{"keys":[]}""")]
-    [InlineData("""{"keys":[{"kty":"oct","use":"sig","kid":"1","k":"c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlY3JldA"}]}""")]
+    [InlineData(
+        """{"keys":[{"kty":"oct","use":"sig","kid":"1","k":"c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlY3JldA"}]}"""
+    )]
     [InlineData("no keys")]
     [InlineData("")]
     public void A_file_without_public_keys_is_no_start(string text)
@@ -182,7 +210,11 @@ public sealed class TokenTests : IDisposable
 
         var problem = Assert.Throws<BrokerStartException>(() => Open(Options())).Message;
 
-        Assert.StartsWith($"listeners.0.sasl.oauth.jwksFile: {KeysFile} cannot be used: ", problem, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"listeners.0.sasl.oauth.jwksFile: {KeysFile} cannot be used: ",
+            problem,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -193,7 +225,8 @@ public sealed class TokenTests : IDisposable
         Assert.Equal("alice", (await rules.AuthenticateAsync(Token())).User);
 
         source.Text = KeysOf(OtherKey);
-        for (var i = 0; i < 5; i++) Assert.Null((await rules.AuthenticateAsync(Token(key: OtherKey))).User);
+        for (var i = 0; i < 5; i++)
+            Assert.Null((await rules.AuthenticateAsync(Token(key: OtherKey))).User);
         Assert.Equal(1, source.Reads);
 
         _bench.Time.Advance(source.RefreshIntervalMin);
@@ -206,7 +239,10 @@ public sealed class TokenTests : IDisposable
     {
         var source = new Source();
         using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
-        Assert.Equal("the issuer's signing keys (JWKS) are not loaded yet", (await rules.AuthenticateAsync(Token())).Problem);
+        Assert.Equal(
+            "the issuer's signing keys (JWKS) are not loaded yet",
+            (await rules.AuthenticateAsync(Token())).Problem
+        );
         Assert.True(_bench.Log.HasMessage("OAUTHBEARER authentication fails"));
 
         source.Text = KeysOf(Key);
@@ -228,7 +264,11 @@ public sealed class TokenTests : IDisposable
     [InlineData("{0}/realm", "{0}/keys", null)]
     [InlineData("{0}/other", "{0}/keys", "names an issuer other than")]
     [InlineData("{0}/realm", "file:///keys", "its jwks_uri is missing, or is not a remote https address")]
-    public async Task Discovery_finds_the_keys_of_the_configured_issuer_only(string namedIssuer, string namedKeys, string? problem)
+    public async Task Discovery_finds_the_keys_of_the_configured_issuer_only(
+        string namedIssuer,
+        string namedKeys,
+        string? problem
+    )
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -236,13 +276,19 @@ public sealed class TokenTests : IDisposable
         app.Urls.Add("http://127.0.0.1:0");
         app.MapGet("/keys", () => KeysOf(Key));
         app.MapGet("/realm/.well-known/openid-configuration", () =>
-            $$"""{"issuer":"{{namedIssuer}}","jwks_uri":"{{namedKeys}}"}""".Replace("{0}", app.Urls.First(), StringComparison.Ordinal));
+            $$"""{"issuer":"{{namedIssuer}}","jwks_uri":"{{namedKeys}}"}""".Replace(
+                "{0}",
+                app.Urls.First(),
+                StringComparison.Ordinal
+            )
+        );
         await app.StartAsync(TestContext.Current.CancellationToken);
         var issuer = $"{app.Urls.First()}/realm";
         using var rules = Open(new ListenerOAuthOptions { Issuer = issuer, Audience = "raftlog" });
 
         Assert.Equal(problem is null ? "alice" : null, (await rules.AuthenticateAsync(Token(issuer))).User);
-        if (problem is not null) Assert.True(_bench.Log.HasMessage(problem));
+        if (problem is not null)
+            Assert.True(_bench.Log.HasMessage(problem));
     }
 
     [Theory]
@@ -271,8 +317,13 @@ public sealed class TokenTests : IDisposable
         await app.StartAsync(TestContext.Current.CancellationToken);
         var url = new Uri(app.Urls.First());
 
-        Assert.Equal(KeysOf(Key), await new KeyUrl(new Uri(url, "keys")).ReadAsync(TestContext.Current.CancellationToken));
-        var rejection = await Assert.ThrowsAsync<HttpRequestException>(() => new KeyUrl(new Uri(url, "elsewhere")).ReadAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(
+            KeysOf(Key),
+            await new KeyUrl(new Uri(url, "keys")).ReadAsync(TestContext.Current.CancellationToken)
+        );
+        var rejection = await Assert.ThrowsAsync<HttpRequestException>(() =>
+            new KeyUrl(new Uri(url, "elsewhere")).ReadAsync(TestContext.Current.CancellationToken)
+        );
         Assert.Equal("the server returned HTTP 302", rejection.Message);
     }
 
@@ -280,14 +331,26 @@ public sealed class TokenTests : IDisposable
     {
         WriteKeys(Key);
         var client = new ClientIdentity("external", _bench.Client.Address);
-        var login = new SaslAuthenticator(_bench.Services, new SaslListenerSettings([SaslMechanisms.OAuthBearer]) { Tokens = _rules = Open(Options()) }, client, default);
+        var login = new SaslAuthenticator(
+            _bench.Services,
+            new SaslListenerSettings([SaslMechanisms.OAuthBearer]) { Tokens = _rules = Open(Options()) },
+            client,
+            default
+        );
         Assert.Equal((ErrorCode.None, false), login.SelectMechanism(SaslMechanisms.OAuthBearer, 1));
         return (login, client);
     }
 
-    private ListenerOAuthOptions Options() => new() { Issuer = "https://issuer.test", Audience = "raftlog", JwksFile = KeysFile };
+    private ListenerOAuthOptions Options() =>
+        new()
+        {
+            Issuer = "https://issuer.test",
+            Audience = "raftlog",
+            JwksFile = KeysFile,
+        };
 
-    private OAuthTokenValidator Open(ListenerOAuthOptions options) => OAuthTokenValidator.Open(options, "listeners.0.sasl.oauth", _bench.Time, _bench.Log.CreateLogger("keys"));
+    private OAuthTokenValidator Open(ListenerOAuthOptions options) =>
+        OAuthTokenValidator.Open(options, "listeners.0.sasl.oauth", _bench.Time, _bench.Log.CreateLogger("keys"));
 
     private void WriteKeys(RSA key) => File.WriteAllText(KeysFile, KeysOf(key));
 
@@ -297,22 +360,37 @@ public sealed class TokenTests : IDisposable
         return $$"""{"keys":[{"kty":"RSA","use":"sig","kid":"1","n":"{{Encode(parts.Modulus!)}}","e":"{{Encode(parts.Exponent!)}}"}]}""";
     }
 
-    private static string Message(string token, string start = "n,,") => $"{start}\u0001auth=Bearer {token}\u0001traceId=7\u0001\u0001";
+    private static string Message(string token, string start = "n,,") =>
+        $"{start}\u0001auth=Bearer {token}\u0001traceId=7\u0001\u0001";
 
     private static string Token(
-        string issuer = "https://issuer.test", string audience = "raftlog", string subject = "alice", int lifetimeSeconds = 600, int startsInSeconds = -1000, RSA? key = null, string more = "")
+        string issuer = "https://issuer.test",
+        string audience = "raftlog",
+        string subject = "alice",
+        int lifetimeSeconds = 600,
+        int startsInSeconds = -1000,
+        RSA? key = null,
+        string more = ""
+    )
     {
         var unsigned = Unsigned("RS256", issuer, audience, subject, lifetimeSeconds, startsInSeconds, more);
         return $"{unsigned}.{Encode((key ?? Key).SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
     }
 
     private static string Unsigned(
-        string algorithm, string issuer = "https://issuer.test", string audience = "raftlog", string subject = "alice", int lifetimeSeconds = 600,
-        int startsInSeconds = -1000, string more = "")
+        string algorithm,
+        string issuer = "https://issuer.test",
+        string audience = "raftlog",
+        string subject = "alice",
+        int lifetimeSeconds = 600,
+        int startsInSeconds = -1000,
+        string more = ""
+    )
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         var header = $$"""{"alg":"{{algorithm}}","kid":"1","typ":"JWT"}""";
-        var claims = $$"""{ {{more}}"iss":"{{issuer}}","aud":"{{audience}}","sub":"{{subject}}","iat":{{now - 1000}},"nbf":{{now + startsInSeconds}},"exp":{{now + lifetimeSeconds}}}""";
+        var claims =
+            $$"""{ {{more}}"iss":"{{issuer}}","aud":"{{audience}}","sub":"{{subject}}","iat":{{now - 1000}},"nbf":{{now + startsInSeconds}},"exp":{{now + lifetimeSeconds}}}""";
         return $"{Encode(Encoding.UTF8.GetBytes(header))}.{Encode(Encoding.UTF8.GetBytes(claims))}";
     }
 

@@ -4,25 +4,33 @@ using RaftLog.Raft;
 namespace RaftLog.Simulation.Consensus;
 
 /// <summary>
-/// Three replicas of the core on one thread, with logs in memory, as a driver would run them: what was proposed since the last round leaves in one
-/// message per follower, is flushed at once, and completes one proposal at a time when it is committed. Allocates nothing once it is warm.
+/// Three replicas of the core on one thread, with logs in memory, as a driver would run them: what was proposed since
+/// the last round leaves in one message per follower, is flushed at once, and completes one proposal at a time when it
+/// is committed. Allocates nothing once it is warm.
 /// </summary>
 public sealed class CoreGroup
 {
     private const int Voters = 3;
     private readonly Replica[] _replicas = new Replica[Voters];
     private readonly Payload _payload;
-    private readonly Completion[] _completions = [.. Enumerable.Range(0, RingLog.Capacity).Select(_ => new Completion())];
+    private readonly Completion[] _completions =
+    [
+        .. Enumerable.Range(0, RingLog.Capacity).Select(_ => new Completion()),
+    ];
     private LogIndex _completed;
 
     public CoreGroup(int payloadBytes = 128)
     {
         _payload = new PayloadPool().Copy(new byte[payloadBytes]);
-        var members = Enumerable.Range(1, Voters).Select(id => new Member(new NodeId(id), new Guid(id, 0, 0, new byte[8])));
+        var members = Enumerable
+            .Range(1, Voters)
+            .Select(id => new Member(new NodeId(id), new Guid(id, 0, 0, new byte[8])));
         var configuration = RaftConfiguration.Create(members);
-        for (var i = 0; i < Voters; i++) _replicas[i] = new Replica(i + 1, configuration);
+        for (var i = 0; i < Voters; i++)
+            _replicas[i] = new Replica(i + 1, configuration);
         _replicas[0].Node.Campaign();
-        while (!Leader.IsLeader || Leader.CommitIndex.Value == 0) Round();
+        while (!Leader.IsLeader || Leader.CommitIndex.Value == 0)
+            Round();
     }
 
     public RaftNode Leader => _replicas[0].Node;
@@ -32,31 +40,37 @@ public sealed class CoreGroup
     /// <summary>Proposals whose completion was called.</summary>
     public long Completed { get; private set; }
 
-    /// <summary>Proposes so many entries, each with a completion of its own, and runs the group until all of them are called.</summary>
+    /// <summary>
+    /// Proposes so many entries, each with a completion of its own, and runs the group until all of them are called.
+    /// </summary>
     public void ProposeAndComplete(int count)
     {
         var target = Completed + count;
         for (var i = 0; i < count; i++)
         {
             var result = Leader.Propose(EntryKind.Data, recordSpan: 1, appendTimeMs: 0, _payload, out var entry);
-            if (result != ProposeResult.Accepted) throw new InvalidOperationException($"refused: {result}");
+            if (result != ProposeResult.Accepted)
+                throw new InvalidOperationException($"refused: {result}");
             _completions[entry.Index.Value % RingLog.Capacity].Arm(this);
         }
 
-        while (Completed < target) Round();
+        while (Completed < target)
+            Round();
     }
 
     /// <summary>One tick for everybody: heartbeats and their answers.</summary>
     public void Tick()
     {
-        foreach (var replica in _replicas) replica.Node.Tick();
+        foreach (var replica in _replicas)
+            replica.Node.Tick();
         Round();
         Round();
     }
 
     private void Round()
     {
-        foreach (var replica in _replicas) replica.CarryOut(this);
+        foreach (var replica in _replicas)
+            replica.CarryOut(this);
         while (_completed < Leader.CommitIndex)
         {
             _completed += 1;
@@ -66,7 +80,10 @@ public sealed class CoreGroup
 
     private void Deliver(Replica from, in RaftMessage message)
     {
-        var entries = message.Kind == RaftMessageKind.AppendEntries ? from.Log.Read(message.PrevIndex, message.LastIndex) : default;
+        var entries =
+            message.Kind == RaftMessageKind.AppendEntries
+                ? from.Log.Read(message.PrevIndex, message.LastIndex)
+                : default;
         _replicas[message.To.Value - 1].Node.Step(message, entries);
     }
 
@@ -78,7 +95,8 @@ public sealed class CoreGroup
 
         public void Complete()
         {
-            if (_group is null) return;
+            if (_group is null)
+                return;
             _group.Completed++;
             _group = null;
         }
@@ -88,35 +106,47 @@ public sealed class CoreGroup
     {
         public RingLog Log { get; } = new();
 
-        public RaftNode Node => field ??= new RaftNode(
-            new RaftOptions { SelfId = new NodeId(id), MaxUncommittedBytes = long.MaxValue },
-            new RestoredState
-            {
-                HardState = new HardState(Term.Zero, NodeId.None, configuration.Find(new NodeId(id))!.Value.ReplicaUuid),
-                Configuration = configuration,
-                AckableIndex = LogIndex.Zero,
-                CommitIndex = LogIndex.Zero,
-            },
-            Log,
-            new SeededRandom((ulong)id));
+        public RaftNode Node =>
+            field ??= new RaftNode(
+                new RaftOptions { SelfId = new NodeId(id), MaxUncommittedBytes = long.MaxValue },
+                new RestoredState
+                {
+                    HardState = new HardState(
+                        Term.Zero,
+                        NodeId.None,
+                        configuration.Find(new NodeId(id))!.Value.ReplicaUuid
+                    ),
+                    Configuration = configuration,
+                    AckableIndex = LogIndex.Zero,
+                    CommitIndex = LogIndex.Zero,
+                },
+                Log,
+                new SeededRandom((ulong)id)
+            );
 
         public void CarryOut(CoreGroup group)
         {
             while (Node.TryTakeReady(out var ready))
             {
-                foreach (ref readonly var entry in ready.Entries) Log.Append(entry);
+                foreach (ref readonly var entry in ready.Entries)
+                    Log.Append(entry);
                 var hardState = ready.HardState;
                 var (flushed, generation) = (ready.Entries.Length > 0, ready.LogGeneration);
-                foreach (ref readonly var message in ready.Messages) group.Deliver(this, message);
+                foreach (ref readonly var message in ready.Messages)
+                    group.Deliver(this, message);
                 Node.Advance();
-                if (hardState is { } state) Node.HardStatePersisted(state);
-                if (flushed) Node.EntriesAckable(Log.LastIndex, Log.TermAt(Log.LastIndex), generation);
+                if (hardState is { } state)
+                    Node.HardStatePersisted(state);
+                if (flushed)
+                    Node.EntriesAckable(Log.LastIndex, Log.TermAt(Log.LastIndex), generation);
                 Log.TrimTo(Node.CommitIndex);
             }
         }
     }
 
-    /// <summary>The newest entries in a ring whose second half mirrors the first, so that any range is one span.</summary>
+    /// <summary>
+    /// The newest entries in a ring whose second half mirrors the first, so that any range is one span.
+    /// </summary>
     private sealed class RingLog : ILogView
     {
         public const int Capacity = 1 << 15;
@@ -133,11 +163,13 @@ public sealed class CoreGroup
 
         public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter)
         {
-            while (notAfter >= FirstIndex && TermAt(notAfter) > term) notAfter -= 1;
+            while (notAfter >= FirstIndex && TermAt(notAfter) > term)
+                notAfter -= 1;
             return notAfter;
         }
 
-        public LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax) => LogIndex.Min(last, from + (bytesMax / 192));
+        public LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax) =>
+            LogIndex.Min(last, from + (bytesMax / 192));
 
         public void Append(in LogEntry entry)
         {
@@ -153,7 +185,8 @@ public sealed class CoreGroup
         public void TrimTo(LogIndex commit)
         {
             var boundary = commit - (Capacity / 2);
-            if (boundary < FirstIndex) return;
+            if (boundary < FirstIndex)
+                return;
             _boundaryTerm = TermAt(boundary);
             FirstIndex = boundary + 1;
         }

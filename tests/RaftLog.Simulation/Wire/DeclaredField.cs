@@ -43,10 +43,12 @@ public sealed class DeclaredField
 
     /// <summary>The fields of a message or row, in the order they are declared.</summary>
     public static IReadOnlyList<DeclaredField> Of(Type type) =>
-        [.. type.GetProperties(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)
-            .Where(property => property.GetCustomAttribute<FieldAttribute>() is not null)
-            .OrderBy(property => property.MetadataToken)
-            .Select(property => new DeclaredField(property, property.GetCustomAttribute<FieldAttribute>()!))];
+        [
+            .. type.GetProperties(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)
+                .Where(property => property.GetCustomAttribute<FieldAttribute>() is not null)
+                .OrderBy(property => property.MetadataToken)
+                .Select(property => new DeclaredField(property, property.GetCustomAttribute<FieldAttribute>()!)),
+        ];
 
     public bool IsCarriedBy(short version) => Contains(Attribute.Versions, version);
 
@@ -60,9 +62,12 @@ public sealed class DeclaredField
 
     public static (int Low, int High) Parse(string versions)
     {
-        if (versions.EndsWith('+')) return (Number(versions[..^1]), short.MaxValue);
+        if (versions.EndsWith('+'))
+            return (Number(versions[..^1]), short.MaxValue);
         var dash = versions.IndexOf('-', StringComparison.Ordinal);
-        return dash < 0 ? (Number(versions), Number(versions)) : (Number(versions[..dash]), Number(versions[(dash + 1)..]));
+        return dash < 0
+            ? (Number(versions), Number(versions))
+            : (Number(versions[..dash]), Number(versions[(dash + 1)..]));
     }
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);

@@ -4,7 +4,12 @@ using System.Text;
 namespace RaftLog.Simulation.Wire;
 
 /// <summary>The client's side of SCRAM, written from RFC 5802 alone; tests change what it sends.</summary>
-internal sealed class ScramClient(HashAlgorithmName hash, string user, string password, string nonce = "fyko+d2lbbFgONRv9qkxdawL")
+internal sealed class ScramClient(
+    HashAlgorithmName hash,
+    string user,
+    string password,
+    string nonce = "fyko+d2lbbFgONRv9qkxdawL"
+)
 {
     private byte[] _salted = [];
     private string _exchange = "";
@@ -12,7 +17,8 @@ internal sealed class ScramClient(HashAlgorithmName hash, string user, string pa
     public string First => $"n,,{Bare}";
 
     /// <summary>Who to log in as, escaped.</summary>
-    private string Bare => $"n={user.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={nonce}";
+    private string Bare =>
+        $"n={user.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={nonce}";
 
     /// <summary>The answer to the broker's challenge.</summary>
     /// <param name="challenge">The challenge.</param>
@@ -22,7 +28,13 @@ internal sealed class ScramClient(HashAlgorithmName hash, string user, string pa
         var parts = challenge.Split(',');
         var whole = parts[0][2..];
         var iterations = int.Parse(parts[2][2..], System.Globalization.CultureInfo.InvariantCulture);
-        _salted = Rfc2898DeriveBytes.Pbkdf2(password, Convert.FromBase64String(parts[1][2..]), iterations, hash, hash == HashAlgorithmName.SHA512 ? 64 : 32);
+        _salted = Rfc2898DeriveBytes.Pbkdf2(
+            password,
+            Convert.FromBase64String(parts[1][2..]),
+            iterations,
+            hash,
+            hash == HashAlgorithmName.SHA512 ? 64 : 32
+        );
         var unproved = $"c=biws,r={sentNonce?.Invoke(nonce, whole) ?? whole}";
         _exchange = $"{Bare},{challenge},{unproved}";
         var clientKey = Hmac(_salted, "Client Key");
@@ -33,5 +45,6 @@ internal sealed class ScramClient(HashAlgorithmName hash, string user, string pa
     /// <summary>What a broker that knows the user says in the end.</summary>
     public string ExpectedSignature() => $"v={Convert.ToBase64String(Hmac(Hmac(_salted, "Server Key"), _exchange))}";
 
-    private byte[] Hmac(byte[] key, string text) => CryptographicOperations.HmacData(hash, key, Encoding.UTF8.GetBytes(text));
+    private byte[] Hmac(byte[] key, string text) =>
+        CryptographicOperations.HmacData(hash, key, Encoding.UTF8.GetBytes(text));
 }

@@ -28,16 +28,20 @@ public sealed class WireCase
     {
         get
         {
-            for (var version = Versions.Lowest; version <= Versions.Highest; version++) yield return version;
+            for (var version = Versions.Lowest; version <= Versions.Highest; version++)
+                yield return version;
         }
     }
 
     /// <summary>Every message and record declared in RaftLog.Protocol.</summary>
     public static IReadOnlyList<WireCase> All { get; } =
-        [.. typeof(IWireMessage).Assembly.GetTypes()
+    [
+        .. typeof(IWireMessage)
+            .Assembly.GetTypes()
             .Where(type => type is { IsClass: true, IsAbstract: false } && type.IsAssignableTo(typeof(IWireMessage)))
             .OrderBy(type => type.Name, StringComparer.Ordinal)
-            .Select(Of)];
+            .Select(Of),
+    ];
 
     public bool IsFlexible(short version) => version >= FirstFlexibleVersion;
 
@@ -65,9 +69,13 @@ public sealed class WireCase
     public override string ToString() => Type.Name;
 
     private static WireCase Of(Type type) =>
-        (WireCase)typeof(WireCase).GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!
-            .MakeGenericMethod(type).Invoke(null, null)!;
+        (WireCase)
+            typeof(WireCase)
+                .GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!
+                .MakeGenericMethod(type)
+                .Invoke(null, null)!;
 
-    private static WireCase Create<T>() where T : class, IWireMessage<T> =>
+    private static WireCase Create<T>()
+        where T : class, IWireMessage<T> =>
         new(typeof(T), T.Versions, T.FirstFlexibleVersion, static (ref reader, version) => T.Read(ref reader, version));
 }

@@ -18,12 +18,17 @@ internal static class Search
     internal static int Run(Arguments arguments)
     {
         var budget = arguments.Events == new Arguments().Events ? EventsMax : arguments.Events;
-        var bugs = arguments.Bug is { } name ? [Named(name)] : arguments.All ? Bank.Bugs : Draw(arguments.Draw, arguments.Count);
+        var bugs =
+            arguments.Bug is { } name ? [Named(name)]
+            : arguments.All ? Bank.Bugs
+            : Draw(arguments.Draw, arguments.Count);
         var (found, missed) = (0, 0);
         foreach (var bug in bugs)
         {
-            if (Find(bug, budget, arguments)) found++;
-            else missed++;
+            if (Find(bug, budget, arguments))
+                found++;
+            else
+                missed++;
         }
 
         Console.WriteLine($"{found} passed, {missed} failed, 0 skipped");
@@ -31,13 +36,18 @@ internal static class Search
     }
 
     private static PlantedBug Named(string name) =>
-        Bank.Bugs.FirstOrDefault(bug => bug.Name == name) ?? throw new UsageException($"--bug {name}: there is no such bug; docs/internals/testing/bug-bank.md says where they are listed");
+        Bank.Bugs.FirstOrDefault(bug => bug.Name == name)
+        ?? throw new UsageException(
+            $"--bug {name}: there is no such bug; docs/internals/testing/bug-bank.md says where they are listed"
+        );
 
     private static bool Find(PlantedBug bug, long budget, Arguments arguments)
     {
         if (typeof(Bugs).GetField(bug.Name) is not { } planted)
         {
-            Console.WriteLine($"MISSED {bug.Name}: it is not planted, because its code in tests/RaftLog.BugBank no longer fits that of src");
+            Console.WriteLine(
+                $"MISSED {bug.Name}: it is not planted, because its code in tests/RaftLog.BugBank no longer fits that of src"
+            );
             return false;
         }
 
@@ -45,25 +55,41 @@ internal static class Search
         planted.SetValue(null, true);
         var (events, eventsToFirst, found) = (0L, 0L, 0);
         (ulong Seed, string Violation)? first = null;
-        var firstSeed = bug.Seed >= Swarm.FirstWideSeed ? Math.Max(arguments.First, Swarm.FirstWideSeed) : arguments.First;
+        var firstSeed =
+            bug.Seed >= Swarm.FirstWideSeed ? Math.Max(arguments.First, Swarm.FirstWideSeed) : arguments.First;
         for (var seed = firstSeed; found < arguments.Times && events < budget; seed += (ulong)arguments.Threads)
         {
-            var (totals, failures) = SeedRun.Run(seed, seed + (ulong)arguments.Threads - 1, EventsPerSeed, arguments.Threads);
+            var (totals, failures) = SeedRun.Run(
+                seed,
+                seed + (ulong)arguments.Threads - 1,
+                EventsPerSeed,
+                arguments.Threads
+            );
             events += totals.Events;
             found += failures.Count;
-            if (first is null && failures.Count > 0) (first, eventsToFirst) = ((failures[0].Seed, failures[0].Outcome.Violation!), events);
+            if (first is null && failures.Count > 0)
+                (first, eventsToFirst) = ((failures[0].Seed, failures[0].Outcome.Violation!), events);
         }
 
         planted.SetValue(null, false);
-        Console.WriteLine(first is { } hit
-            ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`, seed {hit.Seed}, {eventsToFirst:N0} events"
-            : $"MISSED {bug.Name} in {events:N0} events, {watch.Elapsed.TotalSeconds:F0} s");
-        if (arguments.Times > 1 && found > 0) Console.WriteLine($"  {found} times in {events:N0} events: every {events / found:N0}");
+        Console.WriteLine(
+            first is { } hit
+                ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`, seed {hit.Seed}, {eventsToFirst:N0} events"
+                : $"MISSED {bug.Name} in {events:N0} events, {watch.Elapsed.TotalSeconds:F0} s"
+        );
+        if (arguments.Times > 1 && found > 0)
+            Console.WriteLine($"  {found} times in {events:N0} events: every {events / found:N0}");
         return first is not null;
     }
 
     /// <summary>A sample that depends on the text alone: those whose hash with it is smallest.</summary>
     private static IEnumerable<PlantedBug> Draw(string text, int count) =>
-        Bank.Bugs.Where(bug => bug.FoundBy is null).OrderBy(bug => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text + bug.Name))), StringComparer.Ordinal).Take(count);
+        Bank
+            .Bugs.Where(bug => bug.FoundBy is null)
+            .OrderBy(
+                bug => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text + bug.Name))),
+                StringComparer.Ordinal
+            )
+            .Take(count);
 }
 #endif

@@ -8,8 +8,9 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// What any replica of a group commits at an index is the same everywhere and for ever, and every new leader has all of it (log matching,
-/// leader completeness, state machine safety). The ghost remembers the term and a checksum of each committed entry.
+/// What any replica of a group commits at an index is the same everywhere and for ever, and every new leader has all of
+/// it (log matching, leader completeness, state machine safety). The ghost remembers the term and a checksum of each
+/// committed entry.
 /// </summary>
 internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration initial)
 {
@@ -17,7 +18,10 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     private readonly LostHistory _lost = new();
     private readonly Dictionary<long, (uint Crc, LogIndex Index)> _batches = [];
     private readonly Dictionary<(long Producer, short Epoch, int Sequence), long> _idempotent = [];
-    private readonly List<(LogIndex Index, RaftConfiguration Configuration)> _configurations = [(LogIndex.Zero, initial)];
+    private readonly List<(LogIndex Index, RaftConfiguration Configuration)> _configurations =
+    [
+        (LogIndex.Zero, initial),
+    ];
     private Offset _unseenEnd;
     private Offset _endOffset;
     private Offset _endOffsetBeforeLoss;
@@ -31,7 +35,9 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     /// <summary>The last index of all that was acknowledged to a client.</summary>
     internal LogIndex AcknowledgedIndex { get; private set; }
 
-    /// <summary>True once a producer's last batch may have been forgotten with its records: its retry is another batch then.</summary>
+    /// <summary>
+    /// True once a producer's last batch may have been forgotten with its records: its retry is another batch then.
+    /// </summary>
     internal bool MayRepeatBatches { get; set; }
 
     /// <summary>Told of a replica that commits what is gone, because it has not heard of the loss.</summary>
@@ -50,36 +56,45 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     {
         // Votes may be late: only what was committed in earlier terms is promised to this one.
         var last = LastIndex;
-        while (last.Value > 0 && _ghost[(int)last.Value - 1].CommittedIn >= group.Node.Term) last -= 1;
+        while (last.Value > 0 && _ghost[(int)last.Value - 1].CommittedIn >= group.Node.Term)
+            last -= 1;
         var log = group.Store;
-        if (last < log.FirstIndex - 1 || last.Value == 0) return;
+        if (last < log.FirstIndex - 1 || last.Value == 0)
+            return;
         var expected = _ghost[(int)last.Value - 1];
-        if (log.LastIndex >= last && (!expected.IsKnown || log.TermAt(last) == expected.Term)) return;
-        throw new ViolationException("LeaderHasAllCommitted", $"node {node.Id} leads {group.Id} in term {group.Node.Term} with its log up to {log.LastIndex}, {last} is committed");
+        if (log.LastIndex >= last && (!expected.IsKnown || log.TermAt(last) == expected.Term))
+            return;
+        throw new ViolationException(
+            "LeaderHasAllCommitted",
+            $"node {node.Id} leads {group.Id} in term {group.Node.Term} with its log up to {log.LastIndex}, {last} is committed"
+        );
     }
 
     /// <summary>
-    /// A leader was elected that says that acknowledged entries may be gone, which takes memory mode or an outage: what its
-    /// log does not hold is forgotten here too. Returns how much that is.
+    /// A leader was elected that says that acknowledged entries may be gone, which takes memory mode or an outage: what
+    /// its log does not hold is forgotten here too. Returns how much that is.
     /// </summary>
     internal int MayHaveLost(RaftReplica group)
     {
         var log = group.Store;
         var kept = HeldBy(group);
         var gone = (int)(LastIndex - kept);
-        if (gone == 0) return 0;
+        if (gone == 0)
+            return 0;
         Compaction?.GiveUp();
         _endOffsetBeforeLoss = Offset.Max(_endOffsetBeforeLoss, EndOffset);
         _lost.Lose(group.Node.Term, kept, CollectionsMarshal.AsSpan(_ghost)[(int)kept.Value..]);
         _ghost.RemoveRange((int)kept.Value, gone);
         foreach (var (offset, batch) in _batches)
         {
-            if (batch.Index > kept) _batches.Remove(offset);
+            if (batch.Index > kept)
+                _batches.Remove(offset);
         }
 
         foreach (var (sequence, offset) in _idempotent)
         {
-            if (!_batches.ContainsKey(offset)) _idempotent.Remove(sequence);
+            if (!_batches.ContainsKey(offset))
+                _idempotent.Remove(sequence);
         }
 
         _configurations.RemoveAll(configuration => configuration.Index > kept);
@@ -94,11 +109,19 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     {
         var log = replica.Store;
         var held = LogIndex.Min(LastIndex, log.LastIndex);
-        while (held >= log.FirstIndex && _ghost[(int)held.Value - 1] is { IsKnown: true } ghost && log.TermAt(held) != ghost.Term) held -= 1;
+        while (
+            held >= log.FirstIndex
+            && _ghost[(int)held.Value - 1] is { IsKnown: true } ghost
+            && log.TermAt(held) != ghost.Term
+        )
+            held -= 1;
         return held;
     }
 
-    /// <summary>The group goes on from this replica alone, whatever its voters were. Returns how much is forgotten, as <see cref="MayHaveLost"/>.</summary>
+    /// <summary>
+    /// The group goes on from this replica alone, whatever its voters were. Returns how much is forgotten, as
+    /// <see cref="MayHaveLost"/>.
+    /// </summary>
     internal int GoesOnFrom(RaftReplica survivor)
     {
         IsComplete = false;
@@ -116,15 +139,26 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
             try
             {
                 if (log.ReadEntries(next, group.CommitIndex, 1 << 20, lease) != LogReadStatus.Hit)
-                    throw new ViolationException("CommittedEntriesAreReadable", $"node {node.Id} {group.Id} index {next}");
+                    throw new ViolationException(
+                        "CommittedEntriesAreReadable",
+                        $"node {node.Id} {group.Id} index {next}"
+                    );
             }
-            catch (LogCorruptException corrupt) when (corrupt.Corruption.NextIndex > next && node.IsCorruptionExpected[group.Id.Partition])
+            catch (LogCorruptException corrupt)
+                when (corrupt.Corruption.NextIndex > next && node.IsCorruptionExpected[group.Id.Partition])
             {
-                Skip(group, LogIndex.Min(corrupt.Corruption.NextIndex - 1, group.CommitIndex), corrupt.Corruption.EndOffset);
+                Skip(
+                    group,
+                    LogIndex.Min(corrupt.Corruption.NextIndex - 1, group.CommitIndex),
+                    corrupt.Corruption.EndOffset
+                );
                 next = corrupt.Corruption.NextIndex;
                 continue;
             }
-            catch (Exception exception) when (exception is LogCorruptException or StorageFailedException && (node.IsCorruptionExpected[group.Id.Partition] || node.IsDying))
+            catch (Exception exception)
+                when (exception is LogCorruptException or StorageFailedException
+                    && (node.IsCorruptionExpected[group.Id.Partition] || node.IsDying)
+                )
             {
                 Skip(group, group.CommitIndex, default);
                 return;
@@ -132,7 +166,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
 
             foreach (var entry in lease.Entries)
             {
-                if (!IsCompactedForm(node, group, entry)) Commit(node, group, entry);
+                if (!IsCompactedForm(node, group, entry))
+                    Commit(node, group, entry);
             }
 
             next = lease.Entries[^1].LastIndex + 1;
@@ -144,29 +179,46 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     {
         for (var index = LogIndex.Max(after + 1, witness.Store.FirstIndex); index <= witness.CommitIndex; index += 1)
         {
-            if (index <= LastIndex && _ghost[(int)index.Value - 1] is var ghost && (!ghost.IsKnown || witness.Store.TermAt(index) == ghost.Term)) continue;
-            throw new ViolationException(nameof(CommittedPrefixesAgree),
-                $"witness {node.Id} {witness.Id} takes {index} of term {witness.Store.TermAt(index)} for committed, and {LastIndex} is the last that is");
+            if (
+                index <= LastIndex
+                && _ghost[(int)index.Value - 1] is var ghost
+                && (!ghost.IsKnown || witness.Store.TermAt(index) == ghost.Term)
+            )
+                continue;
+            throw new ViolationException(
+                nameof(CommittedPrefixesAgree),
+                $"witness {node.Id} {witness.Id} takes {index} of term {witness.Store.TermAt(index)} for committed, and {LastIndex} is the last that is"
+            );
         }
     }
 
-    /// <summary>Who belongs to the group, and by which entry, as leaders have reported it; null before the first change.</summary>
-    internal (LogIndex Index, RaftConfiguration Configuration)? Reported => _configurations.Count > 1 ? _configurations[^1] : null;
+    /// <summary>
+    /// Who belongs to the group, and by which entry, as leaders have reported it; null before the first change.
+    /// </summary>
+    internal (LogIndex Index, RaftConfiguration Configuration)? Reported =>
+        _configurations.Count > 1 ? _configurations[^1] : null;
 
     /// <summary>The last committed configuration.</summary>
     internal RaftConfiguration Configuration => _configurations[^1].Configuration;
 
     /// <summary>The leader epoch and configuration index that the metadata would have.</summary>
     internal LogPosition ElectionFloor =>
-        _ghost.FindLastIndex(static ghost => ghost.IsKnown) is >= 0 and var last ? new LogPosition(_ghost[last].Term, _configurations[^1].Index) : default;
+        _ghost.FindLastIndex(static ghost => ghost.IsKnown) is >= 0 and var last
+            ? new LogPosition(_ghost[last].Term, _configurations[^1].Index)
+            : default;
 
-    /// <summary>The configuration committed last at or before an index, as a replica of a term has to know it; null when one may have been missed.</summary>
+    /// <summary>
+    /// The configuration committed last at or before an index, as a replica of a term has to know it; null when one may
+    /// have been missed.
+    /// </summary>
     internal RaftConfiguration? ConfigurationAt(Term term, LogIndex index)
     {
-        if (!IsComplete || _lost.IsGone(term, index, out _)) return null;
+        if (!IsComplete || _lost.IsGone(term, index, out _))
+            return null;
         for (var i = _configurations.Count - 1; i >= 0; i--)
         {
-            if (_configurations[i].Index <= index) return _configurations[i].Configuration;
+            if (_configurations[i].Index <= index)
+                return _configurations[i].Configuration;
         }
 
         return null;
@@ -191,18 +243,28 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     /// <summary>Nothing goes that nobody asked to go, whatever the clocks say.</summary>
     internal void StartsAt(Node node, RaftReplica group, Offset logStart)
     {
-        if (logStart > _trimTarget) throw new ViolationException("OnlyTrimsDelete", $"node {node.Id} {group.Id} starts at {logStart}, nobody trimmed beyond {_trimTarget}");
+        if (logStart > _trimTarget)
+            throw new ViolationException(
+                "OnlyTrimsDelete",
+                $"node {node.Id} {group.Id} starts at {logStart}, nobody trimmed beyond {_trimTarget}"
+            );
 
         // A replica that is given up, because it committed what its leader has lost since, may have trimmed that too.
-        var committed = node.IsCorruptionExpected[group.Id.Partition] ? Offset.Max(EndOffset, _endOffsetBeforeLoss) : EndOffset;
+        var committed = node.IsCorruptionExpected[group.Id.Partition]
+            ? Offset.Max(EndOffset, _endOffsetBeforeLoss)
+            : EndOffset;
         if (logStart > committed)
-            throw new ViolationException("TrimsAreCommitted", $"node {node.Id} {group.Id} starts at {logStart}, committed is up to {committed}");
+            throw new ViolationException(
+                "TrimsAreCommitted",
+                $"node {node.Id} {group.Id} starts at {logStart}, committed is up to {committed}"
+            );
     }
 
     /// <summary>Committed and trimmed in one event, or rotten: another replica will say what it was.</summary>
     private void Skip(RaftReplica group, LogIndex last, Offset endOffset)
     {
-        if (_lost.IsGone(group.Node.Term, last, out _)) return;
+        if (_lost.IsGone(group.Node.Term, last, out _))
+            return;
         while (LastIndex < last)
         {
             _ghost.Add(new CommittedEntryDigest(Term.None, 0, group.Node.Term));
@@ -212,28 +274,37 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         }
     }
 
-    /// <summary>True for an entry that may be what compaction has left of committed ones. Whether it has left enough is another claim.</summary>
+    /// <summary>
+    /// True for an entry that may be what compaction has left of committed ones. Whether it has left enough is another
+    /// claim.
+    /// </summary>
     private bool IsCompactedForm(Node node, RaftReplica group, in LogEntry entry)
     {
-        if (Compaction is null || entry.Kind is not (EntryKind.Gap or EntryKind.Data)) return false;
+        if (Compaction is null || entry.Kind is not (EntryKind.Gap or EntryKind.Data))
+            return false;
         var last = LogIndex.Min(entry.LastIndex, group.CommitIndex);
         if (_lost.IsGone(group.Node.Term, last, out var lost))
         {
-            if (lost is not { } gone || (gone.IsKnown && gone.Term != entry.Term)) return false;
+            if (lost is not { } gone || (gone.IsKnown && gone.Term != entry.Term))
+                return false;
             CommitsWhatIsGone?.Invoke(node);
             return true;
         }
 
-        if (last > LastIndex) return entry.Kind == EntryKind.Gap ? throw Disagree(node, group, entry, null) : false;
+        if (last > LastIndex)
+            return entry.Kind == EntryKind.Gap ? throw Disagree(node, group, entry, null) : false;
         var ghosts = CollectionsMarshal.AsSpan(_ghost)[((int)entry.Index.Value - 1)..(int)last.Value];
         foreach (var ghost in ghosts)
         {
             // What nobody saw whole stays unknown.
-            if (!ghost.IsKnown) _unseenEnd = Offset.Max(_unseenEnd, entry.EndOffset);
-            else if (ghost.Term != entry.Term) throw Disagree(node, group, entry, ghost);
+            if (!ghost.IsKnown)
+                _unseenEnd = Offset.Max(_unseenEnd, entry.EndOffset);
+            else if (ghost.Term != entry.Term)
+                throw Disagree(node, group, entry, ghost);
         }
 
-        if (!ghosts[0].IsKnown || ghosts[0].Crc == ChecksumOf(entry)) return true;
+        if (!ghosts[0].IsKnown || ghosts[0].Crc == ChecksumOf(entry))
+            return true;
         world.Statistics.Sometimes(entry.Kind == EntryKind.Gap ? "gap committed" : "shortened batch committed");
         return entry.Kind == EntryKind.Gap || Compaction.IsRestOfCommitted(entry.PayloadSpan);
     }
@@ -243,7 +314,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         var crc = ChecksumOf(entry);
         if (_lost.IsGone(group.Node.Term, entry.Index, out var lost))
         {
-            if (lost?.Is(entry.Term, crc) != true) throw Disagree(node, group, entry, lost);
+            if (lost?.Is(entry.Term, crc) != true)
+                throw Disagree(node, group, entry, lost);
             CommitsWhatIsGone?.Invoke(node);
             return;
         }
@@ -252,7 +324,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         if (at < _ghost.Count)
         {
             var known = _ghost[(int)at];
-            if (known.IsKnown && (known.Term, known.Crc) == (entry.Term, crc)) return;
+            if (known.IsKnown && (known.Term, known.Crc) == (entry.Term, crc))
+                return;
             if (!known.IsKnown)
             {
                 Remember((int)at, known with { Term = entry.Term, Crc = crc }, group, entry);
@@ -264,41 +337,73 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
 
         _ghost.Add(default);
         Remember((int)at, new CommittedEntryDigest(entry.Term, crc, group.Node.Term), group, entry);
-        if (entry.Term < group.Node.Term) world.Statistics.Sometimes("committed entry of an older term");
+        if (entry.Term < group.Node.Term)
+            world.Statistics.Sometimes("committed entry of an older term");
         world.Note("commits", node.Id, group.Id.Partition, entry.Index.Value, crc);
     }
 
-    private static ViolationException Disagree(Node node, RaftReplica group, in LogEntry entry, CommittedEntryDigest? committed) => new(nameof(CommittedPrefixesAgree),
-        $"node {node.Id} {group.Id} commits {entry.Kind} of term {entry.Term} at {entry.Index}, where {(committed is { } known ? $"one of term {known.Term}" : "none")} was committed");
+    private static ViolationException Disagree(
+        Node node,
+        RaftReplica group,
+        in LogEntry entry,
+        CommittedEntryDigest? committed
+    ) =>
+        new(
+            nameof(CommittedPrefixesAgree),
+            $"node {node.Id} {group.Id} commits {entry.Kind} of term {entry.Term} at {entry.Index}, where {(committed is { } known ? $"one of term {known.Term}" : "none")} was committed"
+        );
 
     private void Remember(int at, CommittedEntryDigest ghost, RaftReplica group, in LogEntry entry)
     {
         _ghost[at] = ghost;
         Compaction?.Committed(entry);
         _endOffset = Offset.Max(_endOffset, entry.EndOffset);
-        if (entry.Kind == EntryKind.Configuration && RaftConfiguration.TryRead(entry.PayloadSpan, out var configuration)) Remember(entry.Index, configuration!);
-        if (entry.Kind != EntryKind.Data) return;
+        if (
+            entry.Kind == EntryKind.Configuration
+            && RaftConfiguration.TryRead(entry.PayloadSpan, out var configuration)
+        )
+            Remember(entry.Index, configuration!);
+        if (entry.Kind != EntryKind.Data)
+            return;
         _batches.Add(entry.BaseOffset.Value, (ghost.Crc, entry.Index));
         var batch = new Records.RecordBatchHeader(entry.PayloadSpan);
         BatchCommitted?.Invoke(entry);
-        if (batch.BaseSequence >= 0 && !_idempotent.TryAdd((batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence), entry.BaseOffset.Value) && !MayRepeatBatches)
-            throw new ViolationException("IdempotentBatchesAppearOnce", $"{group.Id} producer {batch.ProducerId} sequence {batch.BaseSequence} at {entry.BaseOffset}");
+        if (
+            batch.BaseSequence >= 0
+            && !_idempotent.TryAdd((batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence), entry.BaseOffset.Value)
+            && !MayRepeatBatches
+        )
+            throw new ViolationException(
+                "IdempotentBatchesAppearOnce",
+                $"{group.Id} producer {batch.ProducerId} sequence {batch.BaseSequence} at {entry.BaseOffset}"
+            );
     }
 
     private void Remember(LogIndex index, RaftConfiguration configuration)
     {
         world.Statistics.Sometimes(configuration.IsJoint ? "joint configuration" : "configuration committed");
-        if (index > _configurations[^1].Index && IsComplete && !Steps.Overlap(_configurations[^1].Configuration, configuration))
-            throw new ViolationException("ConfigurationsOverlap", $"from {_configurations[^1].Configuration} to {configuration} at {index}: both can elect a leader");
+        if (
+            index > _configurations[^1].Index
+            && IsComplete
+            && !Steps.Overlap(_configurations[^1].Configuration, configuration)
+        )
+            throw new ViolationException(
+                "ConfigurationsOverlap",
+                $"from {_configurations[^1].Configuration} to {configuration} at {index}: both can elect a leader"
+            );
         _configurations.Add((index, configuration));
     }
 
-    /// <summary>A batch's own checksum, which leaves out what the leader stamps; a hash of the bytes of other entries.</summary>
+    /// <summary>
+    /// A batch's own checksum, which leaves out what the leader stamps; a hash of the bytes of other entries.
+    /// </summary>
     private static uint ChecksumOf(in LogEntry entry)
     {
-        if (entry.Kind == EntryKind.Data) return BinaryPrimitives.ReadUInt32BigEndian(entry.PayloadSpan[17..]);
+        if (entry.Kind == EntryKind.Data)
+            return BinaryPrimitives.ReadUInt32BigEndian(entry.PayloadSpan[17..]);
         var hash = 2166136261u ^ (uint)entry.Kind;
-        foreach (var value in entry.PayloadSpan) hash = (hash ^ value) * 16777619;
+        foreach (var value in entry.PayloadSpan)
+            hash = (hash ^ value) * 16777619;
         return hash;
     }
 }

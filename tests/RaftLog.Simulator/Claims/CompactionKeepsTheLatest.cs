@@ -7,9 +7,9 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// Each replica of a compacted group holds every committed record at its offset, unless a committed order lets it go: it is superseded below the order's
-/// end, or a tombstone below its horizon. And no replica holds a record without the tombstone that deleted it. Records of transactions have keys, and claims,
-/// of their own.
+/// Each replica of a compacted group holds every committed record at its offset, unless a committed order lets it go:
+/// it is superseded below the order's end, or a tombstone below its horizon. And no replica holds a record without the
+/// tombstone that deleted it. Records of transactions have keys, and claims, of their own.
 /// </summary>
 internal sealed class CompactionKeepsTheLatest(World world)
 {
@@ -30,25 +30,32 @@ internal sealed class CompactionKeepsTheLatest(World world)
             (_end, _horizon) = (Offset.Max(_end, order.End), Offset.Max(_horizon, order.Horizon));
         }
 
-        if (entry.Kind != EntryKind.Data) return;
+        if (entry.Kind != EntryKind.Data)
+            return;
         var records = _batches[(entry.BaseOffset, entry.Term.Value)] = KeyedRecord.AllOf(entry.PayloadSpan);
-        if (!new RecordBatchHeader(entry.PayloadSpan).IsTransactional) _records.AddRange(records);
+        if (!new RecordBatchHeader(entry.PayloadSpan).IsTransactional)
+            _records.AddRange(records);
     }
 
-    /// <summary>Entries were committed that nobody has seen: any record before <paramref name="end"/> may have gone for them.</summary>
+    /// <summary>
+    /// Entries were committed that nobody has seen: any record before <paramref name="end"/> may have gone for them.
+    /// </summary>
     internal void Missed(Offset end) => _unseenEnd = Offset.Max(_unseenEnd, end);
 
     /// <summary>Committed entries are lost, and with them those that others had gone for.</summary>
     internal void GiveUp() => _hasLost = true;
 
-    /// <summary>A leader that lacks tombstones or orders passes that on to those it fills (docs/operating/corruption.md).</summary>
+    /// <summary>
+    /// A leader that lacks tombstones or orders passes that on to those it fills (docs/operating/corruption.md).
+    /// </summary>
     internal void LedByDamaged() => _wasLedByDamaged = true;
 
     /// <summary>True when all records of a batch are, unchanged, of the batch that was committed there.</summary>
     internal bool IsRestOfCommitted(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);
-        if (header.RecordsCount == 0) return true;
+        if (header.RecordsCount == 0)
+            return true;
         return _batches.TryGetValue((header.BaseOffset, header.PartitionLeaderEpoch), out var whole)
             ? KeyedRecord.AllOf(batch).TrueForAll(whole.Contains)
             : header.BaseOffset < _unseenEnd;
@@ -60,8 +67,12 @@ internal sealed class CompactionKeepsTheLatest(World world)
     /// <param name="trimmedEnd">What lies before may stay as it likes, since nobody can read it.</param>
     internal void Check(Node node, Partition partition, Offset trimmedEnd)
     {
-        if (_hasLost || Read(node, partition, out var end) is not { } held) return;
-        var (start, cleanEnd) = (Offset.Max(partition.Replica.Store.FirstOffset, _unseenEnd), partition.CompactionProgress.End);
+        if (_hasLost || Read(node, partition, out var end) is not { } held)
+            return;
+        var (start, cleanEnd) = (
+            Offset.Max(partition.Replica.Store.FirstOffset, _unseenEnd),
+            partition.CompactionProgress.End
+        );
         var isSound = !_wasLedByDamaged && !node.IsBeyondRepair(partition.Id.Partition);
         var cleanKeys = new HashSet<uint>();
         var later = new Dictionary<uint, (KeyedRecord Next, KeyedRecord Last)>();
@@ -70,27 +81,40 @@ internal sealed class CompactionKeepsTheLatest(World world)
             var record = _records[i];
             var isSuperseded = later.TryGetValue(record.Key, out var by);
             later[record.Key] = (record, isSuperseded ? by.Last : record);
-            if (record.Offset >= end) continue;
+            if (record.Offset >= end)
+                continue;
             if (!held.Contains(record.Offset))
             {
-                if (isSuperseded && by.Next.Offset < _end) continue;
+                if (isSuperseded && by.Next.Offset < _end)
+                    continue;
                 if (record.Value is not null || record.Offset >= _horizon)
-                    throw Broken(nameof(CompactionKeepsTheLatest), $"lacks the record at {record.Offset}; orders end at {_end}, their horizon is {_horizon}");
+                    throw Broken(
+                        nameof(CompactionKeepsTheLatest),
+                        $"lacks the record at {record.Offset}; orders end at {_end}, their horizon is {_horizon}"
+                    );
                 world.Statistics.Sometimes("tombstone gone");
             }
             else if (isSound && record.Offset >= trimmedEnd)
             {
                 if (isSuperseded && by.Last.Offset < end && !held.Contains(by.Last.Offset))
-                    throw Broken("NothingDeletedComesBack", $"has the record at {record.Offset} without its tombstone at {by.Last.Offset}");
+                    throw Broken(
+                        "NothingDeletedComesBack",
+                        $"has the record at {record.Offset} without its tombstone at {by.Last.Offset}"
+                    );
                 if (record.Offset < cleanEnd && !cleanKeys.Add(record.Key))
-                    throw Broken("CompactedKeysOccurOnce", $"is compacted up to {cleanEnd}, and has the key of {record.Offset} once more before that");
+                    throw Broken(
+                        "CompactedKeysOccurOnce",
+                        $"is compacted up to {cleanEnd}, and has the key of {record.Offset} once more before that"
+                    );
             }
         }
 
         ViolationException Broken(string claim, string what) => new(claim, $"node {node.Id} {partition.Id} {what}");
     }
 
-    /// <summary>The offsets of the committed records; null when the log does not read back, as it was made to.</summary>
+    /// <summary>
+    /// The offsets of the committed records; null when the log does not read back, as it was made to.
+    /// </summary>
     private HashSet<Offset>? Read(Node node, Partition partition, out Offset end)
     {
         var (log, committed, held) = (partition.Replica.Store, partition.Replica.CommitIndex, new HashSet<Offset>());
@@ -99,15 +123,24 @@ internal sealed class CompactionKeepsTheLatest(World world)
         {
             log.Replay(log.FirstIndex, (in entry, payload) =>
             {
-                if (entry.LastIndex > committed) return;
+                if (entry.LastIndex > committed)
+                    return;
                 read = entry.EndOffset;
-                if (entry.Kind != EntryKind.Data) return;
+                if (entry.Kind != EntryKind.Data)
+                    return;
                 if (!IsRestOfCommitted(payload))
-                    throw new ViolationException(nameof(CompactionKeepsTheLatest), $"node {node.Id} {partition.Id} has other records at {entry.BaseOffset} than were committed");
-                foreach (var record in KeyedRecord.AllOf(payload)) held.Add(record.Offset);
+                    throw new ViolationException(
+                        nameof(CompactionKeepsTheLatest),
+                        $"node {node.Id} {partition.Id} has other records at {entry.BaseOffset} than were committed"
+                    );
+                foreach (var record in KeyedRecord.AllOf(payload))
+                    held.Add(record.Offset);
             });
         }
-        catch (Exception e) when (e is LogCorruptException or StorageFailedException && node.IsCorruptionExpected[partition.Id.Partition])
+        catch (Exception e)
+            when (e is LogCorruptException or StorageFailedException
+                && node.IsCorruptionExpected[partition.Id.Partition]
+            )
         {
             return null;
         }

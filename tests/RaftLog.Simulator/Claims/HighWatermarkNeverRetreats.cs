@@ -3,8 +3,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// A replica's high watermark never falls and never passes what is committed, and a leader that serves shows at least what any leader of
-/// an earlier or the same term showed.
+/// A replica's high watermark never falls and never passes what is committed, and a leader that serves shows at least
+/// what any leader of an earlier or the same term showed.
 /// </summary>
 internal sealed class HighWatermarkNeverRetreats
 {
@@ -15,17 +15,33 @@ internal sealed class HighWatermarkNeverRetreats
     internal void Seen(Node node, RaftReplica group, Offset before, Offset committedEnd)
     {
         var current = group.HighWatermark;
-        if (current < before) throw new ViolationException(nameof(HighWatermarkNeverRetreats), $"node {node.Id} {group.Id}: {current} after {before}");
-        if (current > Offset.Max(committedEnd, group.Store.FirstOffset) && !node.IsCorruptionExpected[group.Id.Partition])
-            throw new ViolationException("OnlyCommittedIsShown", $"node {node.Id} {group.Id} shows {current}, committed is up to {committedEnd}");
-        if (!group.CanServe) return;
+        if (current < before)
+            throw new ViolationException(
+                nameof(HighWatermarkNeverRetreats),
+                $"node {node.Id} {group.Id}: {current} after {before}"
+            );
+        if (
+            current > Offset.Max(committedEnd, group.Store.FirstOffset)
+            && !node.IsCorruptionExpected[group.Id.Partition]
+        )
+            throw new ViolationException(
+                "OnlyCommittedIsShown",
+                $"node {node.Id} {group.Id} shows {current}, committed is up to {committedEnd}"
+            );
+        if (!group.CanServe)
+            return;
         var term = group.Node.Term;
         if (_shown.TryGetValue(group.Id, out var shown))
         {
-            if (shown.Term > term) return;
+            if (shown.Term > term)
+                return;
             if (current < shown.Shown)
-                throw new ViolationException(nameof(HighWatermarkNeverRetreats), $"leader {node.Id} {group.Id} of term {term} shows {current}, {shown.Shown} was shown in term {shown.Term}");
-            if (shown == (term, current)) return;
+                throw new ViolationException(
+                    nameof(HighWatermarkNeverRetreats),
+                    $"leader {node.Id} {group.Id} of term {term} shows {current}, {shown.Shown} was shown in term {shown.Term}"
+                );
+            if (shown == (term, current))
+                return;
         }
 
         _shown[group.Id] = (term, current);

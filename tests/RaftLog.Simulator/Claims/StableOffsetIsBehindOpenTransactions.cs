@@ -3,7 +3,9 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Simulator.Claims;
 
-/// <summary>No replica of a group takes a readable record for stable before the marker of its transaction is committed.</summary>
+/// <summary>
+/// No replica of a group takes a readable record for stable before the marker of its transaction is committed.
+/// </summary>
 internal sealed class StableOffsetIsBehindOpenTransactions
 {
     /// <summary>By producer: where its transaction begins that is open by the committed batches.</summary>
@@ -12,27 +14,37 @@ internal sealed class StableOffsetIsBehindOpenTransactions
 
     internal void Committed(in LogEntry batch)
     {
-        if (batch.BaseOffset < _end) return;
+        if (batch.BaseOffset < _end)
+            return;
 
         // Entries trimmed before the checker saw them may include markers.
-        if (batch.BaseOffset > _end) _open.Clear();
+        if (batch.BaseOffset > _end)
+            _open.Clear();
         _end = batch.EndOffset;
         var header = new RecordBatchHeader(batch.PayloadSpan);
-        if (header.IsControl) _open.Remove(header.ProducerId);
-        else if (header.IsTransactional && header.RecordsCount > 0) _open.TryAdd(header.ProducerId, batch.BaseOffset);
+        if (header.IsControl)
+            _open.Remove(header.ProducerId);
+        else if (header.IsTransactional && header.RecordsCount > 0)
+            _open.TryAdd(header.ProducerId, batch.BaseOffset);
     }
 
     internal void Check(Node node, Partition partition)
     {
         var status = partition.Status;
-        if (status.LastStableOffset > status.HighWatermark) throw Ahead($"the high watermark is {status.HighWatermark}");
-        if (status.HighWatermark > _end) return;
+        if (status.LastStableOffset > status.HighWatermark)
+            throw Ahead($"the high watermark is {status.HighWatermark}");
+        if (status.HighWatermark > _end)
+            return;
         foreach (var (producer, first) in _open)
         {
-            if (status.LastStableOffset > Offset.Max(first, status.LogStartOffset)) throw Ahead($"producer {producer} has a transaction open since {first}");
+            if (status.LastStableOffset > Offset.Max(first, status.LogStartOffset))
+                throw Ahead($"producer {producer} has a transaction open since {first}");
         }
 
         ViolationException Ahead(string but) =>
-            new(nameof(StableOffsetIsBehindOpenTransactions), $"node {node.Id} {partition.Id} is stable up to {status.LastStableOffset}, and {but}");
+            new(
+                nameof(StableOffsetIsBehindOpenTransactions),
+                $"node {node.Id} {partition.Id} is stable up to {status.LastStableOffset}, and {but}"
+            );
     }
 }

@@ -2,7 +2,10 @@ using RaftLog.Raft;
 
 namespace RaftLog.Simulator.Claims;
 
-/// <summary>Whether one configuration may follow another (Raft §6): no majority of the one may do without every majority of the other.</summary>
+/// <summary>
+/// Whether one configuration may follow another (Raft §6): no majority of the one may do without every majority of the
+/// other.
+/// </summary>
 internal static class Steps
 {
     internal static bool Overlap(RaftConfiguration before, RaftConfiguration after) =>

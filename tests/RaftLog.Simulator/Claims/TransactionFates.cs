@@ -3,7 +3,8 @@ using RaftLog.Simulator.Transactions;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// A transaction has one fate: its producer and every reader of every partition, at any time, see it committed, or none does. Nobody asks the coordinator.
+/// A transaction has one fate: its producer and every reader of every partition, at any time, see it committed, or none
+/// does. Nobody asks the coordinator.
 /// </summary>
 internal sealed class TransactionFates
 {
@@ -24,19 +25,37 @@ internal sealed class TransactionFates
     internal void Observe(int transaction, bool isCommitted, string observer)
     {
         if (isCommitted && !_askedToCommit.Contains(transaction))
-            throw new ViolationException("AbortedIsNeverVisible", $"{observer} sees transaction {transaction}, which its producer has not committed");
-        if (_observed.TryAdd(transaction, (isCommitted, observer)) || _observed[transaction].IsCommitted == isCommitted) return;
-        throw new ViolationException(Atomic, $"transaction {transaction} is {(isCommitted ? "committed" : "aborted")} for {observer}, and was not for {_observed[transaction].Observer}");
+            throw new ViolationException(
+                "AbortedIsNeverVisible",
+                $"{observer} sees transaction {transaction}, which its producer has not committed"
+            );
+        if (_observed.TryAdd(transaction, (isCommitted, observer)) || _observed[transaction].IsCommitted == isCommitted)
+            return;
+        throw new ViolationException(
+            Atomic,
+            $"transaction {transaction} is {(isCommitted ? "committed" : "aborted")} for {observer}, and was not for {_observed[transaction].Observer}"
+        );
     }
 
-    /// <summary>Who has read a group to its end has seen each committed record that was not trimmed, or a later one of its key.</summary>
+    /// <summary>
+    /// Who has read a group to its end has seen each committed record that was not trimmed, or a later one of its key.
+    /// </summary>
     internal void RequireCommitted(int group, Offset logStart, Dictionary<byte, Offset> latest)
     {
         foreach (var (batch, offset) in _acknowledged)
         {
-            if (batch.Group != group || offset < logStart || !_observed.GetValueOrDefault(batch.Transaction).IsCommitted) continue;
-            if (latest.TryGetValue(batch.Key, out var seen) && seen >= offset) continue;
-            throw new ViolationException(Atomic, $"transaction {batch.Transaction} is committed, and its record at {offset} of group {group} cannot be read");
+            if (
+                batch.Group != group
+                || offset < logStart
+                || !_observed.GetValueOrDefault(batch.Transaction).IsCommitted
+            )
+                continue;
+            if (latest.TryGetValue(batch.Key, out var seen) && seen >= offset)
+                continue;
+            throw new ViolationException(
+                Atomic,
+                $"transaction {batch.Transaction} is committed, and its record at {offset} of group {group} cannot be read"
+            );
         }
     }
 }

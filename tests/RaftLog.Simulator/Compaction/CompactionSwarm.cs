@@ -6,7 +6,10 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Simulator.Compaction;
 
-/// <summary>How the knobs of a seed with compacted topics stand: few keys, tombstones that go within seconds, maps of a few keys, steps of one entry.</summary>
+/// <summary>
+/// How the knobs of a seed with compacted topics stand: few keys, tombstones that go within seconds, maps of a few
+/// keys, steps of one entry.
+/// </summary>
 internal sealed class CompactionSwarm(DeterministicRandom random)
 {
     private readonly int _keys = 2 + random.Next(random.Chance(0.3) ? 10 : 150);
@@ -27,10 +30,22 @@ internal sealed class CompactionSwarm(DeterministicRandom random)
         BytesPerSecond = random.Chance(0.3) ? 20_000 + random.Next(200_000) : double.MaxValue,
     };
 
-    internal ReplicationOptions Apply(ReplicationOptions options) => options with { MaintenanceInterval = TimeSpan.FromMilliseconds(_maintenanceMs), Cleaner = _cleaner };
+    internal ReplicationOptions Apply(ReplicationOptions options) =>
+        options with
+        {
+            MaintenanceInterval = TimeSpan.FromMilliseconds(_maintenanceMs),
+            Cleaner = _cleaner,
+        };
 
-    /// <summary>Trims stand for retention: by a clock that jumps, it would delete segments of gaps that nobody asked to go.</summary>
-    internal PartitionSettings Apply(PartitionSettings settings) => settings with { Compaction = _settings, DeletesOldSegments = false };
+    /// <summary>
+    /// Trims stand for retention: by a clock that jumps, it would delete segments of gaps that nobody asked to go.
+    /// </summary>
+    internal PartitionSettings Apply(PartitionSettings settings) =>
+        settings with
+        {
+            Compaction = _settings,
+            DeletesOldSegments = false,
+        };
 
     /// <summary>Adds a record with a key, or one time in four its tombstone. A retry gets the same.</summary>
     internal void Append(RecordBatchBuilder batch, long timestampMs, ReadOnlySpan<byte> value)

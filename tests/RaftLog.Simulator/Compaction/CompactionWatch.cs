@@ -5,37 +5,55 @@ using RaftLog.Simulator.Claims;
 
 namespace RaftLog.Simulator.Compaction;
 
-/// <summary>Says when a compacted replica is read whole, which costs too much after every event, and follows those that were left behind.</summary>
+/// <summary>
+/// Says when a compacted replica is read whole, which costs too much after every event, and follows those that were
+/// left behind.
+/// </summary>
 internal sealed class CompactionWatch(World world, LostMembers lost)
 {
     private const int EventsBetweenReads = 500;
 
-    private readonly Dictionary<(int Node, int Group), (Partition Partition, CompactionProgress Progress, bool Serves)> _checked = [];
+    private readonly Dictionary<
+        (int Node, int Group),
+        (Partition Partition, CompactionProgress Progress, bool Serves)
+    > _checked = [];
     private readonly Dictionary<(int Node, int Group), long> _dueAt = [];
 
     /// <summary>
-    /// A copy that was left behind counts as one that has rotted. So does one that was to compact records which its group has lost since, as memory mode allows.
+    /// A copy that was left behind counts as one that has rotted. So does one that was to compact records which its
+    /// group has lost since, as memory mode allows.
     /// </summary>
     internal void FollowOrigin(Node node, int group, bool isInMemory)
     {
         var replica = node.Partitions[group].Replica;
         var isOvertaken = isInMemory && replica.Store.Corruption is { Kind: Storage.Log.CorruptionKind.Diverged };
-        if (node.IsBeyondRepair(group) || !(replica.MissedCompaction.HasMissedCompaction || isOvertaken)) return;
+        if (node.IsBeyondRepair(group) || !(replica.MissedCompaction.HasMissedCompaction || isOvertaken))
+            return;
         world.Statistics.Sometimes("copy left behind by compaction");
         lost.Lose(node, group);
         (node.IsCorruptionExpected[group], node.IsRefillExpected[group]) = (true, false);
     }
 
-    /// <summary>Soon after a pass, when the replica has caught up after a start, and when it begins or ceases to serve.</summary>
+    /// <summary>
+    /// Soon after a pass, when the replica has caught up after a start, and when it begins or ceases to serve.
+    /// </summary>
     internal void Check(Node node, int group, CommittedPrefixesAgree committed)
     {
         var partition = node.Partitions[group];
-        if (partition.Replica.IsLeader && node.IsBeyondRepair(group)) committed.Compaction?.LedByDamaged();
-        if (world.Statistics.Events < _dueAt.GetValueOrDefault((node.Id, group))) return;
-        var (now, before) = ((partition, partition.CompactionProgress, partition.Replica.CanServe), _checked.GetValueOrDefault((node.Id, group)));
-        if (now == before || node.IsDying || partition.Replica.Health >= ReplicaHealth.Failed) return;
-        if (partition != before.Partition && partition.Replica.CommitIndex < partition.Replica.Store.LastSegmentIndex) return;
-        if (partition == before.Partition && partition.CompactionProgress != before.Progress) world.Statistics.Sometimes("log compacted");
+        if (partition.Replica.IsLeader && node.IsBeyondRepair(group))
+            committed.Compaction?.LedByDamaged();
+        if (world.Statistics.Events < _dueAt.GetValueOrDefault((node.Id, group)))
+            return;
+        var (now, before) = (
+            (partition, partition.CompactionProgress, partition.Replica.CanServe),
+            _checked.GetValueOrDefault((node.Id, group))
+        );
+        if (now == before || node.IsDying || partition.Replica.Health >= ReplicaHealth.Failed)
+            return;
+        if (partition != before.Partition && partition.Replica.CommitIndex < partition.Replica.Store.LastSegmentIndex)
+            return;
+        if (partition == before.Partition && partition.CompactionProgress != before.Progress)
+            world.Statistics.Sometimes("log compacted");
         _checked[(node.Id, group)] = now;
         _dueAt[(node.Id, group)] = world.Statistics.Events + EventsBetweenReads;
         committed.CheckCompacted(node, partition);

@@ -13,14 +13,17 @@ internal readonly record struct KeyedRecord(Offset Offset, uint Key, uint? Value
     {
         var found = new List<KeyedRecord>();
         using var reader = new RecordBatchReader(batch, batch.Length);
-        for (var records = reader.Records; records.MoveNext();)
+        for (var records = reader.Records; records.MoveNext(); )
         {
             var record = records.Current;
-            found.Add(new KeyedRecord(
-                reader.Header.BaseOffset + record.OffsetDelta,
-                Crc32C.Compute(record.Key.Span),
-                record.Value.IsNull ? null : Crc32C.Compute(record.Value.Span),
-                reader.Header.BaseTimestamp + record.TimestampDelta));
+            found.Add(
+                new KeyedRecord(
+                    reader.Header.BaseOffset + record.OffsetDelta,
+                    Crc32C.Compute(record.Key.Span),
+                    record.Value.IsNull ? null : Crc32C.Compute(record.Value.Span),
+                    reader.Header.BaseTimestamp + record.TimestampDelta
+                )
+            );
         }
 
         return found;

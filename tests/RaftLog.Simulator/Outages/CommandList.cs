@@ -11,7 +11,8 @@ internal sealed class CommandList : IReplicatedState
 
     public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        if (entry.Kind == EntryKind.Command) Commands.Add(BitConverter.ToInt32(payload));
+        if (entry.Kind == EntryKind.Command)
+            Commands.Add(BitConverter.ToInt32(payload));
     }
 
     public void Committed(LogIndex index)
@@ -19,7 +20,8 @@ internal sealed class CommandList : IReplicatedState
         // The claims compare logs, and use acknowledgements for what is committed.
     }
 
-    public void WriteSnapshot(IBufferWriter<byte> output) => output.Write(MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(Commands)));
+    public void WriteSnapshot(IBufferWriter<byte> output) =>
+        output.Write(MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(Commands)));
 
     public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
     {

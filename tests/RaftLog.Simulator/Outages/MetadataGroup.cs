@@ -4,7 +4,10 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Simulator.Outages;
 
-/// <summary>A group that is opened as the broker opens its metadata: no report of its members, no witness, and no tolerance for missing entries.</summary>
+/// <summary>
+/// A group that is opened as the broker opens its metadata: no report of its members, no witness, and no tolerance for
+/// missing entries.
+/// </summary>
 internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnlyList<Node> voters)
 {
     internal const string Directory = "metadata";
@@ -23,9 +26,19 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
 
     internal void Open(Node node, ReplicationHost host)
     {
-        if (!voters.Contains(node)) return;
+        if (!voters.Contains(node))
+            return;
         var state = new CommandList();
-        _open[node] = (host.OpenStateMachine(Id, Directory, _members, state, new StateMachineReplicaSettings { SegmentBytes = 1024 }), state);
+        _open[node] = (
+            host.OpenStateMachine(
+                Id,
+                Directory,
+                _members,
+                state,
+                new StateMachineReplicaSettings { SegmentBytes = 1024 }
+            ),
+            state
+        );
     }
 
     /// <summary>Submits the next command to every replica that acts as leader, and returns its number.</summary>
@@ -40,28 +53,52 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
     /// <summary>After each event on a node.</summary>
     internal void Check(Node node)
     {
-        if (!node.IsUp || node.IsDying || !_open.TryGetValue(node, out var open)) return;
+        if (!node.IsUp || node.IsDying || !_open.TryGetValue(node, out var open))
+            return;
         var (replica, core) = (open.Group.Replica, open.Group.Replica.Node);
-        if (replica.Health != ReplicaHealth.Healthy) throw new ViolationException("NoReplicaFails", $"node {node.Id} metadata is {replica.Health}: {node.Errors.Last}");
+        if (replica.Health != ReplicaHealth.Healthy)
+            throw new ViolationException(
+                "NoReplicaFails",
+                $"node {node.Id} metadata is {replica.Health}: {node.Errors.Last}"
+            );
         core.Validate();
-        if (!core.IsLeader || !_leaderships.Add((node, node.Incarnation, core.Term))) return;
+        if (!core.IsLeader || !_leaderships.Add((node, node.Incarnation, core.Term)))
+            return;
         invariants.Leaders.Elected(Id, core.Term, node);
         invariants.Grants.Elected(Id, node, core);
-        if (core.ElectedBySuspects) world.Statistics.Sometimes("metadata leader elected by suspects");
-        foreach (var missing in _acknowledged.FindAll(each => each.Term < core.Term && !open.State.Commands.Contains(each.Command)))
+        if (core.ElectedBySuspects)
+            world.Statistics.Sometimes("metadata leader elected by suspects");
+        foreach (
+            var missing in _acknowledged.FindAll(each =>
+                each.Term < core.Term && !open.State.Commands.Contains(each.Command)
+            )
+        )
         {
-            if (!core.ElectedBySuspects || Running.Exists(other => _open[other].State.Commands.Contains(missing.Command)))
-                throw new ViolationException("LeaderHasAllCommitted", $"node {node.Id} leads the metadata in term {core.Term} without command {missing.Command}");
+            if (
+                !core.ElectedBySuspects
+                || Running.Exists(other => _open[other].State.Commands.Contains(missing.Command))
+            )
+                throw new ViolationException(
+                    "LeaderHasAllCommitted",
+                    $"node {node.Id} leads the metadata in term {core.Term} without command {missing.Command}"
+                );
             _acknowledged.Remove(missing);
         }
     }
 
-    /// <summary>Empty once a command from <paramref name="since"/> on is acknowledged and all voters have equal logs.</summary>
+    /// <summary>
+    /// Empty once a command from <paramref name="since"/> on is acknowledged and all voters have equal logs.
+    /// </summary>
     internal string Difference(int since)
     {
-        // With a voter gone, only a majority that has lost nothing may elect. Otherwise the cluster needs an offline recovery, which is not simulated.
+        // With a voter gone, only a majority that has lost nothing may elect. Otherwise the cluster needs an offline
+        // recovery, which is not simulated.
         var running = Running;
-        if (running.Count < voters.Count && 2 * running.Count(node => !_open[node].Group.Replica.Node.IsSuspect) <= voters.Count) return "";
+        if (
+            running.Count < voters.Count
+            && 2 * running.Count(node => !_open[node].Group.Replica.Node.IsSuspect) <= voters.Count
+        )
+            return "";
         if (_lastAcknowledged < since)
         {
             Submit();
@@ -69,7 +106,9 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
         }
 
         var first = _open[running[0]].State.Commands;
-        return running.TrueForAll(node => !_open[node].Group.Replica.Node.IsSuspect && _open[node].State.Commands.SequenceEqual(first))
+        return running.TrueForAll(node =>
+            !_open[node].Group.Replica.Node.IsSuspect && _open[node].State.Commands.SequenceEqual(first)
+        )
             ? ""
             : $"the metadata replicas differ: {string.Join("; ", running.Select(Describe))}";
     }
@@ -92,7 +131,8 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
 
         protected internal override void Completed(CommandOutcome outcome)
         {
-            if (outcome != CommandOutcome.Committed || node.IsDying) return;
+            if (outcome != CommandOutcome.Committed || node.IsDying)
+                return;
             group._acknowledged.Add((number, _term));
             group._lastAcknowledged = Math.Max(group._lastAcknowledged, number);
         }

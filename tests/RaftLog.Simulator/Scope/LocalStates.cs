@@ -4,11 +4,20 @@ using RaftLog.Raft;
 namespace RaftLog.Simulator.Scope;
 
 /// <summary>What a state of one replica looks like from outside.</summary>
-internal sealed record LocalView(bool IsLeader, int Term, int Commit, int[] LogTerms, bool MayFlush, int VoteTerm, int Vote);
+internal sealed record LocalView(
+    bool IsLeader,
+    int Term,
+    int Commit,
+    int[] LogTerms,
+    bool MayFlush,
+    int VoteTerm,
+    int Vote
+);
 
 /// <summary>
-/// The states single replicas can be in, and where each action takes them. A replica is deterministic, so each step of each state is made once,
-/// by the real core, which is brought there by its history; whole clusters are then combinations of numbers.
+/// The states single replicas can be in, and where each action takes them. A replica is deterministic, so each step of
+/// each state is made once, by the real core, which is brought there by its history; whole clusters are then
+/// combinations of numbers.
 /// </summary>
 internal sealed class LocalStates
 {
@@ -23,9 +32,13 @@ internal sealed class LocalStates
 
     internal LocalStates(int replicas)
     {
-        _members = RaftConfiguration.Create(Enumerable.Range(1, replicas).Select(id =>
-            new Member(new NodeId(id), new Guid(id, 0, 0, [0, 0, 0, 0, 0, 0, 0, 0]))));
-        for (var i = 0; i < replicas; i++) Name(i, new ScopeReplica(i + 1, _members), -1, ScopeAction.Campaign, -1);
+        _members = RaftConfiguration.Create(
+            Enumerable
+                .Range(1, replicas)
+                .Select(id => new Member(new NodeId(id), new Guid(id, 0, 0, [0, 0, 0, 0, 0, 0, 0, 0])))
+        );
+        for (var i = 0; i < replicas; i++)
+            Name(i, new ScopeReplica(i + 1, _members), -1, ScopeAction.Campaign, -1);
     }
 
     internal int Count => _views.Count;
@@ -40,7 +53,8 @@ internal sealed class LocalStates
     internal bool IsSpent(int message, int receiverState)
     {
         var content = _messages[message].Message;
-        if (!content.IsResponse || content.Term.Value >= _views[receiverState].Term) return false;
+        if (!content.IsResponse || content.Term.Value >= _views[receiverState].Term)
+            return false;
         var (reached, sent) = Step(receiverState, ScopeAction.Deliver, message);
         return reached == receiverState && sent.Length == 0;
     }
@@ -53,8 +67,13 @@ internal sealed class LocalStates
     /// <summary>Where an action takes a replica, and the messages it sends by it.</summary>
     internal (int State, int[] Sent) Step(int state, ScopeAction action, int message)
     {
-        ref var known = ref CollectionsMarshal.GetValueRefOrAddDefault(_steps, (state, action, message), out var exists);
-        if (exists) return known;
+        ref var known = ref CollectionsMarshal.GetValueRefOrAddDefault(
+            _steps,
+            (state, action, message),
+            out var exists
+        );
+        if (exists)
+            return known;
         var replica = Replay(state);
         replica.Outbox.Clear();
         replica.Take(action, message < 0 ? null : _messages[message]);
@@ -71,7 +90,11 @@ internal sealed class LocalStates
         for (; _origins[state].From >= 0; state = _origins[state].From)
         {
             var (_, _, action, message) = _origins[state];
-            steps.Push(message < 0 ? action.ToString() : $"{_messages[message].Message.Kind} of {_messages[message].Message.From}");
+            steps.Push(
+                message < 0
+                    ? action.ToString()
+                    : $"{_messages[message].Message.Kind} of {_messages[message].Message.From}"
+            );
         }
 
         return string.Join(", ", steps);
@@ -81,28 +104,40 @@ internal sealed class LocalStates
     {
         var path = new Stack<(ScopeAction Action, int Message)>();
         var at = state;
-        for (; _origins[at].From >= 0; at = _origins[at].From) path.Push((_origins[at].Action, _origins[at].Message));
+        for (; _origins[at].From >= 0; at = _origins[at].From)
+            path.Push((_origins[at].Action, _origins[at].Message));
         var replica = new ScopeReplica(_origins[at].Replica + 1, _members);
-        foreach (var (action, message) in path) replica.Take(action, message < 0 ? null : _messages[message]);
+        foreach (var (action, message) in path)
+            replica.Take(action, message < 0 ? null : _messages[message]);
         return replica;
     }
 
     private int Name(int index, ScopeReplica replica, int from, ScopeAction action, int message)
     {
         var key = (index, _hash.Of(replica));
-        if (_known.TryGetValue(key, out var known)) return known;
+        if (_known.TryGetValue(key, out var known))
+            return known;
         _known.Add(key, _views.Count);
         _origins.Add((index, from, action, message));
         var node = replica.Node;
-        _views.Add(new LocalView(
-            node.IsLeader, node.Term.Value, (int)node.CommitIndex.Value, [.. replica.Log.Entries.Select(entry => entry.Term.Value)],
-            replica.Log.Durable < replica.Log.LastIndex, replica.Durable.Term.Value, replica.Durable.Vote.Value));
+        _views.Add(
+            new LocalView(
+                node.IsLeader,
+                node.Term.Value,
+                (int)node.CommitIndex.Value,
+                [.. replica.Log.Entries.Select(entry => entry.Term.Value)],
+                replica.Log.Durable < replica.Log.LastIndex,
+                replica.Durable.Term.Value,
+                replica.Durable.Vote.Value
+            )
+        );
         return _views.Count - 1;
     }
 
     private int IdOf(ScopeMessage message)
     {
-        if (_messageIds.TryGetValue(message, out var id)) return id;
+        if (_messageIds.TryGetValue(message, out var id))
+            return id;
         _messages.Add(message);
         return _messageIds[message] = _messages.Count - 1;
     }

@@ -22,7 +22,8 @@ internal sealed class ScopeLog : ILogView
     public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter)
     {
         var index = LogIndex.Min(notAfter, LastIndex);
-        while (index > LogIndex.Zero && TermAt(index) > term) index -= 1;
+        while (index > LogIndex.Zero && TermAt(index) > term)
+            index -= 1;
         return index;
     }
 

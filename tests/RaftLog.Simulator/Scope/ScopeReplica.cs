@@ -20,7 +20,10 @@ internal sealed record ScopeMessage(RaftMessage Message, string Log, LogEntry[] 
     public override int GetHashCode() => HashCode.Combine(Message, Log);
 }
 
-/// <summary>One replica of the core with the driver's duties in their simplest correct form: hard states are durable at once, entries when told.</summary>
+/// <summary>
+/// One replica of the core with the driver's duties in their simplest correct form: hard states are durable at once,
+/// entries when told.
+/// </summary>
 internal sealed class ScopeReplica
 {
     private static readonly PayloadPool Pool = new(retainedBytesMax: 0);
@@ -32,7 +35,14 @@ internal sealed class ScopeReplica
     internal ScopeReplica(int id, RaftConfiguration members)
     {
         _members = members;
-        _options = new RaftOptions { SelfId = new NodeId(id), PreVote = false, CheckQuorum = false, LeaseReads = false, MaxInflightMessages = 4 };
+        _options = new RaftOptions
+        {
+            SelfId = new NodeId(id),
+            PreVote = false,
+            CheckQuorum = false,
+            LeaseReads = false,
+            MaxInflightMessages = 4,
+        };
         _durable = new HardState(Term.Zero, NodeId.None, members.Find(new NodeId(id))!.Value.ReplicaUuid);
         Node = Boot();
     }
@@ -49,8 +59,12 @@ internal sealed class ScopeReplica
     {
         switch (action)
         {
-            case ScopeAction.Campaign: Node.Campaign(); break;
-            case ScopeAction.Propose: Node.Propose(EntryKind.Data, 1, 0, Pool.Copy([1]), out _); break;
+            case ScopeAction.Campaign:
+                Node.Campaign();
+                break;
+            case ScopeAction.Propose:
+                Node.Propose(EntryKind.Data, 1, 0, Pool.Copy([1]), out _);
+                break;
             case ScopeAction.Flush:
                 Log.Flush();
                 Node.EntriesAckable(Log.LastIndex, Log.TermAt(Log.LastIndex), _generation);
@@ -59,7 +73,9 @@ internal sealed class ScopeReplica
                 Log.LoseUnflushed();
                 Node = Boot();
                 break;
-            default: Node.Step(message!.Message, message.Entries); break;
+            default:
+                Node.Step(message!.Message, message.Entries);
+                break;
         }
 
         Pump();
@@ -70,13 +86,18 @@ internal sealed class ScopeReplica
         while (Node.TryTakeReady(out var ready))
         {
             var hardState = ready.HardState;
-            if (hardState is { } state) _durable = state;
-            if (ready.TruncateFrom is { } from) Log.TruncateFrom(from);
-            foreach (ref readonly var entry in ready.Entries) Log.Append(entry);
+            if (hardState is { } state)
+                _durable = state;
+            if (ready.TruncateFrom is { } from)
+                Log.TruncateFrom(from);
+            foreach (ref readonly var entry in ready.Entries)
+                Log.Append(entry);
             _generation = ready.LogGeneration;
-            foreach (ref readonly var message in ready.Messages) Send(message);
+            foreach (ref readonly var message in ready.Messages)
+                Send(message);
             Node.Advance();
-            if (hardState is not null) Node.HardStatePersisted(hardState.Value);
+            if (hardState is not null)
+                Node.HardStatePersisted(hardState.Value);
             Node.Validate();
         }
     }
@@ -90,20 +111,32 @@ internal sealed class ScopeReplica
         }
 
         // A range is read only while its sender still leads the term of the message.
-        if (!Node.IsLeader || Node.Term != message.Term) return;
+        if (!Node.IsLeader || Node.Term != message.Term)
+            return;
         var entries = Log.Read(message.PrevIndex, message.LastIndex);
-        Outbox.Add(new ScopeMessage(message, string.Join(' ', entries.Select(entry => $"{entry.Index}@{entry.Term}{entry.Kind}")), entries));
+        Outbox.Add(
+            new ScopeMessage(
+                message,
+                string.Join(' ', entries.Select(entry => $"{entry.Index}@{entry.Term}{entry.Kind}")),
+                entries
+            )
+        );
     }
 
     private RaftNode Boot()
     {
         _generation = 0;
-        return new RaftNode(_options, new RestoredState
-        {
-            HardState = _durable,
-            Configuration = _members,
-            AckableIndex = Log.LastIndex,
-            CommitIndex = LogIndex.Zero,
-        }, Log, ConstantRandom.Instance);
+        return new RaftNode(
+            _options,
+            new RestoredState
+            {
+                HardState = _durable,
+                Configuration = _members,
+                AckableIndex = Log.LastIndex,
+                CommitIndex = LogIndex.Zero,
+            },
+            Log,
+            ConstantRandom.Instance
+        );
     }
 }

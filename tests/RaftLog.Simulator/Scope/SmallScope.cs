@@ -10,12 +10,22 @@ namespace RaftLog.Simulator.Scope;
 /// <param name="Commits">States in which something is committed.</param>
 /// <param name="TwoLeaders">States in which both terms have had a leader.</param>
 /// <param name="Violation">What was broken; null when nothing was.</param>
-public sealed record ScopeOutcome(long States, int Depth, bool IsComplete, int LocalStates, int Steps, int Messages, long Commits, long TwoLeaders, string? Violation);
+public sealed record ScopeOutcome(
+    long States,
+    int Depth,
+    bool IsComplete,
+    int LocalStates,
+    int Steps,
+    int Messages,
+    long Commits,
+    long TwoLeaders,
+    string? Violation
+);
 
 /// <summary>
-/// Breadth first through everything three replicas can do within two terms, three entries and two crashes that lose what is not flushed:
-/// campaign, propose, flush, crash, and deliver any message under way in any order, or never. In every state figure 3 of the Raft paper holds
-/// against a ghost that remembers votes, leaders and committed entries.
+/// Breadth first through everything three replicas can do within two terms, three entries and two crashes that lose
+/// what is not flushed: campaign, propose, flush, crash, and deliver any message under way in any order, or never. In
+/// every state figure 3 of the Raft paper holds against a ghost that remembers votes, leaders and committed entries.
 /// </summary>
 public sealed class SmallScope
 {
@@ -40,7 +50,8 @@ public sealed class SmallScope
 
     private ScopeOutcome Run()
     {
-        // A state: a number per replica, crashes, ghost (two words), then the messages under way, ascending, behind their count.
+        // A state: a number per replica, crashes, ghost (two words), then the messages under way, ascending, behind
+        // their count.
         var level = new List<int>();
         Span<int> first = [0, 1, 2, 0, 0, 0];
         Add(level, first, []);
@@ -60,35 +71,53 @@ public sealed class SmallScope
                 Expand(level, at);
             }
 
-            if (isCut || _violation is not null) break;
+            if (isCut || _violation is not null)
+                break;
             depth++;
             level = _next;
         }
 
-        return new ScopeOutcome(_seen.Count, depth, level.Count == 0, _local.Count, _local.StepCount, _local.MessageCount, _commits, _twoLeaders, _violation);
+        return new ScopeOutcome(
+            _seen.Count,
+            depth,
+            level.Count == 0,
+            _local.Count,
+            _local.StepCount,
+            _local.MessageCount,
+            _commits,
+            _twoLeaders,
+            _violation
+        );
     }
 
     private void Expand(List<int> level, int at)
     {
         Span<int> state = stackalloc int[Header];
-        for (var i = 0; i < Header; i++) state[i] = level[at + i];
+        for (var i = 0; i < Header; i++)
+            state[i] = level[at + i];
         Span<int> messages = stackalloc int[level[at + Header]];
-        for (var i = 0; i < messages.Length; i++) messages[i] = level[at + Header + 1 + i];
+        for (var i = 0; i < messages.Length; i++)
+            messages[i] = level[at + Header + 1 + i];
         for (var i = 0; i < Replicas && _violation is null; i++)
         {
             var view = _local[state[i]];
 
             // All replicas are alike at first, so the first to campaign may as well be the first.
             var isFirst = i == 0 || _local[state[0]].Term > 0 || messages.Length > 0;
-            if (!view.IsLeader && view.Term < TermsMax && isFirst) Go(state, messages, i, ScopeAction.Campaign, -1);
-            if (view.IsLeader && view.LogTerms.Length < EntriesMax) Go(state, messages, i, ScopeAction.Propose, -1);
-            if (view.MayFlush) Go(state, messages, i, ScopeAction.Flush, -1);
-            if (state[Replicas] < CrashesMax && view.Term > 0) Go(state, messages, i, ScopeAction.Crash, -1);
+            if (!view.IsLeader && view.Term < TermsMax && isFirst)
+                Go(state, messages, i, ScopeAction.Campaign, -1);
+            if (view.IsLeader && view.LogTerms.Length < EntriesMax)
+                Go(state, messages, i, ScopeAction.Propose, -1);
+            if (view.MayFlush)
+                Go(state, messages, i, ScopeAction.Flush, -1);
+            if (state[Replicas] < CrashesMax && view.Term > 0)
+                Go(state, messages, i, ScopeAction.Crash, -1);
         }
 
         for (var i = 0; i < messages.Length && _violation is null; i++)
         {
-            if (i == 0 || messages[i] != messages[i - 1]) Go(state, messages, _local.ReceiverOf(messages[i]), ScopeAction.Deliver, i);
+            if (i == 0 || messages[i] != messages[i - 1])
+                Go(state, messages, _local.ReceiverOf(messages[i]), ScopeAction.Deliver, i);
         }
     }
 
@@ -108,24 +137,29 @@ public sealed class SmallScope
         Span<int> reached = stackalloc int[Header];
         state.CopyTo(reached);
         reached[replica] = step.State;
-        if (action == ScopeAction.Crash) reached[Replicas]++;
+        if (action == ScopeAction.Crash)
+            reached[Replicas]++;
         Span<int> underWay = stackalloc int[messages.Length + step.Sent.Length];
         var count = 0;
         for (var i = 0; i < messages.Length; i++)
         {
-            if (i != delivered) underWay[count++] = messages[i];
+            if (i != delivered)
+                underWay[count++] = messages[i];
         }
 
-        foreach (var sent in step.Sent) underWay[count++] = sent;
+        foreach (var sent in step.Sent)
+            underWay[count++] = sent;
         for (var i = count - 1; i >= 0; i--)
         {
-            if (_local.IsSpent(underWay[i], reached[_local.ReceiverOf(underWay[i])])) underWay[i] = underWay[--count];
+            if (_local.IsSpent(underWay[i], reached[_local.ReceiverOf(underWay[i])]))
+                underWay[i] = underWay[--count];
         }
 
         underWay = underWay[..count];
         underWay.Sort();
         Haunt(reached, replica);
-        if (_violation is null) Add(_next, reached, underWay);
+        if (_violation is null)
+            Add(_next, reached, underWay);
     }
 
     /// <summary>Takes what a replica shows into the ghost, and holds it against what the ghost knows.</summary>
@@ -134,20 +168,48 @@ public sealed class SmallScope
         var view = _local[state[replica]];
         ref var ghost = ref state[Replicas + 1];
         ref var committed = ref state[Replicas + 2];
-        if (view.Vote > 0 && view.VoteTerm is > 0 and <= TermsMax) Remember(ref ghost, ((replica * TermsMax) + view.VoteTerm - 1) * 2, view.Vote, "two votes in a term", view, replica);
-        if (view.IsLeader && Remember(ref ghost, (Replicas * TermsMax * 2) + ((view.Term - 1) * 2), replica + 1, "two leaders in a term", view, replica))
+        if (view.Vote > 0 && view.VoteTerm is > 0 and <= TermsMax)
+            Remember(
+                ref ghost,
+                ((replica * TermsMax) + view.VoteTerm - 1) * 2,
+                view.Vote,
+                "two votes in a term",
+                view,
+                replica
+            );
+        if (
+            view.IsLeader
+            && Remember(
+                ref ghost,
+                (Replicas * TermsMax * 2) + ((view.Term - 1) * 2),
+                replica + 1,
+                "two leaders in a term",
+                view,
+                replica
+            )
+        )
         {
             for (var index = 1; index <= 4; index++)
             {
                 var term = (committed >> ((index - 1) * 2)) & 3;
-                if (term > 0 && term < view.Term && (view.LogTerms.Length < index || view.LogTerms[index - 1] != term)) Break("a leader lacks what is committed", view, replica);
+                if (term > 0 && term < view.Term && (view.LogTerms.Length < index || view.LogTerms[index - 1] != term))
+                    Break("a leader lacks what is committed", view, replica);
             }
         }
 
-        for (var index = 1; index <= Math.Min(view.Commit, 15); index++) Remember(ref committed, (index - 1) * 2, view.LogTerms[index - 1], "two entries committed at one index", view, replica);
+        for (var index = 1; index <= Math.Min(view.Commit, 15); index++)
+            Remember(
+                ref committed,
+                (index - 1) * 2,
+                view.LogTerms[index - 1],
+                "two entries committed at one index",
+                view,
+                replica
+            );
         for (var other = 0; other < Replicas; other++)
         {
-            if (other != replica) MatchLogs(state[Math.Min(replica, other)], state[Math.Max(replica, other)]);
+            if (other != replica)
+                MatchLogs(state[Math.Min(replica, other)], state[Math.Max(replica, other)]);
         }
     }
 
@@ -155,7 +217,8 @@ public sealed class SmallScope
     private bool Remember(ref int ghost, int shift, int value, string claim, LocalView view, int replica)
     {
         var known = (ghost >> shift) & 3;
-        if (known != 0 && known != value) Break(claim, view, replica);
+        if (known != 0 && known != value)
+            Break(claim, view, replica);
         ghost |= value << shift;
         return known == 0;
     }
@@ -163,23 +226,32 @@ public sealed class SmallScope
     /// <summary>Log matching: an equal term at an index means equal entries up to it.</summary>
     private void MatchLogs(int left, int right)
     {
-        if (!_matching.Add((left, right))) return;
+        if (!_matching.Add((left, right)))
+            return;
         var (a, b) = (_local[left].LogTerms, _local[right].LogTerms);
         var isEqual = true;
         for (var i = 0; i < Math.Min(a.Length, b.Length); i++)
         {
-            if (a[i] == b[i] && !isEqual) Break("two logs agree behind a difference", _local[left], right);
+            if (a[i] == b[i] && !isEqual)
+                Break("two logs agree behind a difference", _local[left], right);
             isEqual &= a[i] == b[i];
         }
     }
 
-    private void Break(string claim, LocalView view, int replica) => _violation ??= $"{claim}: replica {replica + 1}, {view}";
+    private void Break(string claim, LocalView view, int replica) =>
+        _violation ??= $"{claim}: replica {replica + 1}, {view}";
 
     private void Add(List<int> level, ReadOnlySpan<int> state, ReadOnlySpan<int> messages)
     {
-        if (!_seen.Add(state, messages)) return;
-        if (state[Replicas + 2] != 0) _commits++;
-        if ((state[Replicas + 1] >> (Replicas * TermsMax * 2) & 3) != 0 && (state[Replicas + 1] >> ((Replicas * TermsMax * 2) + 2) & 3) != 0) _twoLeaders++;
+        if (!_seen.Add(state, messages))
+            return;
+        if (state[Replicas + 2] != 0)
+            _commits++;
+        if (
+            (state[Replicas + 1] >> (Replicas * TermsMax * 2) & 3) != 0
+            && (state[Replicas + 1] >> ((Replicas * TermsMax * 2) + 2) & 3) != 0
+        )
+            _twoLeaders++;
         level.AddRange(state);
         level.Add(messages.Length);
         level.AddRange(messages);

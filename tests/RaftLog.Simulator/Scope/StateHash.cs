@@ -4,17 +4,35 @@ using System.Reflection;
 namespace RaftLog.Simulator.Scope;
 
 /// <summary>
-/// 64 bits over everything an object's private fields hold, however deep, so that two states with one hash behave alike whatever comes. Of
-/// buffers the count matters and not the capacity. Each object is visited once. Visitors are compiled per type: nothing is boxed.
+/// 64 bits over everything an object's private fields hold, however deep, so that two states with one hash behave alike
+/// whatever comes. Of buffers the count matters and not the capacity. Each object is visited once. Visitors are
+/// compiled per type: nothing is boxed.
 /// </summary>
 internal sealed class StateHash
 {
-    private static readonly MethodInfo MixMethod = typeof(StateHash).GetMethod(nameof(Mix), BindingFlags.Instance | BindingFlags.NonPublic)!;
-    private static readonly MethodInfo VisitMethod = typeof(StateHash).GetMethod(nameof(Visit), BindingFlags.Instance | BindingFlags.NonPublic)!;
-    private static readonly MethodInfo ItemsMethod = typeof(StateHash).GetMethod(nameof(VisitItems), BindingFlags.Instance | BindingFlags.NonPublic)!;
+    private static readonly MethodInfo MixMethod = typeof(StateHash).GetMethod(
+        nameof(Mix),
+        BindingFlags.Instance | BindingFlags.NonPublic
+    )!;
+    private static readonly MethodInfo VisitMethod = typeof(StateHash).GetMethod(
+        nameof(Visit),
+        BindingFlags.Instance | BindingFlags.NonPublic
+    )!;
+    private static readonly MethodInfo ItemsMethod = typeof(StateHash).GetMethod(
+        nameof(VisitItems),
+        BindingFlags.Instance | BindingFlags.NonPublic
+    )!;
 
     /// <summary>Room for sorting, and what never changes here.</summary>
-    private static readonly HashSet<string> Skipped = ["_scratch", "_options", "<Options>k__BackingField", "_random", "_members", "options"];
+    private static readonly HashSet<string> Skipped =
+    [
+        "_scratch",
+        "_options",
+        "<Options>k__BackingField",
+        "_random",
+        "_members",
+        "options",
+    ];
 
     private readonly Dictionary<Type, Action<StateHash, object>> _visitors = [];
     private readonly Dictionary<Type, Delegate> _items = [];
@@ -51,7 +69,8 @@ internal sealed class StateHash
 
         _seen.Add(value, _seen.Count);
         var type = value.GetType();
-        if (!_visitors.TryGetValue(type, out var visitor)) _visitors[type] = visitor = VisitorOf(type);
+        if (!_visitors.TryGetValue(type, out var visitor))
+            _visitors[type] = visitor = VisitorOf(type);
         visitor(this, value);
     }
 
@@ -62,11 +81,14 @@ internal sealed class StateHash
         {
             var item = Expression.Parameter(typeof(T));
             var self = Expression.Parameter(typeof(StateHash));
-            _items[typeof(T)] = known = Expression.Lambda<Action<StateHash, T>>(Expression.Block([.. Of(self, item)]), self, item).Compile();
+            _items[typeof(T)] = known = Expression
+                .Lambda<Action<StateHash, T>>(Expression.Block([.. Of(self, item)]), self, item)
+                .Compile();
         }
 
         var visit = (Action<StateHash, T>)known;
-        for (var i = 0; i < count; i++) visit(this, items[i]);
+        for (var i = 0; i < count; i++)
+            visit(this, items[i]);
     }
 
     private static Action<StateHash, object> VisitorOf(Type type)
@@ -77,13 +99,29 @@ internal sealed class StateHash
         List<Expression> steps;
         if (type.IsArray)
         {
-            steps = [Expression.Call(self, ItemsMethod.MakeGenericMethod(type.GetElementType()!), typed, Expression.ArrayLength(typed))];
+            steps =
+            [
+                Expression.Call(
+                    self,
+                    ItemsMethod.MakeGenericMethod(type.GetElementType()!),
+                    typed,
+                    Expression.ArrayLength(typed)
+                ),
+            ];
         }
         else if (type.GetField("_items", BindingFlags.Instance | BindingFlags.NonPublic) is { } items)
         {
             // A list, or a buffer of effects, which is empty between two steps.
             var count = Expression.Property(typed, "Count");
-            steps = [Expression.Call(self, ItemsMethod.MakeGenericMethod(items.FieldType.GetElementType()!), Expression.Field(typed, items), count)];
+            steps =
+            [
+                Expression.Call(
+                    self,
+                    ItemsMethod.MakeGenericMethod(items.FieldType.GetElementType()!),
+                    Expression.Field(typed, items),
+                    count
+                ),
+            ];
         }
         else
         {
@@ -98,18 +136,44 @@ internal sealed class StateHash
     private static IEnumerable<Expression> Of(Expression self, Expression value)
     {
         var type = value.Type;
-        if (type == typeof(bool)) return [Expression.Call(self, MixMethod, Expression.Condition(value, Expression.Constant(1L), Expression.Constant(0L)))];
-        if (type == typeof(Guid)) return [Expression.Call(self, MixMethod, Expression.Convert(Expression.Call(value, "GetHashCode", null), typeof(long)))];
-        if (type.IsPrimitive || type.IsEnum) return [Expression.Call(self, MixMethod, Expression.Convert(value, typeof(long)))];
-        if (!type.IsValueType) return [Expression.Call(self, VisitMethod, Expression.Convert(value, typeof(object)))];
+        if (type == typeof(bool))
+            return
+            [
+                Expression.Call(
+                    self,
+                    MixMethod,
+                    Expression.Condition(value, Expression.Constant(1L), Expression.Constant(0L))
+                ),
+            ];
+        if (type == typeof(Guid))
+            return
+            [
+                Expression.Call(
+                    self,
+                    MixMethod,
+                    Expression.Convert(Expression.Call(value, "GetHashCode", null), typeof(long))
+                ),
+            ];
+        if (type.IsPrimitive || type.IsEnum)
+            return [Expression.Call(self, MixMethod, Expression.Convert(value, typeof(long)))];
+        if (!type.IsValueType)
+            return [Expression.Call(self, VisitMethod, Expression.Convert(value, typeof(object)))];
         return FieldsOf(type).SelectMany(field => Of(self, Expression.Field(value, field)));
     }
 
     private static List<FieldInfo> FieldsOf(Type type)
     {
         var all = new List<FieldInfo>();
-        for (var each = type; each is not null && each != typeof(object) && each != typeof(ValueType); each = each.BaseType)
-            all.AddRange(each.GetFields(BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public | BindingFlags.DeclaredOnly));
+        for (
+            var each = type;
+            each is not null && each != typeof(object) && each != typeof(ValueType);
+            each = each.BaseType
+        )
+            all.AddRange(
+                each.GetFields(
+                    BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public | BindingFlags.DeclaredOnly
+                )
+            );
         all.RemoveAll(field => Skipped.Contains(field.Name));
         return all;
     }

@@ -15,7 +15,9 @@ internal enum DiskState
     Refilling,
 }
 
-/// <summary>One state of one replica's disk, from which the real core starts as <c>ReplicaRecovery</c> would start it.</summary>
+/// <summary>
+/// One state of one replica's disk, from which the real core starts as <c>ReplicaRecovery</c> would start it.
+/// </summary>
 internal sealed class StoredReplica
 {
     private readonly ScopeLog _log = new();
@@ -28,42 +30,75 @@ internal sealed class StoredReplica
     /// <param name="member">The replica.</param>
     /// <param name="state">What it knows about its log.</param>
     /// <param name="held">How many entries of the history it has.</param>
-    /// <param name="hasStaleTail">True for the deposed leader of term 1, whose uncommitted entries go beyond the end of the history.</param>
-    /// <param name="reported">The commit index at the last report to the controller; null for the metadata group, which has no reports.</param>
-    internal StoredReplica(GroupHistory history, Member member, DiskState state, int held, bool hasStaleTail, int? reported)
+    /// <param name="hasStaleTail">
+    /// True for the deposed leader of term 1, whose uncommitted entries go beyond the end of the history.
+    /// </param>
+    /// <param name="reported">
+    /// The commit index at the last report to the controller; null for the metadata group, which has no reports.
+    /// </param>
+    internal StoredReplica(
+        GroupHistory history,
+        Member member,
+        DiskState state,
+        int held,
+        bool hasStaleTail,
+        int? reported
+    )
     {
         (Member, State, Held, HasStaleTail) = (member, state, held, hasStaleTail);
         for (var index = 1; index <= (hasStaleTail ? history.LastIndex + 1 : held); index++)
         {
-            _log.Append(new LogEntry
-            {
-                Kind = EntryKind.NoOp,
-                Index = new LogIndex(index),
-                Term = history.TermAt(Math.Min(index, held)),
-                BaseOffset = Offset.Zero,
-                AppendTimeMs = 0,
-            });
+            _log.Append(
+                new LogEntry
+                {
+                    Kind = EntryKind.NoOp,
+                    Index = new LogIndex(index),
+                    Term = history.TermAt(Math.Min(index, held)),
+                    BaseOffset = Offset.Zero,
+                    AppendTimeMs = 0,
+                }
+            );
         }
 
         // A witness keeps no configurations, and is opened without a report.
         var known = member.IsWitness ? 0 : held;
         Configuration = history.ConfigurationAt(known);
-        _options = new RaftOptions { SelfId = member.Node, PreVote = false, CheckQuorum = false, LeaseReads = false, MaxInflightMessages = 1 };
+        _options = new RaftOptions
+        {
+            SelfId = member.Node,
+            PreVote = false,
+            CheckQuorum = false,
+            LeaseReads = false,
+            MaxInflightMessages = 1,
+        };
         _restored = new RestoredState
         {
             HardState = new HardState(GroupHistory.LastTerm, NodeId.None, member.ReplicaUuid),
             Configuration = history.ConfigurationAt(0),
-            LaterConfigurations = [.. Enumerable.Range(1, known).Where(index => history.ConfigurationIndexAt(index) == index)
-                .Select(index => (new LogIndex(index), history.ConfigurationAt(index)))],
+            LaterConfigurations =
+            [
+                .. Enumerable
+                    .Range(1, known)
+                    .Where(index => history.ConfigurationIndexAt(index) == index)
+                    .Select(index => (new LogIndex(index), history.ConfigurationAt(index))),
+            ],
             AckableIndex = _log.LastIndex,
             CommitIndex = LogIndex.Zero,
             IsSuspect = state != DiskState.Clean,
             IsRefilling = state == DiskState.Refilling,
         };
-        if (member.IsWitness || reported is not { } commit) return;
+        if (member.IsWitness || reported is not { } commit)
+            return;
         var reportedIndex = new LogIndex(history.ConfigurationIndexAt(commit));
-        var hasMissed = state != DiskState.Clean && held < reportedIndex.Value && !history.ConfigurationAt(commit).AllMembers().All(Configuration.IsVoter);
-        _restored = _restored with { ElectionFloor = new LogPosition(history.TermAt(commit), reportedIndex), MissedConfiguration = hasMissed ? reportedIndex : null };
+        var hasMissed =
+            state != DiskState.Clean
+            && held < reportedIndex.Value
+            && !history.ConfigurationAt(commit).AllMembers().All(Configuration.IsVoter);
+        _restored = _restored with
+        {
+            ElectionFloor = new LogPosition(history.TermAt(commit), reportedIndex),
+            MissedConfiguration = hasMissed ? reportedIndex : null,
+        };
     }
 
     internal Member Member { get; }
@@ -76,24 +111,31 @@ internal sealed class StoredReplica
 
     internal RaftConfiguration Configuration { get; }
 
-    /// <summary>Starts this replica, lets it campaign among <paramref name="running"/>, and returns it if it leads.</summary>
+    /// <summary>
+    /// Starts this replica, lets it campaign among <paramref name="running"/>, and returns it if it leads.
+    /// </summary>
     internal RaftNode? Campaign(StoredReplica[] running)
     {
-        if (_requests is []) return null;
+        if (_requests is [])
+            return null;
         var node = Start();
         node.Campaign();
         _requests = Pump(node);
         foreach (var request in _requests)
         {
-            if (node.Role != RaftRole.Candidate) break;
+            if (node.Role != RaftRole.Candidate)
+                break;
             foreach (var voter in running)
             {
-                if (voter.Member.Node == request.To) node.Step(voter.Vote(this, request), default);
+                if (voter.Member.Node == request.To)
+                    node.Step(voter.Vote(this, request), default);
             }
         }
 
-        if (!node.IsLeader) return null;
-        if (_requests is []) _requests = null; // the only voter
+        if (!node.IsLeader)
+            return null;
+        if (_requests is [])
+            _requests = null; // the only voter
         return node;
     }
 
@@ -103,7 +145,8 @@ internal sealed class StoredReplica
     /// <summary>The core is deterministic, so it responds to each candidate only once.</summary>
     private RaftMessage Vote(StoredReplica candidate, in RaftMessage request)
     {
-        if (_votes.TryGetValue(candidate, out var known)) return known;
+        if (_votes.TryGetValue(candidate, out var known))
+            return known;
         var node = Start();
         node.Step(request, default);
         return _votes[candidate] = Pump(node).Single();
@@ -113,10 +156,12 @@ internal sealed class StoredReplica
 
     private static RaftMessage[] Pump(RaftNode node)
     {
-        if (!node.TryTakeReady(out var ready)) return [];
+        if (!node.TryTakeReady(out var ready))
+            return [];
         var (messages, hardState) = (ready.Messages.ToArray(), ready.HardState);
         node.Advance();
-        if (hardState is { } durable) node.HardStatePersisted(durable);
+        if (hardState is { } durable)
+            node.HardStatePersisted(durable);
         return messages;
     }
 }

@@ -4,7 +4,10 @@ using RaftLog.Simulator.Claims;
 
 namespace RaftLog.Simulator.Transactions;
 
-/// <summary>Reads with read_committed, and drops what is aborted the way Kafka's clients do: by the list of each answer, up to the abort marker.</summary>
+/// <summary>
+/// Reads with read_committed, and drops what is aborted the way Kafka's clients do: by the list of each answer, up to
+/// the abort marker.
+/// </summary>
 internal sealed class CommittedReader(World world, TransactionFates fates)
 {
     /// <summary>Where each key was seen last.</summary>
@@ -19,23 +22,34 @@ internal sealed class CommittedReader(World world, TransactionFates fates)
         Position = Offset.Max(Position, partition.Status.LogStartOffset);
         var read = partition.ReadFromDisk(Position, 1 + world.Random.Next(6000), atLeastOne: true, onlyStable: true);
         using var batches = read.Batches;
-        if (batches is null) return false;
+        if (batches is null)
+            return false;
         var listed = new Queue<AbortedTransaction>(read.ListAborted().OrderBy(static aborted => aborted.FirstOffset));
         var dropped = new HashSet<long>();
         foreach (var batch in batches.Batches)
         {
             var header = new RecordBatchHeader(batch.Span);
-            while (listed.TryPeek(out var next) && next.FirstOffset <= header.LastOffset) dropped.Add(listed.Dequeue().ProducerId);
-            if (ControlBatch.TryRead(batch.Span, out var marker) && marker.Type == ControlRecordType.Abort) dropped.Remove(marker.ProducerId);
-            if (!header.IsTransactional || header.IsControl || header.RecordsCount == 0) continue;
+            while (listed.TryPeek(out var next) && next.FirstOffset <= header.LastOffset)
+                dropped.Add(listed.Dequeue().ProducerId);
+            if (ControlBatch.TryRead(batch.Span, out var marker) && marker.Type == ControlRecordType.Abort)
+                dropped.Remove(marker.ProducerId);
+            if (!header.IsTransactional || header.IsControl || header.RecordsCount == 0)
+                continue;
             var (transaction, key) = TransactionalBatch.Read(batch.Span);
             var isVisible = !dropped.Contains(header.ProducerId);
             world.Statistics.Sometimes(isVisible ? "committed record read" : "aborted record dropped");
 
-            // A copy that was filled during a pass may have a superseded record without its commit marker, and count it to the next abort.
-            if (!isVisible && partition.Settings.Compaction is not null) continue;
-            fates.Observe(transaction, isVisible, $"a reader of group {group} on node {node.Id} at {header.BaseOffset}");
-            if (isVisible) Latest[key] = header.BaseOffset;
+            // A copy that was filled during a pass may have a superseded record without its commit marker, and count it
+            // to the next abort.
+            if (!isVisible && partition.Settings.Compaction is not null)
+                continue;
+            fates.Observe(
+                transaction,
+                isVisible,
+                $"a reader of group {group} on node {node.Id} at {header.BaseOffset}"
+            );
+            if (isVisible)
+                Latest[key] = header.BaseOffset;
         }
 
         Position = batches.EndOffset;

@@ -5,8 +5,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// The broker's <see cref="TransactionMachine"/> for one leadership, in the process of a node: it stands still and dies with that. One that was deposed
-/// does not hear of it, and goes on sending the markers that it owes.
+/// The broker's <see cref="TransactionMachine"/> for one leadership, in the process of a node: it stands still and dies
+/// with that. One that was deposed does not hear of it, and goes on sending the markers that it owes.
 /// </summary>
 internal sealed class Coordinator
 {
@@ -26,7 +26,8 @@ internal sealed class Coordinator
         log.Elect(world);
         (_world, _courier, _log, _term, Node, _incarnation) = (world, courier, log, log.Term, node, node.Incarnation);
         _clockErrorMs = world.Random.Next(3000);
-        foreach (var (key, value) in log.Records) _machine.Replay(TransactionRecordCodec.Read(key, value)!.Value);
+        foreach (var (key, value) in log.Records)
+            _machine.Replay(TransactionRecordCodec.Read(key, value)!.Value);
         CarryOut(_machine.BeginLeading(_term, Now));
         After(TickMs, Tick);
     }
@@ -35,40 +36,55 @@ internal sealed class Coordinator
 
     internal bool IsAlive => Node.Incarnation == _incarnation;
 
-    private DecisionTime Now => new(Clients.FirstTimestampMs + _clockErrorMs + (_world.Now / World.Ms(1)), _world.Now / World.Ms(1));
+    private DecisionTime Now =>
+        new(Clients.FirstTimestampMs + _clockErrorMs + (_world.Now / World.Ms(1)), _world.Now / World.Ms(1));
 
-    /// <summary>Sends it a request, which arrives only as long as <paramref name="isWanted"/>. The answer is the caller's to carry back.</summary>
-    internal void Ask(TransactionRequest request, Func<bool> isWanted, Action<TransactionResponse> answered) => ToSelf(() =>
-    {
-        if (isWanted()) CarryOut(_machine.Decide(new Ticket(answered), request, Now));
-    });
+    /// <summary>
+    /// Sends it a request, which arrives only as long as <paramref name="isWanted"/>. The answer is the caller's to
+    /// carry back.
+    /// </summary>
+    internal void Ask(TransactionRequest request, Func<bool> isWanted, Action<TransactionResponse> answered) =>
+        ToSelf(() =>
+        {
+            if (isWanted())
+                CarryOut(_machine.Decide(new Ticket(answered), request, Now));
+        });
 
     private void ToSelf(Action deliver) => _courier.To(Node, () =>
-    {
-        if (IsAlive) deliver();
-    });
+        {
+            if (IsAlive)
+                deliver();
+        });
 
-    private void After(int milliseconds, Action action) => _world.At(Node, World.Ms(milliseconds), action, counts: false);
+    private void After(int milliseconds, Action action) =>
+        _world.At(Node, World.Ms(milliseconds), action, counts: false);
 
     private void Tick()
     {
-        if (_term != _log.Term || _courier.IsClosed) return;
-        while (_machine.NextTimerMs <= Now.UptimeMs) CarryOut(_machine.DecideNextTimer(Now));
+        if (_term != _log.Term || _courier.IsClosed)
+            return;
+        while (_machine.NextTimerMs <= Now.UptimeMs)
+            CarryOut(_machine.DecideNextTimer(Now));
         After(TickMs, Tick);
     }
 
     private void CarryOut(TransactionDecision decision)
     {
-        foreach (var record in decision.Records) _log.Append(_term, TransactionRecordCodec.Write(record));
+        foreach (var record in decision.Records)
+            _log.Append(_term, TransactionRecordCodec.Write(record));
         var (count, responses, orders) = (_log.Records.Count, decision.Responses.ToArray(), decision.Markers.ToArray());
         After(_world.Random.Next(10), () =>
         {
-            if (!_log.TryCommit(_term, count)) return;
-            foreach (var (ticket, response) in responses) ((Ticket)ticket).Answered((TransactionResponse)response);
+            if (!_log.TryCommit(_term, count))
+                return;
+            foreach (var (ticket, response) in responses)
+                ((Ticket)ticket).Answered((TransactionResponse)response);
             foreach (var order in orders)
             {
-                if (order.Cause == TransactionEndCause.TimedOut) _world.Statistics.Sometimes("transaction timed out");
-                if (order.Cause == TransactionEndCause.Inherited) _world.Statistics.Sometimes("markers inherited");
+                if (order.Cause == TransactionEndCause.TimedOut)
+                    _world.Statistics.Sometimes("transaction timed out");
+                if (order.Cause == TransactionEndCause.Inherited)
+                    _world.Statistics.Sometimes("markers inherited");
                 SendMarkers(order, [.. order.Transaction.Partitions.Select(static partition => partition.Partition)]);
             }
         });
@@ -76,7 +92,8 @@ internal sealed class Coordinator
 
     private void SendMarkers(MarkerWriteRequest order, List<int> owed)
     {
-        if (owed.Count == 0 || _courier.IsClosed) return;
+        if (owed.Count == 0 || _courier.IsClosed)
+            return;
         var kind = order.Transaction.BumpedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
         foreach (var group in owed)
         {
@@ -86,20 +103,23 @@ internal sealed class Coordinator
         }
 
         // A deposed one gives up in the end, or there would be ever more of them.
-        if (_log.Term.Value - _term.Value < 3) After(RetryMs, () => SendMarkers(order, owed));
+        if (_log.Term.Value - _term.Value < 3)
+            After(RetryMs, () => SendMarkers(order, owed));
     }
 
     private void MarkerAnswered(MarkerWriteRequest order, List<int> owed, int group, ProduceOutcome outcome)
     {
         _world.Note("marker", group, order.Marker.ProducerId, (long)outcome.Status, outcome.BaseOffset.Value);
-        if (outcome.IsDuplicate) _world.Statistics.Sometimes("repeated marker recognised");
+        if (outcome.IsDuplicate)
+            _world.Statistics.Sometimes("repeated marker recognised");
         if (outcome.Status == ProduceStatus.CoordinatorFenced)
         {
             _world.Statistics.Sometimes("coordinator fenced");
             owed.Clear();
         }
 
-        if (outcome.Status == ProduceStatus.Ok && owed.Remove(group) && owed.Count == 0) CarryOut(_machine.DecideMarkersWritten(order, Now));
+        if (outcome.Status == ProduceStatus.Ok && owed.Remove(group) && owed.Count == 0)
+            CarryOut(_machine.DecideMarkersWritten(order, Now));
     }
 
     private sealed record Ticket(Action<TransactionResponse> Answered) : IRequestHandle;

@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// Stands for a partition of <c>__transaction_state</c>: only its newest leader commits, and what is committed stays. The run's own groups would not do,
-/// since they are trimmed at random and may lose records to rot.
+/// Stands for a partition of <c>__transaction_state</c>: only its newest leader commits, and what is committed stays.
+/// The run's own groups would not do, since they are trimmed at random and may lose records to rot.
 /// </summary>
 internal sealed class CoordinatorLog
 {
@@ -24,13 +24,15 @@ internal sealed class CoordinatorLog
 
     internal void Append(Term term, (byte[] Key, byte[]? Value) record)
     {
-        if (term == Term) _records.Add(record);
+        if (term == Term)
+            _records.Add(record);
     }
 
     /// <summary>Commits the first so many records; false for a leader that was deposed.</summary>
     internal bool TryCommit(Term term, int count)
     {
-        if (term != Term) return false;
+        if (term != Term)
+            return false;
         _committed = Math.Max(_committed, count);
         return true;
     }

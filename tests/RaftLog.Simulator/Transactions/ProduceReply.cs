@@ -7,6 +7,7 @@ internal sealed class ProduceReply(Node node, Action<ProduceOutcome> answered) :
 {
     public void Produced(int slot, in ProduceOutcome outcome)
     {
-        if (!node.IsDying) answered(outcome);
+        if (!node.IsDying)
+            answered(outcome);
     }
 }

@@ -1,6 +1,9 @@
 namespace RaftLog.Simulator.Transactions;
 
-/// <summary>Carries requests, answers and markers of transactions. Until the network is healed it loses some, doubles some, and is very late with some.</summary>
+/// <summary>
+/// Carries requests, answers and markers of transactions. Until the network is healed it loses some, doubles some, and
+/// is very late with some.
+/// </summary>
 internal sealed class TransactionTransport(World world, Network network, IReadOnlyList<Node> nodes, Clients clients)
 {
     private readonly double _troubleRate = 0.01 + (world.Random.Next(15) / 100.0);
@@ -13,17 +16,24 @@ internal sealed class TransactionTransport(World world, Network network, IReadOn
 
     internal void ToClient(Action deliver)
     {
-        foreach (var delay in Delays()) world.At(delay, deliver, counts: false);
+        foreach (var delay in Delays())
+            world.At(delay, deliver, counts: false);
     }
 
     internal void To(Node node, Action deliver)
     {
         foreach (var delay in Delays())
         {
-            world.AtAnyIncarnation(node, delay, () =>
-            {
-                if (node.IsUp && !node.IsDying && !IsClosed) deliver();
-            }, counts: false);
+            world.AtAnyIncarnation(
+                node,
+                delay,
+                () =>
+                {
+                    if (node.IsUp && !node.IsDying && !IsClosed)
+                        deliver();
+                },
+                counts: false
+            );
         }
     }
 
@@ -31,7 +41,8 @@ internal sealed class TransactionTransport(World world, Network network, IReadOn
     private long[] Delays()
     {
         var soon = World.Ms(world.Random.Next(500) / 100.0);
-        if (network.IsHealed || !world.Random.Chance(_troubleRate)) return [soon];
+        if (network.IsHealed || !world.Random.Chance(_troubleRate))
+            return [soon];
         var late = World.Ms(world.Random.Next(world.Random.Chance(0.5) ? 300 : 2000));
         return world.Random.Next(5) switch
         {

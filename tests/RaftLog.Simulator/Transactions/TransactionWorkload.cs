@@ -3,7 +3,10 @@ using RaftLog.Simulator.Claims;
 
 namespace RaftLog.Simulator.Transactions;
 
-/// <summary>The transactions of a run: producers of both protocols, their coordinators, readers, and where the claims about them hold.</summary>
+/// <summary>
+/// The transactions of a run: producers of both protocols, their coordinators, readers, and where the claims about them
+/// hold.
+/// </summary>
 internal sealed class TransactionWorkload
 {
     private const int ProducerCount = 3;
@@ -18,10 +21,15 @@ internal sealed class TransactionWorkload
     private readonly CommittedReader[] _tailing;
     private readonly StableOffsetIsBehindOpenTransactions[] _stable;
 
-    /// <summary>Groups that may have lost a marker, and have said so. Their transactions go on, and nothing is claimed of them.</summary>
+    /// <summary>
+    /// Groups that may have lost a marker, and have said so. Their transactions go on, and nothing is claimed of them.
+    /// </summary>
     private readonly bool[] _isGivenUp;
 
-    /// <summary>Each replica as it was when its log was last known to read back: it has replayed nothing as long as it is the same.</summary>
+    /// <summary>
+    /// Each replica as it was when its log was last known to read back: it has replayed nothing as long as it is the
+    /// same.
+    /// </summary>
     private readonly Dictionary<(int Node, int Group), (RaftReplica Replica, long Generation)> _lastSound = [];
     private Coordinator? _coordinator;
 
@@ -31,8 +39,22 @@ internal sealed class TransactionWorkload
         _courier = new TransactionTransport(world, network, nodes, clients);
         _tailing = [.. Enumerable.Range(0, groups).Select(_ => new CommittedReader(world, _fates))];
         _stable = [.. Enumerable.Range(0, groups).Select(static _ => new StableOffsetIsBehindOpenTransactions())];
-        _producers = [.. Enumerable.Range(0, ProducerCount).Select(i => new TransactionalProducer(world, _courier, () => _coordinator, _fates, groups, i, world.Random.Chance(0.5)))];
-        foreach (var producer in _producers) producer.Start();
+        _producers =
+        [
+            .. Enumerable
+                .Range(0, ProducerCount)
+                .Select(i => new TransactionalProducer(
+                    world,
+                    _courier,
+                    () => _coordinator,
+                    _fates,
+                    groups,
+                    i,
+                    world.Random.Chance(0.5)
+                )),
+        ];
+        foreach (var producer in _producers)
+            producer.Start();
         Act();
     }
 
@@ -44,27 +66,41 @@ internal sealed class TransactionWorkload
     internal void Check(Node node, int group)
     {
         var replica = node.Partitions[group].Replica;
-        if (!node.IsBeyondRepair(group)) _lastSound[(node.Id, group)] = (replica, replica.Store.Generation);
-        if (IsTrusted(node, group)) _stable[group].Check(node, node.Partitions[group]);
-        else if (replica.Node.IsLeader) GiveUp(group);
+        if (!node.IsBeyondRepair(group))
+            _lastSound[(node.Id, group)] = (replica, replica.Store.Generation);
+        if (IsTrusted(node, group))
+            _stable[group].Check(node, node.Partitions[group]);
+        else if (replica.Node.IsLeader)
+            GiveUp(group);
     }
 
     /// <summary>What they have open is left to the coordinator's timeout.</summary>
     internal void KillProducers()
     {
-        foreach (var producer in _producers) producer.Die();
+        foreach (var producer in _producers)
+            producer.Die();
     }
 
-    /// <summary>Who holds readers back, of a leader and those that have all it has; empty when nobody does, or when the group cannot take markers.</summary>
+    /// <summary>
+    /// Who holds readers back, of a leader and those that have all it has; empty when nobody does, or when the group
+    /// cannot take markers.
+    /// </summary>
     internal string FindUnstable(Node leader, int group)
     {
         var led = leader.Partitions[group];
-        if (led.InSyncCount < led.InSyncReplicasMin) return "";
+        if (led.InSyncCount < led.InSyncReplicasMin)
+            return "";
         foreach (var node in _nodes)
         {
-            if (!IsTrusted(node, group) || node.Partitions[group].Replica.CommitIndex != led.Replica.CommitIndex || node.Partitions[group].Replica.Store.LastIndex != led.Replica.Store.LastIndex) continue;
+            if (
+                !IsTrusted(node, group)
+                || node.Partitions[group].Replica.CommitIndex != led.Replica.CommitIndex
+                || node.Partitions[group].Replica.Store.LastIndex != led.Replica.Store.LastIndex
+            )
+                continue;
             var status = node.Partitions[group].Status;
-            if (status.LastStableOffset < status.HighWatermark) return $"node {node.Id} group {group} is stable up to {status.LastStableOffset} of {status.HighWatermark}";
+            if (status.LastStableOffset < status.HighWatermark)
+                return $"node {node.Id} group {group} is stable up to {status.LastStableOffset} of {status.HighWatermark}";
         }
 
         return "";
@@ -74,14 +110,14 @@ internal sealed class TransactionWorkload
     internal void ReadAll(Node leader, int group)
     {
         // A reader would find the damage, and the group would have to recover once more.
-        if (!IsTrusted(leader, group) || leader.IsCorruptionExpected[group]) return;
+        if (!IsTrusted(leader, group) || leader.IsCorruptionExpected[group])
+            return;
         var reader = new CommittedReader(_world, _fates);
-        while (reader.Fetch(leader, group))
-        {
-        }
+        while (reader.Fetch(leader, group)) { }
 
         var status = leader.Partitions[group].Status;
-        if (status.CanServe && status.LastStableOffset == status.HighWatermark) _fates.RequireCommitted(group, status.LogStartOffset, reader.Latest);
+        if (status.CanServe && status.LastStableOffset == status.HighWatermark)
+            _fates.RequireCommitted(group, status.LogStartOffset, reader.Latest);
     }
 
     internal void End()
@@ -91,17 +127,24 @@ internal sealed class TransactionWorkload
     }
 
     private bool IsTrusted(Node node, int group) =>
-        !_isGivenUp[group] && node.IsUp && !node.IsDying
-        && node.Partitions[group].Replica is { Health: < ReplicaHealth.Failed, MissedCompaction.HasMissedCompaction: false } replica
+        !_isGivenUp[group]
+        && node.IsUp
+        && !node.IsDying
+        && node.Partitions[group].Replica
+            is { Health: < ReplicaHealth.Failed, MissedCompaction.HasMissedCompaction: false } replica
         && _lastSound.GetValueOrDefault((node.Id, group)) == (replica, replica.Store.Generation);
 
     private void Act()
     {
-        if (_courier.IsClosed) return;
+        if (_courier.IsClosed)
+            return;
         _world.At(World.Ms(_world.Random.Next(200)), Act, counts: false);
         var candidate = _nodes[_world.Random.Next(_nodes.Count)];
-        var isDue = _coordinator is not { IsAlive: true } || (!_network.IsHealed && _world.Random.Chance(_coordinator.Node.PausedUntil > _world.Now ? 0.3 : 0.03));
-        if (isDue && candidate.IsUp) _coordinator = new Coordinator(_world, _courier, _log, candidate);
+        var isDue =
+            _coordinator is not { IsAlive: true }
+            || (!_network.IsHealed && _world.Random.Chance(_coordinator.Node.PausedUntil > _world.Now ? 0.3 : 0.03));
+        if (isDue && candidate.IsUp)
+            _coordinator = new Coordinator(_world, _courier, _log, candidate);
         var group = _world.Random.Next(_tailing.Length);
         var node = _courier.Find(group);
         _courier.To(node, () => Read(node, group));
@@ -109,10 +152,15 @@ internal sealed class TransactionWorkload
 
     private void Read(Node node, int group)
     {
-        if (_network.IsHealed || !IsTrusted(node, group)) return;
+        if (_network.IsHealed || !IsTrusted(node, group))
+            return;
         _tailing[group].Fetch(node, group);
         var status = node.Partitions[group].Status;
         var room = status.LastStableOffset - status.LogStartOffset;
-        if (room > 0) new CommittedReader(_world, _fates) { Position = status.LogStartOffset + _world.Random.NextInt64(room) }.Fetch(node, group);
+        if (room > 0)
+            new CommittedReader(_world, _fates)
+            {
+                Position = status.LogStartOffset + _world.Random.NextInt64(room),
+            }.Fetch(node, group);
     }
 }

@@ -10,13 +10,21 @@ internal sealed record TransactionalBatch(int Transaction, int Group, ProducerId
 {
     internal ProducedBatch Build(PayloadPool pool, ITransactionVerifier verifier)
     {
-        var options = new RecordBatchOptions { ProducerId = Producer.Id, ProducerEpoch = Producer.Epoch, BaseSequence = Sequence, IsTransactional = true };
+        var options = new RecordBatchOptions
+        {
+            ProducerId = Producer.Id,
+            ProducerEpoch = Producer.Epoch,
+            BaseSequence = Sequence,
+            IsTransactional = true,
+        };
         byte[] key = [(byte)'t', (byte)('0' + Key)];
         var value = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32LittleEndian(value, Transaction);
         return new ProducedBatch
         {
-            Payload = new RecordBatchBuilder(options).Append(Clients.FirstTimestampMs + Transaction, key, value).ToPayload(pool),
+            Payload = new RecordBatchBuilder(options)
+                .Append(Clients.FirstTimestampMs + Transaction, key, value)
+                .ToPayload(pool),
             RecordSpan = 1,
             ProducerId = Producer.Id,
             ProducerEpoch = Producer.Epoch,
@@ -31,6 +39,9 @@ internal sealed record TransactionalBatch(int Transaction, int Group, ProducerId
         using var reader = new RecordBatchReader(batch, batch.Length);
         var records = reader.Records;
         Invariant.Check(records.MoveNext());
-        return (BinaryPrimitives.ReadInt32LittleEndian(records.Current.Value.Span), (byte)(records.Current.Key.Span[1] - '0'));
+        return (
+            BinaryPrimitives.ReadInt32LittleEndian(records.Current.Value.Span),
+            (byte)(records.Current.Key.Span[1] - '0')
+        );
     }
 }

@@ -5,12 +5,23 @@ using RaftLog.Simulator.Claims;
 
 namespace RaftLog.Simulator.Transactions;
 
-/// <summary>Runs transactions over the groups, one after the other. It commits, aborts, aborts with batches under way, and dies.</summary>
+/// <summary>
+/// Runs transactions over the groups, one after the other. It commits, aborts, aborts with batches under way, and dies.
+/// </summary>
 /// <remarks>
-/// Protocol v1 cannot tell a late request of one transaction from one of the next (KIP-890). So its requests to the coordinator arrive only while it waits
-/// for them, and it takes a new epoch after it has given up a batch, as clients do. With v2 anything may arrive at any time.
+/// Protocol v1 cannot tell a late request of one transaction from one of the next (KIP-890). So its requests to the
+/// coordinator arrive only while it waits for them, and it takes a new epoch after it has given up a batch, as clients
+/// do. With v2 anything may arrive at any time.
 /// </remarks>
-internal sealed class TransactionalProducer(World world, TransactionTransport courier, Func<Coordinator?> coordinator, TransactionFates fates, int groups, int number, bool isProtocolV2)
+internal sealed class TransactionalProducer(
+    World world,
+    TransactionTransport courier,
+    Func<Coordinator?> coordinator,
+    TransactionFates fates,
+    int groups,
+    int number,
+    bool isProtocolV2
+)
 {
     private const int RetryMs = 300;
     private const int TimeoutMs = 2500;
@@ -23,10 +34,13 @@ internal sealed class TransactionalProducer(World world, TransactionTransport co
     private ProducerIdentity _identity = ProducerIdentity.None;
     private int _transaction;
 
-    /// <summary>Rises whenever it goes on to something else, which ends the timers and answers of what it did before.</summary>
+    /// <summary>
+    /// Rises whenever it goes on to something else, which ends the timers and answers of what it did before.
+    /// </summary>
     private int _step;
 
-    internal void Start() => Ask(new InitProducer(_name, _identity, TimeoutMs) { SpareProducerId = 5000 + number }, Rest, StartAnew);
+    internal void Start() =>
+        Ask(new InitProducer(_name, _identity, TimeoutMs) { SpareProducerId = 5000 + number }, Rest, StartAnew);
 
     /// <summary>Stops the producer permanently, in any state.</summary>
     internal void Die() => _step++;
@@ -46,11 +60,30 @@ internal sealed class TransactionalProducer(World world, TransactionTransport co
         for (var left = 1 + world.Random.Next(4); left > 0; left--)
         {
             var group = world.Random.Next(groups);
-            _unacknowledged.Add(new TransactionalBatch(_transaction, group, _identity, _sequences[group]++, (byte)world.Random.Next(Keys)));
+            _unacknowledged.Add(
+                new TransactionalBatch(
+                    _transaction,
+                    group,
+                    _identity,
+                    _sequences[group]++,
+                    (byte)world.Random.Next(Keys)
+                )
+            );
         }
 
-        if (isProtocolV2) Write();
-        else Ask(new JoinTransaction(_name, _identity, [.. _unacknowledged.Select(static batch => new TopicPartition("t", batch.Group))], Adds: true), Write, Start);
+        if (isProtocolV2)
+            Write();
+        else
+            Ask(
+                new JoinTransaction(
+                    _name,
+                    _identity,
+                    [.. _unacknowledged.Select(static batch => new TopicPartition("t", batch.Group))],
+                    Adds: true
+                ),
+                Write,
+                Start
+            );
     }
 
     private void Write()
@@ -58,7 +91,8 @@ internal sealed class TransactionalProducer(World world, TransactionTransport co
         After(world.Random.Chance(0.25) ? world.Random.Next(20) : TimeoutMs, () => End(commits: false));
         Repeat(() =>
         {
-            foreach (var batches in _unacknowledged.GroupBy(static batch => batch.Group)) Send(courier.Find(batches.Key), [.. batches]);
+            foreach (var batches in _unacknowledged.GroupBy(static batch => batch.Group))
+                Send(courier.Find(batches.Key), [.. batches]);
         });
     }
 
@@ -80,38 +114,50 @@ internal sealed class TransactionalProducer(World world, TransactionTransport co
     private void Answered(TransactionalBatch batch, ProduceOutcome outcome)
     {
         world.Note("in transaction", batch.Transaction, batch.Group, (long)outcome.Status, outcome.BaseOffset.Value);
-        if (outcome.Status is ProduceStatus.InvalidTransactionState or ProduceStatus.InvalidProducerEpoch) End(commits: false);
-        if (outcome.Status != ProduceStatus.Ok || !_unacknowledged.Remove(batch)) return;
+        if (outcome.Status is ProduceStatus.InvalidTransactionState or ProduceStatus.InvalidProducerEpoch)
+            End(commits: false);
+        if (outcome.Status != ProduceStatus.Ok || !_unacknowledged.Remove(batch))
+            return;
         fates.Acknowledged(batch, outcome.BaseOffset);
-        if (_unacknowledged.Count > 0) return;
+        if (_unacknowledged.Count > 0)
+            return;
         _step++;
-        if (world.Random.Chance(0.05)) After(world.Random.Next(2 * TimeoutMs), StartAnew);
-        else After(world.Random.Next(100), () => End(commits: world.Random.Chance(0.6)));
+        if (world.Random.Chance(0.05))
+            After(world.Random.Next(2 * TimeoutMs), StartAnew);
+        else
+            After(world.Random.Next(100), () => End(commits: world.Random.Chance(0.6)));
     }
 
     private void End(bool commits)
     {
-        if (commits) fates.AsksToCommit(_transaction);
+        if (commits)
+            fates.AsksToCommit(_transaction);
         Ask(new EndTransaction(_name, _identity, commits, isProtocolV2), Ended, Start);
 
         void Ended()
         {
             world.Statistics.Sometimes(commits ? "transaction committed" : "transaction aborted");
             fates.Observe(_transaction, commits, "its producer");
-            if (isProtocolV2 || _unacknowledged.Count == 0) Rest();
-            else Start();
+            if (isProtocolV2 || _unacknowledged.Count == 0)
+                Rest();
+            else
+                Start();
         }
     }
 
     private void Ask(TransactionRequest request, Action granted, Action rejected)
     {
         var step = ++_step;
-        Repeat(() => coordinator()?.Ask(request, () => isProtocolV2 || step == _step, response => ReplyIn(step, () => Take(response))));
+        Repeat(() =>
+            coordinator()
+                ?.Ask(request, () => isProtocolV2 || step == _step, response => ReplyIn(step, () => Take(response)))
+        );
 
         void Take(TransactionResponse response)
         {
             world.Note(request.GetType().Name, number, _transaction, (long)response.Error, response.Producer.Epoch);
-            if (response.Error == ErrorCode.ConcurrentTransactions) return;
+            if (response.Error == ErrorCode.ConcurrentTransactions)
+                return;
             _step++;
             if (response.Error != ErrorCode.None)
             {
@@ -119,7 +165,8 @@ internal sealed class TransactionalProducer(World world, TransactionTransport co
                 return;
             }
 
-            if (response.Producer != _identity) Array.Clear(_sequences);
+            if (response.Producer != _identity)
+                Array.Clear(_sequences);
             _identity = response.Producer;
             granted();
         }
@@ -133,10 +180,13 @@ internal sealed class TransactionalProducer(World world, TransactionTransport co
 
     private void ReplyIn(int step, Action action) => courier.ToClient(OnlyIn(step, action));
 
-    private void After(int milliseconds, Action action) => world.At(World.Ms(milliseconds), OnlyIn(_step, action), counts: false);
+    private void After(int milliseconds, Action action) =>
+        world.At(World.Ms(milliseconds), OnlyIn(_step, action), counts: false);
 
-    private Action OnlyIn(int step, Action action) => () =>
-    {
-        if (step == _step) action();
-    };
+    private Action OnlyIn(int step, Action action) =>
+        () =>
+        {
+            if (step == _step)
+                action();
+        };
 }

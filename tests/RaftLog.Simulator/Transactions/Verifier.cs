@@ -4,8 +4,18 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Simulator.Transactions;
 
-/// <summary>Asks the coordinator for a node, as the broker's Produce does: by protocol v2 the partition joins, by v1 it has to have joined.</summary>
-internal sealed class Verifier(World world, TransactionTransport courier, Func<Coordinator?> coordinator, Node node, string transactionalId, bool adds) : ITransactionVerifier
+/// <summary>
+/// Asks the coordinator for a node, as the broker's Produce does: by protocol v2 the partition joins, by v1 it has to
+/// have joined.
+/// </summary>
+internal sealed class Verifier(
+    World world,
+    TransactionTransport courier,
+    Func<Coordinator?> coordinator,
+    Node node,
+    string transactionalId,
+    bool adds
+) : ITransactionVerifier
 {
     private const int TimeoutMs = 1500;
 
@@ -13,20 +23,31 @@ internal sealed class Verifier(World world, TransactionTransport courier, Func<C
 
     public void Verify(TransactionVerification verification)
     {
-        if (node.IsDying) return;
+        if (node.IsDying)
+            return;
         var incarnation = node.Incarnation;
         world.At(node, World.Ms(TimeoutMs), () => verification.Complete(ProduceStatus.Unverified), counts: false);
-        var request = new JoinTransaction(transactionalId, new(verification.ProducerId, verification.ProducerEpoch), [verification.Partition], adds);
-        coordinator()?.Ask(request, static () => true, response => courier.To(node, () =>
-        {
-            if (node.Incarnation != incarnation) return;
-            if (verification.IsStale) world.Statistics.Sometimes("verification overtaken by a marker");
-            verification.Complete(response.Error switch
-            {
-                ErrorCode.None => ProduceStatus.Ok,
-                ErrorCode.ConcurrentTransactions => ProduceStatus.Unverified,
-                _ => ProduceStatus.InvalidTransactionState,
-            });
-        }));
+        var request = new JoinTransaction(
+            transactionalId,
+            new(verification.ProducerId, verification.ProducerEpoch),
+            [verification.Partition],
+            adds
+        );
+        coordinator()
+            ?.Ask(request, static () => true, response => courier.To(node, () =>
+                    {
+                        if (node.Incarnation != incarnation)
+                            return;
+                        if (verification.IsStale)
+                            world.Statistics.Sometimes("verification overtaken by a marker");
+                        verification.Complete(
+                            response.Error switch
+                            {
+                                ErrorCode.None => ProduceStatus.Ok,
+                                ErrorCode.ConcurrentTransactions => ProduceStatus.Unverified,
+                                _ => ProduceStatus.InvalidTransactionState,
+                            }
+                        );
+                    }));
     }
 }

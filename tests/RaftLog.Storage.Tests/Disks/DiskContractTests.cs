@@ -57,8 +57,10 @@ public abstract class DiskContractTests
     [InlineData(0, 0)]
     public void Pieces_are_written_back_to_back(int count, int size)
     {
-        var pieces = Enumerable.Range(0, count)
-            .Select(i => new ReadOnlyMemory<byte>(Enumerable.Range(0, size).Select(j => (byte)(i + j)).ToArray())).ToArray();
+        var pieces = Enumerable
+            .Range(0, count)
+            .Select(i => new ReadOnlyMemory<byte>(Enumerable.Range(0, size).Select(j => (byte)(i + j)).ToArray()))
+            .ToArray();
         using var file = Disk.Open("a", DiskOpenMode.CreateNew);
         file.Write([1, 2, 3], 0);
         file.Write(pieces, 3);
@@ -87,10 +89,19 @@ public abstract class DiskContractTests
     public void Open_modes_say_what_must_and_must_not_exist()
     {
         Assert.Equal(DiskFailure.Access, Assert.Throws<DiskException>(() => Disk.Open("a", DiskOpenMode.Read)).Failure);
-        Assert.Equal(DiskFailure.Access, Assert.Throws<DiskException>(() => Disk.Open("a", DiskOpenMode.ReadWrite)).Failure);
-        Assert.Equal(DiskFailure.Access, Assert.Throws<DiskException>(() => Disk.Open("no/a", DiskOpenMode.CreateNew)).Failure);
+        Assert.Equal(
+            DiskFailure.Access,
+            Assert.Throws<DiskException>(() => Disk.Open("a", DiskOpenMode.ReadWrite)).Failure
+        );
+        Assert.Equal(
+            DiskFailure.Access,
+            Assert.Throws<DiskException>(() => Disk.Open("no/a", DiskOpenMode.CreateNew)).Failure
+        );
         Disk.Open("a", DiskOpenMode.OpenOrCreate).Dispose();
-        Assert.Equal(DiskFailure.Access, Assert.Throws<DiskException>(() => Disk.Open("a", DiskOpenMode.CreateNew)).Failure);
+        Assert.Equal(
+            DiskFailure.Access,
+            Assert.Throws<DiskException>(() => Disk.Open("a", DiskOpenMode.CreateNew)).Failure
+        );
         using var readOnly = Disk.Open("a", DiskOpenMode.Read);
         Assert.Equal(DiskFailure.Access, Assert.Throws<DiskException>(() => readOnly.Write([1], 0)).Failure);
     }
@@ -100,7 +111,8 @@ public abstract class DiskContractTests
     {
         Disk.CreateDirectory("d/e/f");
         Disk.CreateDirectory("d/e/f");
-        foreach (var name in (string[])["d/b", "d/a", "d/C"]) Disk.Open(name, DiskOpenMode.CreateNew).Dispose();
+        foreach (var name in (string[])["d/b", "d/a", "d/C"])
+            Disk.Open(name, DiskOpenMode.CreateNew).Dispose();
 
         Assert.Equal(["C", "a", "b"], Disk.ListFiles("d"));
         Assert.Equal(["e"], Disk.ListDirectories("d"));
@@ -191,7 +203,10 @@ public abstract class DiskContractTests
     [InlineData("a\0b")]
     public void A_path_that_could_leave_the_root_is_refused(string path)
     {
-        Assert.Equal(DiskFailure.Access, Assert.Throws<DiskException>(() => Disk.Open(path, DiskOpenMode.OpenOrCreate)).Failure);
+        Assert.Equal(
+            DiskFailure.Access,
+            Assert.Throws<DiskException>(() => Disk.Open(path, DiskOpenMode.OpenOrCreate)).Failure
+        );
         Assert.Throws<DiskException>(() => Disk.DeleteDirectory(path));
         Assert.Throws<DiskException>(() => Disk.Rename(path, "x"));
         Assert.Throws<DiskException>(() => Disk.Rename("x", path));

@@ -26,10 +26,13 @@ public sealed class DiskErrorTests
     [Fact]
     public void A_write_to_a_full_device_is_reported_as_full()
     {
-        if (!File.Exists("/dev/full")) Assert.Skip("needs /dev/full");
+        if (!File.Exists("/dev/full"))
+            Assert.Skip("needs /dev/full");
 
         using var handle = File.OpenHandle("/dev/full", FileMode.Open, FileAccess.Write);
-        var failure = Assert.ThrowsAny<IOException>(() => new PosixDiskFile(handle, "/dev/full").Write(new byte[10], 0));
+        var failure = Assert.ThrowsAny<IOException>(() =>
+            new PosixDiskFile(handle, "/dev/full").Write(new byte[10], 0)
+        );
 
         // .NET cannot pwrite to an unseekable device everywhere; what it reports must be the errno all the same.
         Assert.Equal(DiskFailure.Full, Assert.IsType<DiskException>(failure).Failure);
@@ -48,7 +51,8 @@ public sealed class DiskErrorTests
     [Fact]
     public void The_whole_file_system_can_be_synced_on_Linux()
     {
-        if (!OperatingSystem.IsLinux()) Assert.Skip("syncfs is Linux's");
+        if (!OperatingSystem.IsLinux())
+            Assert.Skip("syncfs is Linux's");
 
         using var folder = new TemporaryFolder();
         Assert.True(new PosixDisk(folder.Path).TrySyncFileSystem());
@@ -74,13 +78,20 @@ public sealed class DiskErrorTests
         }
     }
 
-    /// <summary>On macOS a folder is synced by .NET, which has the drive empty its cache; here this shows that it takes a folder.</summary>
+    /// <summary>
+    /// On macOS a folder is synced by .NET, which has the drive empty its cache; here this shows that it takes a
+    /// folder.
+    /// </summary>
     [Fact]
     public void A_folder_can_be_synced_by_dotnet()
     {
-        if (OperatingSystem.IsWindows()) Assert.Skip("Windows syncs no folders");
+        if (OperatingSystem.IsWindows())
+            Assert.Skip("Windows syncs no folders");
         using var folder = new TemporaryFolder();
-        using var handle = new SafeFileHandle(PosixCalls.Open(folder.Path, PosixCalls.OpenDirectoryFlags), ownsHandle: true);
+        using var handle = new SafeFileHandle(
+            PosixCalls.Open(folder.Path, PosixCalls.OpenDirectoryFlags),
+            ownsHandle: true
+        );
 
         PosixDiskFile.SyncByDotNet(handle, folder.Path);
 
@@ -125,15 +136,18 @@ public sealed class DiskErrorTests
             while (true)
             {
                 var length = file.Length;
-                if (length == 0) continue;
+                if (length == 0)
+                    continue;
                 var read = file.Read(buffer, Math.Max(0, length - buffer.Length));
                 Assert.False(buffer.AsSpan(0, read).ContainsAnyExcept((byte)1));
-                if (length >= 400 * 1000) return;
+                if (length >= 400 * 1000)
+                    return;
             }
         });
         reader.Start();
         var chunk = Enumerable.Repeat((byte)1, 1000).ToArray();
-        for (var i = 0; i < 400; i++) file.Write(chunk, i * 1000);
+        for (var i = 0; i < 400; i++)
+            file.Write(chunk, i * 1000);
 
         reader.Join();
     }

@@ -39,7 +39,13 @@ public sealed class MeasuredDiskTests
     [Fact]
     public void It_replaces_files_as_the_disk_below_does()
     {
-        Assert.True(new MeasuredDisk(new TwoStepDisk(new SimulatedDisk(1)), new Observer(), TimeProvider.System).ReplacesInTwoSteps);
+        Assert.True(
+            new MeasuredDisk(
+                new TwoStepDisk(new SimulatedDisk(1)),
+                new Observer(),
+                TimeProvider.System
+            ).ReplacesInTwoSteps
+        );
         Assert.False(new MeasuredDisk(new SimulatedDisk(1), new Observer(), TimeProvider.System).ReplacesInTwoSteps);
     }
 

@@ -104,7 +104,8 @@ public sealed class MemoryDiskTests
         file.SyncData();
         var before = GC.GetAllocatedBytesForCurrentThread();
 
-        for (var block = 0; block < 8; block++) file.Write([1], block * Block);
+        for (var block = 0; block < 8; block++)
+            file.Write([1], block * Block);
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Block);
         Assert.Throws<InvalidOperationException>(disk.CutPower);

@@ -118,7 +118,14 @@ public sealed class PowerCutDiskTests : IDisposable
         _disk.Cut(keep: null);
 
         Assert.Equal(["a", "b", "c"], Names());
-        Assert.Equal([[1], [2], [3]], [Content("a"), Content("b"), Content("c")]);
+        Assert.Equal(
+            [
+                [1],
+                [2],
+                [3],
+            ],
+            [Content("a"), Content("b"), Content("c")]
+        );
     }
 
     [Fact]
@@ -156,7 +163,9 @@ public sealed class PowerCutDiskTests : IDisposable
         Assert.Equal([1], Content("y/a"));
     }
 
-    /// <summary>Names are made, replaced, deleted and synced in many folders at the same time, as flusher threads do.</summary>
+    /// <summary>
+    /// Names are made, replaced, deleted and synced in many folders at the same time, as flusher threads do.
+    /// </summary>
     [Fact]
     public void Folders_are_synced_beside_each_other()
     {
@@ -167,10 +176,12 @@ public sealed class PowerCutDiskTests : IDisposable
             _disk.SyncDirectory("");
             for (var j = 0; j < 50; j++)
             {
-                using (var file = _disk.Open($"{folder}/{j}.tmp", DiskOpenMode.CreateNew)) file.SyncData();
+                using (var file = _disk.Open($"{folder}/{j}.tmp", DiskOpenMode.CreateNew))
+                    file.SyncData();
                 _disk.Rename($"{folder}/{j}.tmp", $"{folder}/{j}");
                 _disk.SyncDirectory(folder);
-                if (j > 0) _disk.DeleteFile($"{folder}/{j - 1}");
+                if (j > 0)
+                    _disk.DeleteFile($"{folder}/{j - 1}");
             }
         });
 
@@ -193,7 +204,9 @@ public sealed class PowerCutDiskTests : IDisposable
     [Fact]
     public void A_lie_about_a_sync_costs_what_it_promised()
     {
-        using var disk = new PowerCutDisk(Path.Combine(_folder.Path, "lying"), (path, syncs) => path == "a" && syncs > 0);
+        using var disk = new PowerCutDisk(Path.Combine(_folder.Path, "lying"), (path, syncs) =>
+            path == "a" && syncs > 0
+        );
         foreach (var name in (string[])["a", "b"])
         {
             var file = disk.Open(name, DiskOpenMode.CreateNew);
@@ -206,10 +219,16 @@ public sealed class PowerCutDiskTests : IDisposable
         disk.SyncDirectory("");
         disk.Cut(keep: null);
 
-        Assert.Equal([1, 2], ((string[])["a", "b"]).Select(n => (int)new FileInfo(Path.Combine(_folder.Path, "lying", n)).Length));
+        Assert.Equal(
+            [1, 2],
+            ((string[])["a", "b"]).Select(n => (int)new FileInfo(Path.Combine(_folder.Path, "lying", n)).Length)
+        );
     }
 
-    /// <summary>Each sector is either as it was synced or as it was written last, in the same file both happen, and synced ones never change.</summary>
+    /// <summary>
+    /// Each sector is either as it was synced or as it was written last, in the same file both happen, and synced ones
+    /// never change.
+    /// </summary>
     [Fact]
     public void A_cut_that_chooses_keeps_whole_sectors()
     {
@@ -250,5 +269,10 @@ public sealed class PowerCutDiskTests : IDisposable
     private byte[] Content(string path) => File.ReadAllBytes(Path.Combine(Root, path));
 
     private string[] Names() =>
-        [.. Directory.GetFileSystemEntries(Root, "*", SearchOption.AllDirectories).Select(e => Path.GetRelativePath(Root, e)).Order(StringComparer.Ordinal)];
+        [
+            .. Directory
+                .GetFileSystemEntries(Root, "*", SearchOption.AllDirectories)
+                .Select(e => Path.GetRelativePath(Root, e))
+                .Order(StringComparer.Ordinal),
+        ];
 }

@@ -4,7 +4,9 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Disks;
 
-/// <summary>The simulated disk must be as treacherous as it says, and no more: tests that stand on it prove nothing otherwise.</summary>
+/// <summary>
+/// The simulated disk must be as treacherous as it says, and no more: tests that stand on it prove nothing otherwise.
+/// </summary>
 public sealed class SimulatedDiskTests
 {
     [Fact]
@@ -35,7 +37,8 @@ public sealed class SimulatedDiskTests
             .Select(state => Content(state, "a")!)
             .Where(content => content.Chunk(512).All(sector => sector.Distinct().Count() == 1))
             .Select(content => $"{content[0]}{content[512]}{content[1024]}")
-            .Distinct().Order(StringComparer.Ordinal);
+            .Distinct()
+            .Order(StringComparer.Ordinal);
 
         Assert.Equal(["000", "007", "070", "077", "700", "707", "770", "777"], whole);
     }
@@ -48,7 +51,9 @@ public sealed class SimulatedDiskTests
         file.Write([1], 0);
         file.Write([2], 512);
 
-        Assert.Contains(disk.EnumerateCrashStates(1000), state => Content(state, "a") is { } c && c[0] == 0 && c[512] == 2);
+        Assert.Contains(disk.EnumerateCrashStates(1000), state =>
+            Content(state, "a") is { } c && c[0] == 0 && c[512] == 2
+        );
     }
 
     [Fact]
@@ -175,7 +180,8 @@ public sealed class SimulatedDiskTests
             Assert.Equal([2], Content(disk, "a"));
             file.SyncData();
             disk.Crash(CrashMode.LosingAllUnsynced);
-            if (Content(disk, "a") is [1]) lost++;
+            if (Content(disk, "a") is [1])
+                lost++;
             Assert.Equal(1, disk.Counters.FailedSyncs);
         }
 
@@ -202,7 +208,9 @@ public sealed class SimulatedDiskTests
         var disk = new SimulatedDisk(1);
         using var file = CreateDurably(disk, "a", [1]);
         using var other = CreateDurably(disk, "b", [1]);
-        disk.Inject(new SimulatedFault(DiskOperation.Write, "a", Skip: 1, Times: 2) { Failure = DiskFailure.Resources });
+        disk.Inject(
+            new SimulatedFault(DiskOperation.Write, "a", Skip: 1, Times: 2) { Failure = DiskFailure.Resources }
+        );
 
         file.Write([1], 0);
         Assert.Equal(DiskFailure.Resources, Assert.Throws<DiskException>(() => file.Write([1], 0)).Failure);
@@ -259,7 +267,8 @@ public sealed class SimulatedDiskTests
             var disk = new SimulatedDisk(seed);
             using var file = disk.Open("a", DiskOpenMode.CreateNew);
             disk.SyncDirectory("");
-            for (var i = 0; i < 20; i++) file.Write(Enumerable.Repeat((byte)i, 700).ToArray(), i * 500);
+            for (var i = 0; i < 20; i++)
+                file.Write(Enumerable.Repeat((byte)i, 700).ToArray(), i * 500);
             disk.Crash(CrashMode.Random);
             return Convert.ToHexString(Content(disk, "a")!);
         }
@@ -268,27 +277,33 @@ public sealed class SimulatedDiskTests
     /// <summary>Random histories: whatever is synced, file and name, reads the same after any random crash.</summary>
     [Fact]
     public void Synced_state_is_never_lost() =>
-        Gen.Select(Gen.ULong, Gen.Select(Gen.Int[0, 3], Gen.Int[0, 2000], Gen.Int[1, 1500]).Array[1, 30]).ForAll(
-            (seed, steps) =>
-            {
-                var disk = new SimulatedDisk(seed);
-                using var file = CreateDurably(disk, "a", []);
-                byte[] durable = [];
-                var stamp = (byte)0;
-                foreach (var (kind, position, length) in steps)
+        Gen.Select(Gen.ULong, Gen.Select(Gen.Int[0, 3], Gen.Int[0, 2000], Gen.Int[1, 1500]).Array[1, 30])
+            .ForAll(
+                (seed, steps) =>
                 {
-                    if (kind <= 1) file.Write(Enumerable.Repeat(++stamp, length).ToArray(), position);
-                    else if (kind == 2) file.SetLength(position);
-                    else file.SyncData();
-                    if (kind == 3) durable = Content(disk, "a")!;
-                }
+                    var disk = new SimulatedDisk(seed);
+                    using var file = CreateDurably(disk, "a", []);
+                    byte[] durable = [];
+                    var stamp = (byte)0;
+                    foreach (var (kind, position, length) in steps)
+                    {
+                        if (kind <= 1)
+                            file.Write(Enumerable.Repeat(++stamp, length).ToArray(), position);
+                        else if (kind == 2)
+                            file.SetLength(position);
+                        else
+                            file.SyncData();
+                        if (kind == 3)
+                            durable = Content(disk, "a")!;
+                    }
 
-                var synced = steps[^1].Item1 == 3;
-                disk.Crash(CrashMode.Random);
-                var after = Content(disk, "a")!;
-                return !synced || after.AsSpan().SequenceEqual(durable);
-            },
-            runs: 200);
+                    var synced = steps[^1].Item1 == 3;
+                    disk.Crash(CrashMode.Random);
+                    var after = Content(disk, "a")!;
+                    return !synced || after.AsSpan().SequenceEqual(durable);
+                },
+                runs: 200
+            );
 
     [Fact]
     public void A_clone_goes_its_own_way()
@@ -323,11 +338,13 @@ public sealed class SimulatedDiskTests
                 {
                     using var file = d.Open("a", DiskOpenMode.CreateNew);
                     file.Write([1], 0);
-                    if (!skipSync) file.SyncData();
+                    if (!skipSync)
+                        file.SyncData();
                     d.SyncDirectory("");
                     promised = true;
                 },
-                crashed => Assert.True(!promised || Content(crashed, "a") is [1]));
+                crashed => Assert.True(!promised || Content(crashed, "a") is [1])
+            );
         }
     }
 
@@ -342,7 +359,8 @@ public sealed class SimulatedDiskTests
 
     private static byte[]? Content(SimulatedDisk disk, string path)
     {
-        if (!disk.FileExists(path)) return null;
+        if (!disk.FileExists(path))
+            return null;
         using var file = disk.Open(path, DiskOpenMode.Read);
         var content = new byte[file.Length];
         Assert.Equal(content.Length, file.Read(content, 0));

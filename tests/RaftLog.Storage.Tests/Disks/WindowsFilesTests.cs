@@ -20,7 +20,9 @@ public sealed class WindowsFilesTests : IDisposable
     public void The_old_file_gets_its_name_back_when_the_new_one_cannot_have_it()
     {
         var target = Write("old");
-        Assert.Throws<FileNotFoundException>(() => WindowsFiles.ReplaceInTwoSteps(Path.Combine(_folder.Path, "missing"), target));
+        Assert.Throws<FileNotFoundException>(() =>
+            WindowsFiles.ReplaceInTwoSteps(Path.Combine(_folder.Path, "missing"), target)
+        );
         Assert.Equal("old", File.ReadAllText(target));
         Assert.Equal([target], Directory.GetFiles(_folder.Path));
     }
@@ -33,7 +35,8 @@ public sealed class WindowsFilesTests : IDisposable
     [InlineData("state.journal..tmp", false)]
     [InlineData("1.tmp", false)]
     [InlineData(".tmp", false)]
-    public void A_file_that_made_way_is_known_by_its_name(string name, bool isAside) => Assert.Equal(isAside, WindowsFiles.IsAside(name));
+    public void A_file_that_made_way_is_known_by_its_name(string name, bool isAside) =>
+        Assert.Equal(isAside, WindowsFiles.IsAside(name));
 
     [Fact]
     public void Long_paths_are_marked_as_such()

@@ -8,7 +8,12 @@ namespace RaftLog.Storage.Tests.Log;
 /// <summary>Memory mode: syncs that run while appends go on.</summary>
 public sealed class BackgroundSyncTests
 {
-    private static readonly LogOptions InMemory = new() { SyncMode = SyncMode.Memory, BackgroundSyncBytes = 3000, CheckpointBytes = 10_000 };
+    private static readonly LogOptions InMemory = new()
+    {
+        SyncMode = SyncMode.Memory,
+        BackgroundSyncBytes = 3000,
+        CheckpointBytes = 10_000,
+    };
 
     [Fact]
     public void Appends_go_on_during_a_sync_and_only_what_came_before_it_is_durable()
@@ -19,7 +24,8 @@ public sealed class BackgroundSyncTests
         log.Flush();
         disk.BeforeChange = (operation, _) =>
         {
-            if (operation != DiskOperation.SyncData) return;
+            if (operation != DiskOperation.SyncData)
+                return;
             disk.BeforeChange = null;
             log.AppendData(1, valueBytes: 1000);
             log.Log.WriteAppended();
@@ -106,13 +112,12 @@ public sealed class BackgroundSyncTests
 
         public ManualResetEventSlim MayEnd { get; } = new();
 
-        public void OnWritten(string path, TimeSpan duration)
-        {
-        }
+        public void OnWritten(string path, TimeSpan duration) { }
 
         public void OnSynced(string path, TimeSpan duration)
         {
-            if (!IsSlow) return;
+            if (!IsSlow)
+                return;
             Begun.Set();
             MayEnd.Wait();
         }

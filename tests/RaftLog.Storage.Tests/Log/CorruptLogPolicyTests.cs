@@ -6,7 +6,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>A log that is used in spite of damage: every batch that is whole is served, and only the others are refused.</summary>
+/// <summary>
+/// A log that is used in spite of damage: every batch that is whole is served, and only the others are refused.
+/// </summary>
 public class CorruptLogPolicyTests
 {
     private const int Batches = 14;
@@ -32,11 +34,14 @@ public class CorruptLogPolicyTests
     [InlineData(true)]
     [InlineData(false)]
     [Slow(SlowBecause.Exhaustive)]
-    public void Whichever_byte_decays_in_the_last_segment_the_log_goes_on_and_only_the_batch_around_it_cannot_be_read(bool isIndexed)
+    public void Whichever_byte_decays_in_the_last_segment_the_log_goes_on_and_only_the_batch_around_it_cannot_be_read(
+        bool isIndexed
+    )
     {
         var (disk, written, promise) = ClosedLog();
         var path = LastSegment(disk);
-        if (!isIndexed) disk.DeleteFile(path.Replace(".log", ".index", StringComparison.Ordinal));
+        if (!isIndexed)
+            disk.DeleteFile(path.Replace(".log", ".index", StringComparison.Ordinal));
         var length = LengthOf(disk, path);
         for (long position = 0; position < length; position++)
         {
@@ -54,8 +59,11 @@ public class CorruptLogPolicyTests
         for (var length = LengthOf(disk, path) - 1; length >= 0; length -= 7)
         {
             var copy = Copy(disk);
-            using (var file = copy.Open(path, DiskOpenMode.ReadWrite)) file.SetLength(length);
-            Assert.NotNull(new LogHarness(copy, checkpoint: promise, tolerance: CorruptionTolerance.KeepTail).Recovered.Corruption);
+            using (var file = copy.Open(path, DiskOpenMode.ReadWrite))
+                file.SetLength(length);
+            Assert.NotNull(
+                new LogHarness(copy, checkpoint: promise, tolerance: CorruptionTolerance.KeepTail).Recovered.Corruption
+            );
 
             AssertGoesOn(copy, written, promise, lostMax: 4);
         }
@@ -69,12 +77,15 @@ public class CorruptLogPolicyTests
         for (var length = LengthOf(disk, path) - 1; length > SegmentHeader.Length; length -= 7)
         {
             var copy = Copy(disk);
-            using (var file = copy.Open(path, DiskOpenMode.ReadWrite)) file.SetLength(length);
+            using (var file = copy.Open(path, DiskOpenMode.ReadWrite))
+                file.SetLength(length);
 
             var opened = new LogHarness(copy, checkpoint: promise, tolerance: CorruptionTolerance.DiscardTail);
             Assert.True(opened.Recovered.HasDiscardedTail);
             Assert.True(opened.Log.LastIndex < promise.SyncedIndex);
-            var kept = new SortedDictionary<long, string>(written.Where(batch => batch.Key < opened.Log.EndOffset.Value).ToDictionary());
+            var kept = new SortedDictionary<long, string>(
+                written.Where(batch => batch.Key < opened.Log.EndOffset.Value).ToDictionary()
+            );
             AssertServed(kept, opened.Log, lostMax: 0);
             var added = opened.AppendData(9);
             opened.Flush();
@@ -89,7 +100,9 @@ public class CorruptLogPolicyTests
     public void A_segment_that_is_gone_or_unreadable_costs_what_was_in_it()
     {
         var (disk, written, promise) = ClosedLog();
-        var middle = disk.ListFiles(LogHarness.Directory).Where(static name => name.EndsWith(".log", StringComparison.Ordinal)).ElementAt(1);
+        var middle = disk.ListFiles(LogHarness.Directory)
+            .Where(static name => name.EndsWith(".log", StringComparison.Ordinal))
+            .ElementAt(1);
         Action<MemoryDisk, string>[] damages =
         [
             static (disk, path) => disk.DeleteFile(path),
@@ -123,7 +136,10 @@ public class CorruptLogPolicyTests
     public void A_segment_whose_header_is_garbage_is_read_by_its_entries()
     {
         var (disk, written, promise) = ClosedLog();
-        foreach (var name in disk.ListFiles(LogHarness.Directory).Where(static name => name.EndsWith(".log", StringComparison.Ordinal)))
+        foreach (
+            var name in disk.ListFiles(LogHarness.Directory)
+                .Where(static name => name.EndsWith(".log", StringComparison.Ordinal))
+        )
         {
             var copy = Copy(disk);
             Overwrite(copy, $"{LogHarness.Directory}/{name}", 0, new byte[SegmentHeader.Length]);
@@ -137,7 +153,8 @@ public class CorruptLogPolicyTests
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk, new LogOptions());
-        for (var i = 0; i < 40; i++) log.AppendData(1, valueBytes: 900, fill: (byte)i);
+        for (var i = 0; i < 40; i++)
+            log.AppendData(1, valueBytes: 900, fill: (byte)i);
         log.Roll(1);
         log.AppendData(1);
         log.Flush();
@@ -161,14 +178,18 @@ public class CorruptLogPolicyTests
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk, new LogOptions());
-        for (var i = 0; i < 40; i++) log.AppendData(1, valueBytes: 900, fill: (byte)i);
+        for (var i = 0; i < 40; i++)
+            log.AppendData(1, valueBytes: 900, fill: (byte)i);
         log.Flush();
         disk.Crash(CrashMode.LosingAllUnsynced);
         var failing = disk.Copy();
         failing.LoseSector(FirstSegment, 79);
 
         // Nothing proves that these entries had been synced, but they had.
-        Assert.Equal(CorruptionKind.UnreadableEnd, new LogHarness(failing, new LogOptions(), tolerance: tolerance).Recovered.Corruption?.Kind);
+        Assert.Equal(
+            CorruptionKind.UnreadableEnd,
+            new LogHarness(failing, new LogOptions(), tolerance: tolerance).Recovered.Corruption?.Kind
+        );
 
         Assert.Equal(LengthOf(disk), LengthOf(failing));
         Assert.Equal(40, new LogHarness(disk, new LogOptions()).Log.LastIndex.Value);
@@ -185,7 +206,8 @@ public class CorruptLogPolicyTests
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk);
-        for (var i = 0; i < 6; i++) log.AppendData(1, timestampMs: 1000 * (i + 1));
+        for (var i = 0; i < 6; i++)
+            log.AppendData(1, timestampMs: 1000 * (i + 1));
         log.Roll(1);
         log.AppendData(1, timestampMs: 9000);
         log.Flush();
@@ -202,7 +224,8 @@ public class CorruptLogPolicyTests
     [Fact]
     public void Entries_that_a_client_put_into_a_record_are_not_taken_for_the_next_ones()
     {
-        // A whole log as the value of one record, and the header of just that batch decays, its length included. No index leads past it.
+        // A whole log as the value of one record, and the header of just that batch decays, its length included. No
+        // index leads past it.
         var (_, _, inner) = SmallLog();
         var disk = new MemoryDisk();
         var options = LogHarness.SmallSegments with { IndexIntervalBytes = 1 << 20 };
@@ -223,7 +246,12 @@ public class CorruptLogPolicyTests
     }
 
     /// <summary>Opens a damaged log as one that has nobody else does, twice, and writes to it in between.</summary>
-    private static void AssertGoesOn(MemoryDisk disk, SortedDictionary<long, string> written, LogCheckpoint promise, int lostMax)
+    private static void AssertGoesOn(
+        MemoryDisk disk,
+        SortedDictionary<long, string> written,
+        LogCheckpoint promise,
+        int lostMax
+    )
     {
         var opened = OpenInSpite(disk, promise);
         Assert.Null(opened.Recovered.Corruption);
@@ -232,7 +260,10 @@ public class CorruptLogPolicyTests
         var added = opened.AppendData(9, fill: 42);
         opened.Flush();
         Assert.Equal(promise.EndOffset, added.BaseOffset);
-        var after = new SortedDictionary<long, string>(written) { [added.BaseOffset.Value] = ReadAt(opened.Log, added.BaseOffset.Value)! };
+        var after = new SortedDictionary<long, string>(written)
+        {
+            [added.BaseOffset.Value] = ReadAt(opened.Log, added.BaseOffset.Value)!,
+        };
         var next = opened.Log.Close() ?? promise;
 
         var again = OpenInSpite(disk, next);
@@ -241,10 +272,14 @@ public class CorruptLogPolicyTests
 
     private static LogHarness OpenInSpite(MemoryDisk disk, LogCheckpoint promise)
     {
-        foreach (var tolerance in (CorruptionTolerance[])[CorruptionTolerance.None, CorruptionTolerance.KeepTail, CorruptionTolerance.ContinueAfterLostTail])
+        foreach (
+            var tolerance in (CorruptionTolerance[])
+                [CorruptionTolerance.None, CorruptionTolerance.KeepTail, CorruptionTolerance.ContinueAfterLostTail]
+        )
         {
             var opened = new LogHarness(disk, checkpoint: promise, tolerance: tolerance);
-            if (opened.Recovered.Corruption is null) return opened;
+            if (opened.Recovered.Corruption is null)
+                return opened;
         }
 
         throw new InvalidOperationException("The log is refused.");
@@ -257,8 +292,10 @@ public class CorruptLogPolicyTests
         foreach (var (offset, batch) in written)
         {
             var read = ReadAt(log, offset);
-            if (read is null) lost++;
-            else Assert.Equal(batch, read);
+            if (read is null)
+                lost++;
+            else
+                Assert.Equal(batch, read);
         }
 
         Assert.InRange(lost, 0, lostMax);
@@ -270,8 +307,14 @@ public class CorruptLogPolicyTests
         using var batches = new BatchLease();
         try
         {
-            if (log.TryReadTail(new Offset(offset), log.EndOffset, 1, atLeastOne: true, batches) == LogReadStatus.NotInMemory)
-                Assert.Equal(LogReadStatus.Hit, log.Read(new Offset(offset), log.EndOffset, 1, atLeastOne: true, batches));
+            if (
+                log.TryReadTail(new Offset(offset), log.EndOffset, 1, atLeastOne: true, batches)
+                == LogReadStatus.NotInMemory
+            )
+                Assert.Equal(
+                    LogReadStatus.Hit,
+                    log.Read(new Offset(offset), log.EndOffset, 1, atLeastOne: true, batches)
+                );
             Assert.Equal(offset, batches.FirstOffset.Value);
             return Convert.ToHexString(batches.Batches[0].Span);
         }
@@ -285,11 +328,12 @@ public class CorruptLogPolicyTests
     private static SortedDictionary<long, string> Written(PartitionLog log)
     {
         var written = new SortedDictionary<long, string>();
-        for (var offset = log.FirstOffset; offset < log.EndOffset;)
+        for (var offset = log.FirstOffset; offset < log.EndOffset; )
         {
             written[offset.Value] = ReadAt(log, offset.Value)!;
             using var lease = new BatchLease();
-            if (log.TryReadTail(offset, log.EndOffset, 1, atLeastOne: true, lease) == LogReadStatus.NotInMemory) log.Read(offset, log.EndOffset, 1, atLeastOne: true, lease);
+            if (log.TryReadTail(offset, log.EndOffset, 1, atLeastOne: true, lease) == LogReadStatus.NotInMemory)
+                log.Read(offset, log.EndOffset, 1, atLeastOne: true, lease);
             offset = lease.EndOffset;
         }
 
@@ -303,7 +347,8 @@ public class CorruptLogPolicyTests
         var log = new LogHarness(disk);
         for (var i = 0; i < Batches; i++)
         {
-            if (i is 5 or 10) log.Roll(1);
+            if (i is 5 or 10)
+                log.Roll(1);
             log.AppendData(1 + (i / 4), records: 2, valueBytes: 20 + (i * 17 % 90), fill: (byte)i);
             log.Flush();
         }
@@ -316,7 +361,8 @@ public class CorruptLogPolicyTests
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk);
-        for (var i = 0; i < 6; i++) log.AppendData(1, fill: (byte)i);
+        for (var i = 0; i < 6; i++)
+            log.AppendData(1, fill: (byte)i);
         log.Flush();
         log.Log.Close();
         using var file = disk.Open(FirstSegment, DiskOpenMode.Read);

@@ -7,8 +7,9 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// Whatever is damaged, and wherever, a log goes on to do all that is asked of it: only what is damaged cannot be read (docs/operating/corruption.md). Each test
-/// goes through every kind of damage at the first, a middle and the last entry of each of three segments, with and without the index files.
+/// Whatever is damaged, and wherever, a log goes on to do all that is asked of it: only what is damaged cannot be read
+/// (docs/operating/corruption.md). Each test goes through every kind of damage at the first, a middle and the last
+/// entry of each of three segments, with and without the index files.
 /// </summary>
 public class CorruptRangesTests
 {
@@ -61,10 +62,15 @@ public class CorruptRangesTests
 
     [Theory]
     [MemberData(nameof(Places))]
-    public void Every_entry_is_read_as_it_was_written_or_refused_and_its_term_is_known(Kind kind, int index, bool isIndexed)
+    public void Every_entry_is_read_as_it_was_written_or_refused_and_its_term_is_known(
+        Kind kind,
+        int index,
+        bool isIndexed
+    )
     {
         var (disk, written, promises) = Damaged(kind, index, isIndexed);
-        if (TryOpen(disk, promises[^1]) is not { } opened) return;
+        if (TryOpen(disk, promises[^1]) is not { } opened)
+            return;
 
         var knowsTerms = isIndexed || kind is not (Kind.Header or Kind.Unreadable);
         AssertHolds(opened.Log, written, knowsTerms, IsAllLost(kind, index, isIndexed) ? EntriesPerSegment : LostMax);
@@ -72,10 +78,15 @@ public class CorruptRangesTests
 
     [Theory]
     [MemberData(nameof(Places))]
-    public void A_log_stays_in_use_when_the_last_entry_that_the_checkpoint_knows_of_is_corrupt(Kind kind, int index, bool isIndexed)
+    public void A_log_stays_in_use_when_the_last_entry_that_the_checkpoint_knows_of_is_corrupt(
+        Kind kind,
+        int index,
+        bool isIndexed
+    )
     {
         var (disk, written, promises) = Damaged(kind, index, isIndexed);
-        if (TryOpen(disk, promises[index - 1]) is not { } opened) return;
+        if (TryOpen(disk, promises[index - 1]) is not { } opened)
+            return;
 
         Assert.Equal(written.Count, opened.Log.LastIndex.Value);
     }
@@ -85,13 +96,15 @@ public class CorruptRangesTests
     public void A_look_up_by_time_passes_no_record_over_that_can_be_read(Kind kind, int index, bool isIndexed)
     {
         var (disk, written, promises) = Damaged(kind, index, isIndexed);
-        if (TryOpen(disk, promises[^1]) is not { } opened) return;
+        if (TryOpen(disk, promises[^1]) is not { } opened)
+            return;
 
         for (var i = 1; i <= Entries; i++)
         {
             var readable = written.Find(entry => entry.Index.Value >= i && Read(opened.Log, entry.Index) is not null);
             var found = opened.Log.FindOffsetByTime(TimeOf(i), opened.Log.EndOffset);
-            if (readable is not null) Assert.InRange(found!.Value.BaseOffset.Value, i - 1, readable.BaseOffset.Value);
+            if (readable is not null)
+                Assert.InRange(found!.Value.BaseOffset.Value, i - 1, readable.BaseOffset.Value);
         }
     }
 
@@ -99,9 +112,11 @@ public class CorruptRangesTests
     [MemberData(nameof(Places))]
     public void A_log_is_rolled_trimmed_and_opened_again(Kind kind, int index, bool isIndexed)
     {
-        if (IsAllLost(kind, index, isIndexed)) return;
+        if (IsAllLost(kind, index, isIndexed))
+            return;
         var (disk, written, promises) = Damaged(kind, index, isIndexed);
-        if (TryOpen(disk, promises[^1]) is not { } opened) return;
+        if (TryOpen(disk, promises[^1]) is not { } opened)
+            return;
         AssertHolds(opened.Log, written, knowsTerms: false);
 
         written.Add(Describe(opened.AppendData(20, valueBytes: 300, fill: 100)));
@@ -126,10 +141,12 @@ public class CorruptRangesTests
     [Slow(SlowBecause.Exhaustive)]
     public void A_log_is_truncated_wherever_a_new_leader_says(Kind kind, int index, bool isIndexed)
     {
-        if (IsAllLost(kind, index, isIndexed)) return;
+        if (IsAllLost(kind, index, isIndexed))
+            return;
         foreach (var from in (int[])[index - 1, index, index + 1, index + 2, index + 3, index + 5, Entries])
         {
-            if (from is < 2 or > Entries) continue;
+            if (from is < 2 or > Entries)
+                continue;
             AssertTruncates(kind, index, isIndexed, from, isOpen: false);
             AssertTruncates(kind, index, isIndexed, from, isOpen: true);
         }
@@ -143,27 +160,39 @@ public class CorruptRangesTests
     private static void AssertTruncates(Kind kind, int index, bool isIndexed, int from, bool isOpen)
     {
         var (disk, written, promises) = Sound(isIndexed);
-        if (!isOpen) Strike(disk, kind, index);
-        if (TryOpen(disk, promises[^1]) is not { } opened) return;
-        if (isOpen) Strike(disk, kind, index);
+        if (!isOpen)
+            Strike(disk, kind, index);
+        if (TryOpen(disk, promises[^1]) is not { } opened)
+            return;
+        if (isOpen)
+            Strike(disk, kind, index);
 
         opened.Log.TruncateFrom(new LogIndex(from), new Offset(from - 1));
         var expected = written[..(from - 1)];
-        for (var i = 0; i < 3; i++) expected.Add(Describe(opened.AppendData(20, valueBytes: 300, fill: (byte)(100 + i))));
+        for (var i = 0; i < 3; i++)
+            expected.Add(Describe(opened.AppendData(20, valueBytes: 300, fill: (byte)(100 + i))));
         opened.Flush();
 
         Assert.Empty(opened.Failures);
         AssertHolds(opened.Log, expected, knowsTerms: false);
         disk.Crash(CrashMode.LosingAllUnsynced);
-        if (TryOpen(disk, checkpoint: null) is { } again) AssertHolds(again.Log, expected, knowsTerms: false);
+        if (TryOpen(disk, checkpoint: null) is { } again)
+            AssertHolds(again.Log, expected, knowsTerms: false);
     }
 
     private static long TimeOf(int index) => 1000 + (10 * index);
 
-    /// <summary>Nobody knows what a segment's entries are chained to when its header, its first entry and its index are lost.</summary>
-    private static bool IsAllLost(Kind kind, int index, bool isIndexed) => kind == Kind.Unreadable && !isIndexed && index % EntriesPerSegment == 1;
+    /// <summary>
+    /// Nobody knows what a segment's entries are chained to when its header, its first entry and its index are lost.
+    /// </summary>
+    private static bool IsAllLost(Kind kind, int index, bool isIndexed) =>
+        kind == Kind.Unreadable && !isIndexed && index % EntriesPerSegment == 1;
 
-    private static (SimulatedDisk Disk, List<Written> Written, List<LogCheckpoint> Promises) Damaged(Kind kind, int index, bool isIndexed)
+    private static (SimulatedDisk Disk, List<Written> Written, List<LogCheckpoint> Promises) Damaged(
+        Kind kind,
+        int index,
+        bool isIndexed
+    )
     {
         var log = Sound(isIndexed);
         Strike(log.Disk, kind, index);
@@ -179,19 +208,35 @@ public class CorruptRangesTests
         var promises = new List<LogCheckpoint>();
         for (var i = 0; i < Entries; i++)
         {
-            if (i == EntriesPerSegment) log.Roll(1);
-            if (i == 2 * EntriesPerSegment) log.Log.RollWithoutSnapshot(1);
-            written.Add(Describe(log.AppendData(1 + ((i + 1) / 5), valueBytes: 800 + (i * 37 % 200), timestampMs: TimeOf(i + 1), fill: (byte)i)));
+            if (i == EntriesPerSegment)
+                log.Roll(1);
+            if (i == 2 * EntriesPerSegment)
+                log.Log.RollWithoutSnapshot(1);
+            written.Add(
+                Describe(
+                    log.AppendData(
+                        1 + ((i + 1) / 5),
+                        valueBytes: 800 + (i * 37 % 200),
+                        timestampMs: TimeOf(i + 1),
+                        fill: (byte)i
+                    )
+                )
+            );
             log.Flush();
             promises.Add(log.Log.TakeCheckpoint()!.Value);
         }
 
         log.Log.Close();
-        foreach (var name in disk.ListFiles(LogHarness.Directory).Where(static name => name.EndsWith("index", StringComparison.Ordinal)))
+        foreach (
+            var name in disk.ListFiles(LogHarness.Directory)
+                .Where(static name => name.EndsWith("index", StringComparison.Ordinal))
+        )
         {
             // The file of a sealed segment is synced by the kernel, after a while.
-            using (var file = disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.ReadWrite)) file.SyncData();
-            if (!isIndexed) disk.DeleteFile($"{LogHarness.Directory}/{name}");
+            using (var file = disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.ReadWrite))
+                file.SyncData();
+            if (!isIndexed)
+                disk.DeleteFile($"{LogHarness.Directory}/{name}");
         }
 
         disk.SyncDirectory(LogHarness.Directory);
@@ -205,24 +250,43 @@ public class CorruptRangesTests
         var position = PositionOf(disk, path, index - first);
         switch (kind)
         {
-            case Kind.Payload: disk.FlipBit(path, position + EntryHeader.Length + 100, 3); break;
-            case Kind.Term: disk.FlipBit(path, position + 60, 0); break;
-            case Kind.Length: disk.FlipBit(path, position + 13, 2); break;
-            case Kind.Header: Overwrite(disk, path, position, new byte[EntryHeader.Length]); break;
-            case Kind.Unreadable: disk.LoseSector(path, position / 512); break;
-            case Kind.Segment: disk.FlipBit(path, 70, 3); break;
+            case Kind.Payload:
+                disk.FlipBit(path, position + EntryHeader.Length + 100, 3);
+                break;
+            case Kind.Term:
+                disk.FlipBit(path, position + 60, 0);
+                break;
+            case Kind.Length:
+                disk.FlipBit(path, position + 13, 2);
+                break;
+            case Kind.Header:
+                Overwrite(disk, path, position, new byte[EntryHeader.Length]);
+                break;
+            case Kind.Unreadable:
+                disk.LoseSector(path, position / 512);
+                break;
+            case Kind.Segment:
+                disk.FlipBit(path, 70, 3);
+                break;
         }
     }
 
-    /// <summary>Opens it as one that has nobody else does; null when the disk does not give back the end, and may do so later.</summary>
+    /// <summary>
+    /// Opens it as one that has nobody else does; null when the disk does not give back the end, and may do so later.
+    /// </summary>
     private static LogHarness? TryOpen(SimulatedDisk disk, LogCheckpoint? checkpoint)
     {
-        foreach (var tolerance in (CorruptionTolerance[])[CorruptionTolerance.None, CorruptionTolerance.KeepTail, CorruptionTolerance.ContinueAfterLostTail])
+        foreach (
+            var tolerance in (CorruptionTolerance[])
+                [CorruptionTolerance.None, CorruptionTolerance.KeepTail, CorruptionTolerance.ContinueAfterLostTail]
+        )
         {
             var opened = new LogHarness(disk, Options, checkpoint, tailBytes: 0, tolerance: tolerance);
-            if (opened.Recovered.Corruption is null) return opened;
+            if (opened.Recovered.Corruption is null)
+                return opened;
             opened.Log.Close();
-            if (opened.Recovered.Corruption is not { Kind: CorruptionKind.UnreadableEnd }) continue;
+            if (opened.Recovered.Corruption is not { Kind: CorruptionKind.UnreadableEnd })
+                continue;
             Assert.True(disk.Counters.UnreadableSectors > 0);
             return null;
         }
@@ -237,9 +301,12 @@ public class CorruptRangesTests
         var lost = new List<LogIndex>();
         foreach (var entry in expected.Where(entry => entry.Index >= log.FirstIndex))
         {
-            if (knowsTerms) Assert.Equal((entry.Index, entry.Term), (entry.Index, log.TermAt(entry.Index)));
-            if (Read(log, entry.Index) is not { } read) lost.Add(entry.Index);
-            else Assert.Equal(entry, read);
+            if (knowsTerms)
+                Assert.Equal((entry.Index, entry.Term), (entry.Index, log.TermAt(entry.Index)));
+            if (Read(log, entry.Index) is not { } read)
+                lost.Add(entry.Index);
+            else
+                Assert.Equal(entry, read);
         }
 
         Assert.True(lost.Count <= lostMax, $"{string.Join(", ", lost)} cannot be read");
@@ -261,7 +328,8 @@ public class CorruptRangesTests
         }
     }
 
-    private static Written Describe(in LogEntry entry) => new(entry.Index, entry.Term, entry.BaseOffset, Convert.ToHexString(entry.PayloadSpan));
+    private static Written Describe(in LogEntry entry) =>
+        new(entry.Index, entry.Term, entry.BaseOffset, Convert.ToHexString(entry.PayloadSpan));
 
     private static long PositionOf(SimulatedDisk disk, string path, int entry)
     {

@@ -17,7 +17,12 @@ public sealed class HangingDiskTests
         using var hang = new Hang();
         var disk = new MeasuredDisk(new MemoryDisk(), hang, TimeProvider.System);
         var now = 0L;
-        using var flusher = new Flusher(threads: 4, observer: null, () => Interlocked.Read(ref now), new DirtyPages("/no/such/file"));
+        using var flusher = new Flusher(
+            threads: 4,
+            observer: null,
+            () => Interlocked.Read(ref now),
+            new DirtyPages("/no/such/file")
+        );
         var log = new LogHarness(disk, InMemory, scheduler: flusher);
         log.AppendData(1);
         log.Log.WriteAppended();
@@ -33,7 +38,8 @@ public sealed class HangingDiskTests
         hang.Writes = true;
         Interlocked.Add(ref now, 1000);
         log.AppendData(1);
-        await Task.Run(() => log.Log.WriteAppended(), TestContext.Current.CancellationToken).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
+        await Task.Run(() => log.Log.WriteAppended(), TestContext.Current.CancellationToken)
+            .WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(2, log.Log.AckableIndex.Value);
 
         hang.End();
@@ -53,7 +59,8 @@ public sealed class HangingDiskTests
 
         hang.Writes = true;
         log.AppendData(1);
-        await Task.Run(() => log.Log.WriteAppended(mayWriteInline: false), TestContext.Current.CancellationToken).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
+        await Task.Run(() => log.Log.WriteAppended(mayWriteInline: false), TestContext.Current.CancellationToken)
+            .WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(1, log.Log.AckableIndex.Value);
 
         hang.End();
@@ -85,7 +92,8 @@ public sealed class HangingDiskTests
 
         private void Wait(bool hangs)
         {
-            if (!hangs) return;
+            if (!hangs)
+                return;
             Hangs.Set();
             _mayEnd.Wait();
         }

@@ -18,7 +18,10 @@ public class LogBehaviourTests
         log.AppendData(4, records: 3);
         log.AppendNoOp(7);
 
-        Assert.Equal([0, 2, 4, 4, 7], Enumerable.Range(0, 5).Select(index => log.Log.TermAt(new LogIndex(index)).Value));
+        Assert.Equal(
+            [0, 2, 4, 4, 7],
+            Enumerable.Range(0, 5).Select(index => log.Log.TermAt(new LogIndex(index)).Value)
+        );
         Assert.Equal(new EpochEnd(new Term(2), new Offset(5)), log.Log.Epochs.EndOf(new Term(3), log.Log.EndOffset));
         Assert.Equal(new EpochEnd(new Term(4), new Offset(8)), log.Log.Epochs.EndOf(new Term(4), log.Log.EndOffset));
         Assert.Equal(new EpochEnd(new Term(7), new Offset(8)), log.Log.Epochs.EndOf(new Term(7), log.Log.EndOffset));
@@ -47,12 +50,17 @@ public class LogBehaviourTests
             }
         }
 
-        if (tailBytes == 0) log.Flush();
+        if (tailBytes == 0)
+            log.Flush();
         Check(log);
         log.Flush();
         log.Log.Close();
         Check(new LogHarness(_disk, tailBytes: tailBytes));
-        foreach (var name in _disk.ListFiles(LogHarness.Directory).Where(name => name.EndsWith("index", StringComparison.Ordinal)))
+        foreach (
+            var name in _disk
+                .ListFiles(LogHarness.Directory)
+                .Where(name => name.EndsWith("index", StringComparison.Ordinal))
+        )
             _disk.DeleteFile($"{LogHarness.Directory}/{name}");
         Check(new LogHarness(_disk, tailBytes: tailBytes));
 
@@ -61,7 +69,9 @@ public class LogBehaviourTests
             Assert.Equal(905, opened.Log.MaxTimestampMs);
             for (var time = 0L; time < 1000; time += 7)
             {
-                var expected = entries.FindIndex(entry => timestamps[entry.BaseOffset.Value / 6] + (entry.BaseOffset.Value % 6) >= time);
+                var expected = entries.FindIndex(entry =>
+                    timestamps[entry.BaseOffset.Value / 6] + (entry.BaseOffset.Value % 6) >= time
+                );
                 var found = opened.Log.FindOffsetByTime(time, opened.Log.EndOffset);
                 Assert.Equal(expected < 0 ? null : entries[expected].BaseOffset, found?.BaseOffset);
             }
@@ -79,10 +89,15 @@ public class LogBehaviourTests
         var contents = log.Contents();
         log.Log.Close();
         var random = new DeterministicRandom(5);
-        foreach (var name in _disk.ListFiles(LogHarness.Directory).Where(name => name.EndsWith("index", StringComparison.Ordinal)))
+        foreach (
+            var name in _disk
+                .ListFiles(LogHarness.Directory)
+                .Where(name => name.EndsWith("index", StringComparison.Ordinal))
+        )
         {
             using var file = _disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.ReadWrite);
-            for (var position = 96; position < file.Length; position += 8) file.Write([(byte)random.Next(256)], position);
+            for (var position = 96; position < file.Length; position += 8)
+                file.Write([(byte)random.Next(256)], position);
         }
 
         var opened = new LogHarness(_disk, tailBytes: 0);
@@ -90,7 +105,10 @@ public class LogBehaviourTests
         {
             using var lease = new EntryLease();
             Assert.Equal(LogReadStatus.Hit, opened.Log.ReadEntries(index, index, 1, lease));
-            Assert.Equal(contents[(int)index.Value - 1], LogHarness.Describe(lease.Entries[0], lease.Entries[0].PayloadSpan));
+            Assert.Equal(
+                contents[(int)index.Value - 1],
+                LogHarness.Describe(lease.Entries[0], lease.Entries[0].PayloadSpan)
+            );
         }
 
         opened.Log.RequestCheckpoint();
@@ -116,7 +134,10 @@ public class LogBehaviourTests
         Assert.Equal([1, 2, 3], snapshot.Configurations.Single().Bytes.ToArray());
         Assert.Equal([1, 3], opened.Recovered.Configurations.Select(configuration => configuration.Index.Value));
         Assert.Equal([7], opened.Recovered.Configurations[^1].Bytes.ToArray());
-        Assert.Equal(snapshot.Encode(LogHarness.Group), opened.Log.ReadSnapshot(new LogIndex(3))!.Encode(LogHarness.Group));
+        Assert.Equal(
+            snapshot.Encode(LogHarness.Group),
+            opened.Log.ReadSnapshot(new LogIndex(3))!.Encode(LogHarness.Group)
+        );
     }
 
     [Fact]
@@ -135,7 +156,8 @@ public class LogBehaviourTests
 
         Assert.NotNull(LogSnapshot.TryDecode(bytes, LogHarness.Group, out _));
         Assert.Null(LogSnapshot.TryDecode(bytes, RaftGroupId.ClusterMetadata, out _));
-        for (var length = 0; length < bytes.Length; length++) Assert.Null(LogSnapshot.TryDecode(bytes.AsMemory(0, length), LogHarness.Group, out _));
+        for (var length = 0; length < bytes.Length; length++)
+            Assert.Null(LogSnapshot.TryDecode(bytes.AsMemory(0, length), LogHarness.Group, out _));
         for (var bit = 0; bit < bytes.Length * 8; bit++)
         {
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
@@ -169,7 +191,9 @@ public class LogBehaviourTests
         Assert.Equal((target.FirstIndex, log.Log.BoundaryTerm), (opened.Log.FirstIndex, opened.Log.BoundaryTerm));
     }
 
-    /// <summary>A replica that forgot a change of voters in a power cut would hold elections with those of before.</summary>
+    /// <summary>
+    /// A replica that forgot a change of voters in a power cut would hold elections with those of before.
+    /// </summary>
     [Fact]
     public void Memory_mode_syncs_a_configuration_before_it_reports_it()
     {
@@ -193,7 +217,8 @@ public class LogBehaviourTests
         var log = new LogHarness(disk, new LogOptions { SyncMode = SyncMode.Memory, BackgroundSyncBytes = 100 << 10 });
         log.AppendData(1);
         log.Flush();
-        disk.BeforeChange = static (operation, path) => Assert.False(operation == DiskOperation.SyncData, $"{path} is synced by the pump");
+        disk.BeforeChange = static (operation, path) =>
+            Assert.False(operation == DiskOperation.SyncData, $"{path} is synced by the pump");
         log.AppendData(1);
         log.Log.WriteAppended();
         Assert.Equal(2, log.Log.AckableIndex.Value);
@@ -205,7 +230,8 @@ public class LogBehaviourTests
         Assert.Equal((2, true), (log.Log.AckableIndex.Value, log.IsScheduled));
         disk.BeforeChange = null;
         log.Flush();
-        disk.BeforeChange = static (operation, path) => Assert.False(operation == DiskOperation.SyncData, $"{path} is synced by the pump");
+        disk.BeforeChange = static (operation, path) =>
+            Assert.False(operation == DiskOperation.SyncData, $"{path} is synced by the pump");
         log.AppendData(1, valueBytes: 50 << 10);
         log.Log.WriteAppended();
         Assert.Equal((4, true), (log.Log.AckableIndex.Value, log.IsScheduled));
@@ -225,7 +251,8 @@ public class LogBehaviourTests
         var reportedBeforeSync = new List<int>();
         disk.BeforeChange = (operation, path) =>
         {
-            if (operation == DiskOperation.SyncData && path.EndsWith("1.log", StringComparison.Ordinal)) reportedBeforeSync.Add(log.Reports.Count);
+            if (operation == DiskOperation.SyncData && path.EndsWith("1.log", StringComparison.Ordinal))
+                reportedBeforeSync.Add(log.Reports.Count);
         };
         log.AppendData(1, valueBytes: 1000);
         log.Flush();
@@ -240,7 +267,8 @@ public class LogBehaviourTests
     {
         var disk = new SimulatedDisk(3);
         var syncs = 0;
-        disk.BeforeChange = (operation, path) => syncs += operation == DiskOperation.SyncData && path.EndsWith("1.log", StringComparison.Ordinal) ? 1 : 0;
+        disk.BeforeChange = (operation, path) =>
+            syncs += operation == DiskOperation.SyncData && path.EndsWith("1.log", StringComparison.Ordinal) ? 1 : 0;
         var log = new LogHarness(disk, new LogOptions { SyncMode = SyncMode.Memory, BackgroundSyncBytes = 3000 });
         log.AppendData(1, valueBytes: 1000);
         log.Flush();
@@ -255,13 +283,15 @@ public class LogBehaviourTests
         log.Flush();
         Assert.Equal((2, 0), (syncs, log.Log.UnflushedBytes));
 
-        for (var i = 0; i < 3; i++) log.AppendData(1, valueBytes: 1000);
+        for (var i = 0; i < 3; i++)
+            log.AppendData(1, valueBytes: 1000);
         log.Flush();
         Assert.Equal((3, 4), (syncs, log.Log.AckableIndex.Value));
         log.AppendData(1, valueBytes: 1000);
         log.Flush();
 
-        // After a power cut an entry that was only in memory is a torn tail, not corruption: no header claims it was flushed.
+        // After a power cut an entry that was only in memory is a torn tail, not corruption: no header claims it was
+        // flushed.
         foreach (var crashed in disk.EnumerateCrashStates(50))
         {
             var opened = new LogHarness(crashed);
@@ -276,7 +306,8 @@ public class LogBehaviourTests
         var log = new LogHarness(_disk, new LogOptions { CheckpointBytes = 4000, IndexIntervalBytes = 512 });
         for (var i = 0; i < 30; i++)
         {
-            if (i % 10 == 4) log.AppendConfiguration(1 + (i / 10), (byte)i);
+            if (i % 10 == 4)
+                log.AppendConfiguration(1 + (i / 10), (byte)i);
             log.AppendData(1 + (i / 10), valueBytes: 300);
             log.Flush();
         }
@@ -293,7 +324,8 @@ public class LogBehaviourTests
     public void Limit_by_bytes_gives_at_least_one_entry_and_no_more_than_fit()
     {
         var log = new LogHarness(_disk, tailBytes: 0);
-        for (var i = 0; i < 20; i++) log.AppendCommand(1, new byte[136]);
+        for (var i = 0; i < 20; i++)
+            log.AppendCommand(1, new byte[136]);
 
         Assert.Equal(3, log.Log.LimitBytes(new LogIndex(3), new LogIndex(20), 10).Value);
         Assert.Equal(7, log.Log.LimitBytes(new LogIndex(3), new LogIndex(20), 1000).Value);
@@ -307,7 +339,8 @@ public class LogBehaviourTests
     {
         var pool = new PayloadPool(poisonOnReturn: true);
         var log = new LogHarness(_disk, tailBytes: 2000);
-        for (var i = 0; i < 20; i++) log.AppendData(1, valueBytes: 300);
+        for (var i = 0; i < 20; i++)
+            log.AppendData(1, valueBytes: 300);
         Assert.True(log.Budget.Bytes > 2000);
         log.Flush();
 
@@ -324,14 +357,19 @@ public class LogBehaviourTests
     {
         var log = new LogHarness(_disk, tailBytes: 4000);
         using var stop = new CancellationTokenSource();
-        for (var i = 0; i < 20; i++) log.AppendData(1, valueBytes: 100, fill: 1);
+        for (var i = 0; i < 20; i++)
+            log.AppendData(1, valueBytes: 100, fill: 1);
         log.Flush();
-        var readers = Enumerable.Range(0, 2).Select(seed => Task.Run(() => ReadUntil(log.Log, (ulong)seed, stop.Token))).ToArray();
+        var readers = Enumerable
+            .Range(0, 2)
+            .Select(seed => Task.Run(() => ReadUntil(log.Log, (ulong)seed, stop.Token)))
+            .ToArray();
 
         for (var i = 0; i < 300; i++)
         {
             var term = 1 + (i / 3);
-            if (i % 3 == 2) log.Log.TruncateFrom(log.Log.LastIndex - 2);
+            if (i % 3 == 2)
+                log.Log.TruncateFrom(log.Log.LastIndex - 2);
             for (var j = 0; j < 6; j++)
             {
                 PartitionLogTests.RollWhenDue(log, 161);
@@ -339,7 +377,8 @@ public class LogBehaviourTests
             }
 
             log.Flush();
-            if (i % 40 == 39) log.Log.TrimTo(log.Log.SegmentBoundaries[^3].FirstIndex);
+            if (i % 40 == 39)
+                log.Log.TrimTo(log.Log.SegmentBoundaries[^3].FirstIndex);
         }
 
         await stop.CancelAsync();
@@ -358,7 +397,8 @@ public class LogBehaviourTests
             var (first, end) = (log.FirstOffset, log.EndOffset);
             var from = first + random.NextInt64(Math.Max(1, end - first));
             using var lease = new BatchLease();
-            if (log.TryReadTail(from, end, 1000, true, lease) == LogReadStatus.NotInMemory) log.Read(from, end, 1000, true, lease);
+            if (log.TryReadTail(from, end, 1000, true, lease) == LogReadStatus.NotInMemory)
+                log.Read(from, end, 1000, true, lease);
             foreach (var batch in lease.Batches)
             {
                 Assert.True(BatchFields.CrcMatches(batch.Span));

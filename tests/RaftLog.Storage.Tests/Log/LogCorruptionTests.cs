@@ -9,8 +9,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// What recovery makes of bytes that are not as they were written: a torn tail is cut, corruption is refused, nothing false is
-/// served.
+/// What recovery makes of bytes that are not as they were written: a torn tail is cut, corruption is refused, nothing
+/// false is served.
 /// </summary>
 public class LogCorruptionTests
 {
@@ -87,7 +87,8 @@ public class LogCorruptionTests
             Assert.Equal(RecoveryOutcome.Corrupt, Open(image[..length], promise).Recovered.Outcome);
     }
 
-    // The file may say anything; only the entry at the place proves a row. A place at the very end has no entry to do that.
+    // The file may say anything; only the entry at the place proves a row. A place at the very end has no entry to do
+    // that.
     [Theory]
     [InlineData(-1L)]
     [InlineData(long.MinValue)]
@@ -100,7 +101,8 @@ public class LogCorruptionTests
         const int rowBytes = 28;
         var disk = new MemoryDisk();
         var log = new LogHarness(disk);
-        for (var i = 0; i < 12; i++) log.AppendData(1, valueBytes: 200, fill: (byte)i);
+        for (var i = 0; i < 12; i++)
+            log.AppendData(1, valueBytes: 200, fill: (byte)i);
         log.Roll(1);
         log.AppendData(1);
         log.Flush();
@@ -111,11 +113,14 @@ public class LogCorruptionTests
         var end = position ?? ReadFile(disk, FirstSegment).Length;
         for (var row = rowsAt; row + rowBytes < index.Length - rowBytes; row += rowBytes)
             BinaryPrimitives.WriteInt64LittleEndian(index.AsSpan(row + 16), end);
-        using (var file = disk.Open(indexPath, DiskOpenMode.ReadWrite)) file.Write(index, 0);
+        using (var file = disk.Open(indexPath, DiskOpenMode.ReadWrite))
+            file.Write(index, 0);
 
         var opened = new LogHarness(disk);
         var served = new List<string>();
-        opened.Log.Replay(new LogIndex(10), (in LogEntry entry, ReadOnlySpan<byte> payload) => served.Add(LogHarness.Describe(entry, payload)));
+        opened.Log.Replay(new LogIndex(10), (in LogEntry entry, ReadOnlySpan<byte> payload) =>
+            served.Add(LogHarness.Describe(entry, payload))
+        );
 
         Assert.Equal(contents.Skip(9), served);
     }
@@ -162,7 +167,8 @@ public class LogCorruptionTests
         log.AppendData(1, valueBytes: 2000, fill: 1);
         log.Flush();
         log.AppendData(1, valueBytes: 2000, fill: 1);
-        if (flushedBetween) log.Flush();
+        if (flushedBetween)
+            log.Flush();
         log.AppendData(1, valueBytes: 2000, fill: 1);
         log.Flush();
         var image = ReadEntries(disk, log);
@@ -177,7 +183,10 @@ public class LogCorruptionTests
             return;
         }
 
-        Assert.Equal((CorruptionKind.BadEntry, 2), (opened.Recovered.Corruption!.Kind, opened.Recovered.Corruption.Index.Value));
+        Assert.Equal(
+            (CorruptionKind.BadEntry, 2),
+            (opened.Recovered.Corruption!.Kind, opened.Recovered.Corruption.Index.Value)
+        );
         Assert.Equal(128 + 2125, opened.Recovered.Corruption.Position);
     }
 
@@ -228,7 +237,12 @@ public class LogCorruptionTests
         // Forging one requires only the topic id and the format.
         var disk = new MemoryDisk();
         var log = new LogHarness(disk, new LogOptions());
-        var later = log.AppendNoOp(1) with { Index = new LogIndex(1000), BaseOffset = new Offset(1000), Term = new Term(9) };
+        var later = log.AppendNoOp(1) with
+        {
+            Index = new LogIndex(1000),
+            BaseOffset = new Offset(1000),
+            Term = new Term(9),
+        };
         log.Flush();
         var seed = SegmentHeader.TryRead(ReadEntries(disk, log), LogHarness.Group, out _, out _)!.ChainSeed;
         var forged = new byte[EntryHeader.Length + 9];
@@ -247,7 +261,8 @@ public class LogCorruptionTests
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk, new LogOptions());
-        for (var i = 0; i < 6; i++) log.AppendData(1, valueBytes: 100, fill: 1);
+        for (var i = 0; i < 6; i++)
+            log.AppendData(1, valueBytes: 100, fill: 1);
         log.Flush();
         var before = ReadEntries(disk, log);
         log.Log.TruncateFrom(new LogIndex(3));
@@ -309,21 +324,26 @@ public class LogCorruptionTests
 
         var opened = Open(image, group: LogHarness.Group with { Partition = 8 });
 
-        Assert.Equal((RecoveryOutcome.Corrupt, CorruptionKind.ForeignGroup), (opened.Recovered.Outcome, opened.Recovered.Corruption!.Kind));
+        Assert.Equal(
+            (RecoveryOutcome.Corrupt, CorruptionKind.ForeignGroup),
+            (opened.Recovered.Outcome, opened.Recovered.Corruption!.Kind)
+        );
     }
 
     [Fact]
     public void Lost_or_shortened_sealed_segment_is_corruption()
     {
-        foreach (var change in new Action<MemoryDisk, string>[]
-        {
-            static (disk, path) => disk.DeleteFile(path),
-            static (disk, path) =>
+        foreach (
+            var change in new Action<MemoryDisk, string>[]
             {
-                using var file = disk.Open(path, DiskOpenMode.ReadWrite);
-                file.SetLength(file.Length - 1);
-            },
-        })
+                static (disk, path) => disk.DeleteFile(path),
+                static (disk, path) =>
+                {
+                    using var file = disk.Open(path, DiskOpenMode.ReadWrite);
+                    file.SetLength(file.Length - 1);
+                },
+            }
+        )
         {
             for (var position = 0; position < 2; position++)
             {
@@ -350,24 +370,32 @@ public class LogCorruptionTests
         for (var i = 0; i < 4; i++)
         {
             log.AppendData(1, fill: (byte)i);
-            if (i == 2 && hasBadSnapshot) log.Roll(1);
-            else if (i < 3) log.Log.RollWithoutSnapshot(1);
+            if (i == 2 && hasBadSnapshot)
+                log.Roll(1);
+            else if (i < 3)
+                log.Log.RollWithoutSnapshot(1);
         }
 
         log.Flush();
         log.Log.Close();
-        if (hasBadSnapshot) Overwrite(disk, $"{LogHarness.Directory}/{4:D20}.snapshot", 20, 0xEE);
+        if (hasBadSnapshot)
+            Overwrite(disk, $"{LogHarness.Directory}/{4:D20}.snapshot", 20, 0xEE);
         disk.DeleteFile(FirstSegment);
         var files = disk.ListFiles(LogHarness.Directory);
         Assert.Equal(3, files.Count(static name => name.EndsWith(".log", StringComparison.Ordinal)));
 
         var opened = new LogHarness(disk);
 
-        Assert.Equal((RecoveryOutcome.Corrupt, CorruptionKind.BadSnapshot), (opened.Recovered.Outcome, opened.Recovered.Corruption!.Kind));
+        Assert.Equal(
+            (RecoveryOutcome.Corrupt, CorruptionKind.BadSnapshot),
+            (opened.Recovered.Outcome, opened.Recovered.Corruption!.Kind)
+        );
         Assert.Equal(files, disk.ListFiles(LogHarness.Directory));
     }
 
-    /// <summary>Checkpoints are rewritten every half minute; a trim in between may pass all that the last one vouched for.</summary>
+    /// <summary>
+    /// Checkpoints are rewritten every half minute; a trim in between may pass all that the last one vouched for.
+    /// </summary>
     [Fact]
     public void Checkpoint_of_entries_that_were_trimmed_since_accuses_nobody()
     {
@@ -376,7 +404,8 @@ public class LogCorruptionTests
         PartitionLogTests.FillSegments(log, 50);
         log.Flush();
         var checkpoint = log.Log.TakeCheckpoint();
-        for (var i = 0; i < 50; i++) log.AppendData(30);
+        for (var i = 0; i < 50; i++)
+            log.AppendData(30);
         log.Roll();
         log.AppendData(31);
         log.Flush();
@@ -397,7 +426,10 @@ public class LogCorruptionTests
         var log = new LogHarness(disk);
         PartitionLogTests.FillSegments(log, 50);
         var checkpoint = log.Log.Close();
-        foreach (var name in disk.ListFiles(LogHarness.Directory).Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
+        foreach (
+            var name in disk.ListFiles(LogHarness.Directory)
+                .Where(name => name.EndsWith(".log", StringComparison.Ordinal))
+        )
             disk.DeleteFile($"{LogHarness.Directory}/{name}");
 
         Assert.Equal(CorruptionKind.Missing, new LogHarness(disk).Recovered.Corruption?.Kind);
@@ -425,7 +457,9 @@ public class LogCorruptionTests
             var served = new List<string>();
             try
             {
-                opened.Log.Replay(new LogIndex(1), (in LogEntry entry, ReadOnlySpan<byte> payload) => served.Add(LogHarness.Describe(entry, payload)));
+                opened.Log.Replay(new LogIndex(1), (in LogEntry entry, ReadOnlySpan<byte> payload) =>
+                    served.Add(LogHarness.Describe(entry, payload))
+                );
             }
             catch (LogCorruptException exception)
             {
@@ -498,12 +532,16 @@ public class LogCorruptionTests
                 Epochs = EpochTable.Empty.With(new Term(2), new LogIndex(1), Offset.Zero),
                 State = new byte[] { 7 },
             },
-            nowMs: 1);
+            nowMs: 1
+        );
         log.AppendNoOp(3);
         log.Flush();
 
         var opened = new LogHarness(disk);
-        Assert.Equal((RecoveryOutcome.Clean, 11, 11), (opened.Recovered.Outcome, opened.Log.FirstIndex.Value, opened.Log.LastIndex.Value));
+        Assert.Equal(
+            (RecoveryOutcome.Clean, 11, 11),
+            (opened.Recovered.Outcome, opened.Log.FirstIndex.Value, opened.Log.LastIndex.Value)
+        );
         Assert.Equal([7], opened.Recovered.LatestSnapshot!.State.ToArray());
     }
 
@@ -514,7 +552,8 @@ public class LogCorruptionTests
         var log = new LogHarness(disk);
         log.AppendData(5);
         log.Roll(1);
-        for (var i = 0; i < 8; i++) log.AppendData(6, valueBytes: 200, fill: (byte)i);
+        for (var i = 0; i < 8; i++)
+            log.AppendData(6, valueBytes: 200, fill: (byte)i);
         log.Flush();
         var contents = log.Contents();
         log.Log.Close();
@@ -532,7 +571,8 @@ public class LogCorruptionTests
     }
 
     /// <summary>The first segment without the room behind its last entry.</summary>
-    internal static byte[] ReadEntries(MemoryDisk disk, LogHarness log) => ReadFile(disk, FirstSegment)[..(int)log.Log.Synced!.Value.Position];
+    internal static byte[] ReadEntries(MemoryDisk disk, LogHarness log) =>
+        ReadFile(disk, FirstSegment)[..(int)log.Log.Synced!.Value.Position];
 
     private static byte[] ReadFile(MemoryDisk disk, string path)
     {
@@ -542,7 +582,9 @@ public class LogCorruptionTests
         return bytes;
     }
 
-    /// <summary>A segment of five entries of several kinds, written by three flushes; the last of them wrote one.</summary>
+    /// <summary>
+    /// A segment of five entries of several kinds, written by three flushes; the last of them wrote one.
+    /// </summary>
     private static (byte[] Image, List<string> Contents, int[] Flushes) SmallSegment()
     {
         var disk = new MemoryDisk();

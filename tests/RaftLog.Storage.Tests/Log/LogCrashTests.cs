@@ -5,9 +5,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// Power cuts at every point of what a log does to its disk. Whatever a legal file system leaves: the log opens, is not called
-/// corrupt,
-/// holds all that had been reported flushed, and nothing that had been replaced comes back.
+/// Power cuts at every point of what a log does to its disk. Whatever a legal file system leaves: the log opens, is not
+/// called corrupt, holds all that had been reported flushed, and nothing that had been replaced comes back.
 /// </summary>
 public class LogCrashTests
 {
@@ -15,124 +14,131 @@ public class LogCrashTests
 
     [Fact]
     public void Every_power_cut_during_appends_keeps_what_was_reported() => Explore(StatesPerPoint, static run =>
-    {
-        for (var i = 0; i < 6; i++)
         {
-            run.Append(1, valueBytes: i == 3 ? 3000 : 100);
-            run.Append(1, valueBytes: 700);
-            run.Flush();
-        }
-    });
+            for (var i = 0; i < 6; i++)
+            {
+                run.Append(1, valueBytes: i == 3 ? 3000 : 100);
+                run.Append(1, valueBytes: 700);
+                run.Flush();
+            }
+        });
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
     public void Every_power_cut_during_rolls_keeps_what_was_reported() => Explore(StatesPerPoint, static run =>
-    {
-        for (var i = 0; i < 4; i++)
         {
-            run.Append(1 + i, valueBytes: 300);
-            run.Append(1 + i, valueBytes: 300);
-            if (i == 2) run.Flush();
-            run.Roll(hasSnapshot: i % 2 == 1);
-            run.Append(1 + i, valueBytes: 40);
+            for (var i = 0; i < 4; i++)
+            {
+                run.Append(1 + i, valueBytes: 300);
+                run.Append(1 + i, valueBytes: 300);
+                if (i == 2)
+                    run.Flush();
+                run.Roll(hasSnapshot: i % 2 == 1);
+                run.Append(1 + i, valueBytes: 40);
+                run.Flush();
+            }
+        });
+
+    [Fact]
+    public void Every_power_cut_during_truncations_keeps_what_was_reported_and_nothing_resurrects() =>
+        Explore(StatesPerPoint, static run =>
+        {
+            for (var i = 0; i < 9; i++)
+                run.Append(2, valueBytes: 200);
             run.Flush();
-        }
-    });
-
-    [Fact]
-    public void Every_power_cut_during_truncations_keeps_what_was_reported_and_nothing_resurrects() => Explore(StatesPerPoint, static run =>
-    {
-        for (var i = 0; i < 9; i++) run.Append(2, valueBytes: 200);
-        run.Flush();
-        run.Truncate(5);
-        run.Append(3, valueBytes: 150);
-        run.Append(3, valueBytes: 250);
-        run.Flush();
-        run.Append(3, valueBytes: 900);
-        run.Truncate(4);
-        run.Append(4, valueBytes: 200);
-        run.Flush();
-    });
+            run.Truncate(5);
+            run.Append(3, valueBytes: 150);
+            run.Append(3, valueBytes: 250);
+            run.Flush();
+            run.Append(3, valueBytes: 900);
+            run.Truncate(4);
+            run.Append(4, valueBytes: 200);
+            run.Flush();
+        });
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
-    public void Every_power_cut_during_a_truncation_over_segments_keeps_what_was_reported() => Explore(StatesPerPoint, static run =>
-    {
-        for (var i = 0; i < 4; i++)
+    public void Every_power_cut_during_a_truncation_over_segments_keeps_what_was_reported() =>
+        Explore(StatesPerPoint, static run =>
         {
+            for (var i = 0; i < 4; i++)
+            {
+                run.Append(1, valueBytes: 100);
+                run.Append(1, valueBytes: 100);
+                run.Roll();
+            }
+
             run.Append(1, valueBytes: 100);
-            run.Append(1, valueBytes: 100);
+            run.Flush();
+            run.Checkpoint();
+            run.Truncate(4);
+            run.Append(2, valueBytes: 100);
+            run.Flush();
             run.Roll();
-        }
-
-        run.Append(1, valueBytes: 100);
-        run.Flush();
-        run.Checkpoint();
-        run.Truncate(4);
-        run.Append(2, valueBytes: 100);
-        run.Flush();
-        run.Roll();
-        run.Append(2, valueBytes: 100);
-        run.Flush();
-    });
+            run.Append(2, valueBytes: 100);
+            run.Flush();
+        });
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
-    public void Every_power_cut_during_trims_leaves_a_log_that_starts_at_a_snapshot() => Explore(StatesPerPoint, static run =>
-    {
-        for (var i = 0; i < 5; i++)
+    public void Every_power_cut_during_trims_leaves_a_log_that_starts_at_a_snapshot() =>
+        Explore(StatesPerPoint, static run =>
         {
-            run.Append(1 + i, valueBytes: 100);
-            run.Append(1 + i, valueBytes: 100);
-            run.Roll(hasSnapshot: i != 1);
-        }
+            for (var i = 0; i < 5; i++)
+            {
+                run.Append(1 + i, valueBytes: 100);
+                run.Append(1 + i, valueBytes: 100);
+                run.Roll(hasSnapshot: i != 1);
+            }
 
-        run.Append(7, valueBytes: 100);
-        run.Flush();
-        run.Trim(3);
-        run.Flush();
-        run.Append(7, valueBytes: 100);
-        run.Trim(9);
-        run.Flush();
-    });
+            run.Append(7, valueBytes: 100);
+            run.Flush();
+            run.Trim(3);
+            run.Flush();
+            run.Append(7, valueBytes: 100);
+            run.Trim(9);
+            run.Flush();
+        });
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
-    public void Every_power_cut_during_the_installation_of_a_snapshot_leaves_the_old_log_or_the_new() => Explore(StatesPerPoint, static run =>
-    {
-        for (var i = 0; i < 3; i++)
+    public void Every_power_cut_during_the_installation_of_a_snapshot_leaves_the_old_log_or_the_new() =>
+        Explore(StatesPerPoint, static run =>
         {
-            run.Append(1, valueBytes: 100);
-            run.Append(1, valueBytes: 100);
-            run.Roll();
-        }
+            for (var i = 0; i < 3; i++)
+            {
+                run.Append(1, valueBytes: 100);
+                run.Append(1, valueBytes: 100);
+                run.Roll();
+            }
 
-        run.Append(1, valueBytes: 100);
-        run.Flush();
-        run.Reset(index: 5, term: 3);
-        run.Flush();
-        run.Append(3, valueBytes: 100);
-        run.Flush();
-        run.Reset(index: 40, term: 4);
-        run.Append(4, valueBytes: 100);
-        run.Flush();
-    });
+            run.Append(1, valueBytes: 100);
+            run.Flush();
+            run.Reset(index: 5, term: 3);
+            run.Flush();
+            run.Append(3, valueBytes: 100);
+            run.Flush();
+            run.Reset(index: 40, term: 4);
+            run.Append(4, valueBytes: 100);
+            run.Flush();
+        });
 
     [Fact]
     public void Every_power_cut_around_checkpoints_keeps_what_was_reported() => Explore(StatesPerPoint, static run =>
-    {
-        for (var i = 0; i < 5; i++)
         {
-            run.Append(1 + i, valueBytes: 400);
-            run.Append(1 + i, valueBytes: 100);
-            run.Flush();
-            run.Checkpoint();
-            if (i == 3) run.Truncate(6);
-            run.Append(2 + i, valueBytes: 300);
-        }
+            for (var i = 0; i < 5; i++)
+            {
+                run.Append(1 + i, valueBytes: 400);
+                run.Append(1 + i, valueBytes: 100);
+                run.Flush();
+                run.Checkpoint();
+                if (i == 3)
+                    run.Truncate(6);
+                run.Append(2 + i, valueBytes: 300);
+            }
 
-        run.Flush();
-    });
+            run.Flush();
+        });
 
     [Fact]
     public void Data_left_in_the_page_cache_by_a_kill_is_fsynced_before_it_counts_as_flushed()
@@ -157,46 +163,53 @@ public class LogCrashTests
     [InlineData(4)]
     [Slow(SlowBecause.Exhaustive)]
     public void Random_histories_survive_power_cuts(ulong seed) => Explore(12, run =>
-    {
-        var random = new DeterministicRandom(seed);
-        var term = 1;
-        for (var i = 0; i < 60; i++)
         {
-            switch (random.Next(10))
+            var random = new DeterministicRandom(seed);
+            var term = 1;
+            for (var i = 0; i < 60; i++)
             {
-                case < 4:
-                    run.Append(term, random.Next(600));
-                    break;
-                case 4:
-                    run.Roll(hasSnapshot: random.Chance(0.6));
-                    break;
-                case 5 when run.Log.LastIndex >= run.Log.FirstIndex:
-                    run.Truncate(run.Log.FirstIndex.Value + random.Next((int)(run.Log.LastIndex - run.Log.FirstIndex) + 1));
-                    term++;
-                    break;
-                case 6:
-                    var boundaries = run.Log.SegmentBoundaries;
-                    run.Trim(boundaries[random.Next(boundaries.Length)].FirstIndex.Value);
-                    break;
-                case 7 when random.Chance(0.3):
-                    run.Checkpoint();
-                    break;
-                case 8 when random.Chance(0.2):
-                    run.Reset(run.Log.LastIndex.Value + random.Next(5), ++term);
-                    break;
-                default:
-                    run.Flush();
-                    break;
+                switch (random.Next(10))
+                {
+                    case < 4:
+                        run.Append(term, random.Next(600));
+                        break;
+                    case 4:
+                        run.Roll(hasSnapshot: random.Chance(0.6));
+                        break;
+                    case 5 when run.Log.LastIndex >= run.Log.FirstIndex:
+                        run.Truncate(
+                            run.Log.FirstIndex.Value + random.Next((int)(run.Log.LastIndex - run.Log.FirstIndex) + 1)
+                        );
+                        term++;
+                        break;
+                    case 6:
+                        var boundaries = run.Log.SegmentBoundaries;
+                        run.Trim(boundaries[random.Next(boundaries.Length)].FirstIndex.Value);
+                        break;
+                    case 7 when random.Chance(0.3):
+                        run.Checkpoint();
+                        break;
+                    case 8 when random.Chance(0.2):
+                        run.Reset(run.Log.LastIndex.Value + random.Next(5), ++term);
+                        break;
+                    default:
+                        run.Flush();
+                        break;
+                }
             }
-        }
-    });
+        });
 
     private static void Explore(int statesPerPoint, Action<Run> scenario)
     {
         var disk = new SimulatedDisk(42);
         Run? run = null;
         var explored = CrashExplorer.Explore(
-            disk, statesPerPoint, d => scenario(run = new Run(d)), crashed => run!.CheckRecovery(crashed)); // set before the first change
+            // set before the first change
+            disk,
+            statesPerPoint,
+            d => scenario(run = new Run(d)),
+            crashed => run!.CheckRecovery(crashed)
+        );
 
         Assert.True(explored.States > 100, $"only {explored.States} states");
         TestContext.Current.SendDiagnosticMessage("{0} states at {1} points", explored.States, explored.Points);
@@ -228,9 +241,12 @@ public class LogCrashTests
 
         public void Roll(bool hasSnapshot = true)
         {
-            if (Log.LastIndex < Log.SegmentBoundaries[^1].FirstIndex) return;
-            if (hasSnapshot) _log.Roll(_fill);
-            else Log.RollWithoutSnapshot(1);
+            if (Log.LastIndex < Log.SegmentBoundaries[^1].FirstIndex)
+                return;
+            if (hasSnapshot)
+                _log.Roll(_fill);
+            else
+                Log.RollWithoutSnapshot(1);
         }
 
         public void Truncate(long index)
@@ -245,7 +261,16 @@ public class LogCrashTests
         {
             var offset = new Offset(index * 3);
             var epochs = EpochTable.Empty.With(new Term(term), new LogIndex(1), Offset.Zero);
-            Log.ResetTo(new LogSnapshot { LastIndex = new(index), LastTerm = new(term), EndOffset = offset, Epochs = epochs }, 1);
+            Log.ResetTo(
+                new LogSnapshot
+                {
+                    LastIndex = new(index),
+                    LastTerm = new(term),
+                    EndOffset = offset,
+                    Epochs = epochs,
+                },
+                1
+            );
             Next(new Version(index, []));
         }
 
@@ -262,12 +287,19 @@ public class LogCrashTests
         {
             var opened = new LogHarness(crashed);
             Assert.True(opened.Recovered.Outcome != RecoveryOutcome.Corrupt, opened.Recovered.Corruption?.ToString());
-            Assert.True(opened.Log.LastIndex >= Log.AckableIndex, $"ends at {opened.Log.LastIndex}, flushed was {Log.AckableIndex}");
+            Assert.True(
+                opened.Log.LastIndex >= Log.AckableIndex,
+                $"ends at {opened.Log.LastIndex}, flushed was {Log.AckableIndex}"
+            );
             var contents = opened.Contents();
             Assert.Equal(opened.Log.LastIndex - opened.Log.FirstIndex + 1, contents.Count);
             var first = opened.Log.FirstIndex.Value;
-            Assert.True(_legal.Exists(version => version.Holds(first, contents)), $"holds {first}: {string.Join("; ", contents)}");
-            if (first > 1) Assert.Equal(new LogIndex(first - 1), opened.Log.ReadSnapshot(new LogIndex(first))?.LastIndex);
+            Assert.True(
+                _legal.Exists(version => version.Holds(first, contents)),
+                $"holds {first}: {string.Join("; ", contents)}"
+            );
+            if (first > 1)
+                Assert.Equal(new LogIndex(first - 1), opened.Log.ReadSnapshot(new LogIndex(first))?.LastIndex);
 
             var term = Math.Max(1, opened.Log.LastTerm.Value);
             opened.AppendData(term);
@@ -286,7 +318,8 @@ public class LogCrashTests
     private sealed record Version(long Base, List<string> Entries)
     {
         public bool Holds(long first, List<string> contents) =>
-            first > Base && first - Base - 1 + contents.Count <= Entries.Count
+            first > Base
+            && first - Base - 1 + contents.Count <= Entries.Count
             && contents.SequenceEqual(Entries.Skip((int)(first - Base - 1)).Take(contents.Count));
     }
 }

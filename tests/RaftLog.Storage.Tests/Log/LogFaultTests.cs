@@ -25,7 +25,8 @@ public class LogFaultTests
                 log.Flush();
             }
 
-            if (log.Failures.Count == 0) continue;
+            if (log.Failures.Count == 0)
+                continue;
             failures++;
             var (reports, flushed) = (log.Reports.Count, log.Log.AckableIndex);
             disk.HealFaults();
@@ -61,7 +62,8 @@ public class LogFaultTests
             for (var i = 0; i < 12 && log.Failures.Count == 0; i++)
             {
                 log.AppendData(1, valueBytes: 500);
-                if (i == 7) log.Log.TruncateFrom(log.Log.LastIndex - 1, log.Log.EndOffset - 2);
+                if (i == 7)
+                    log.Log.TruncateFrom(log.Log.LastIndex - 1, log.Log.EndOffset - 2);
                 PartitionLogTests.RollWhenDue(log, 700);
                 log.Flush();
             }
@@ -71,7 +73,10 @@ public class LogFaultTests
             foreach (var crashed in disk.EnumerateCrashStates(10))
             {
                 var opened = new LogHarness(crashed);
-                Assert.True(opened.Recovered.Outcome != RecoveryOutcome.Corrupt, opened.Recovered.Corruption?.ToString());
+                Assert.True(
+                    opened.Recovered.Outcome != RecoveryOutcome.Corrupt,
+                    opened.Recovered.Corruption?.ToString()
+                );
                 Assert.True(opened.Log.LastIndex >= flushed);
             }
         }
@@ -94,7 +99,8 @@ public class LogFaultTests
                 log.Flush();
             }
 
-            if (log.Log.PendingBytes == 0) break;
+            if (log.Log.PendingBytes == 0)
+                break;
             timesFull++;
             Assert.Equal([true], log.DiskFullReports);
             Assert.True(log.Log.AckableIndex < log.Log.LastIndex);
@@ -133,7 +139,8 @@ public class LogFaultTests
         }
 
         log.Flush();
-        if (trims) Assert.True(log.Log.TrimTo(new LogIndex(2)));
+        if (trims)
+            Assert.True(log.Log.TrimTo(new LogIndex(2)));
         foreach (var operation in (DiskOperation[])[DiskOperation.Open, DiskOperation.SyncDirectory])
             disk.Inject(new SimulatedFault(operation, Times: int.MaxValue) { Failure = DiskFailure.Resources });
         log.Roll(1);
@@ -168,12 +175,14 @@ public class LogFaultTests
 
             log.Log.TruncateFrom(log.Log.AckableIndex + 1 - flushedEntriesDropped);
             disk.CapacityBytes = null;
-            if (log.Log.LastIndex >= log.Log.SegmentBoundaries[^1].FirstIndex) log.Roll(9);
+            if (log.Log.LastIndex >= log.Log.SegmentBoundaries[^1].FirstIndex)
+                log.Roll(9);
             log.Flush();
             Write(log, term: 2, valueBytes: 300);
 
             Assert.Equal(log.Log.LastIndex, log.Log.AckableIndex);
-            foreach (var crashed in disk.EnumerateCrashStates(10)) Assert.Equal(log.Contents(), new LogHarness(crashed).Contents());
+            foreach (var crashed in disk.EnumerateCrashStates(10))
+                Assert.Equal(log.Contents(), new LogHarness(crashed).Contents());
         }
 
         static void Write(LogHarness log, int term, int valueBytes)
@@ -196,7 +205,8 @@ public class LogFaultTests
         log.AppendData(1);
         log.Flush();
         disk.CapacityBytes = disk.UsedBytes;
-        for (var i = 0; i < 3; i++) log.AppendData(1, valueBytes: 1500); // two fit behind the first entry
+        for (var i = 0; i < 3; i++)
+            log.AppendData(1, valueBytes: 1500); // two fit behind the first entry
         log.Flush();
         Assert.Equal((1, 4), (log.Log.AckableIndex.Value, log.Log.LastIndex.Value));
 
@@ -217,7 +227,8 @@ public class LogFaultTests
         log.AppendData(1, fill: 2);
         disk.BeforeChange = (operation, path) =>
         {
-            if (operation != DiskOperation.SyncData || log.Log.PendingBytes > 0) return;
+            if (operation != DiskOperation.SyncData || log.Log.PendingBytes > 0)
+                return;
             disk.BeforeChange = null;
             log.Log.TruncateFrom(new LogIndex(2));
             log.AppendData(2, fill: 3);
@@ -296,7 +307,8 @@ public class LogFaultTests
         Assert.Equal(2, log.Log.AckableIndex.Value);
         Assert.Equal([true, false], log.DiskFullReports);
 
-        // A sealed segment ends where its successor says: what the disk took of the large entry must not lie behind that.
+        // A sealed segment ends where its successor says: what the disk took of the large entry must not lie behind
+        // that.
         disk.CapacityBytes = null;
         log.Roll(1);
         log.Flush();
@@ -316,7 +328,16 @@ public class LogFaultTests
         log.Log.Tick(nowMs: 1_000_000);
         disk.CapacityBytes = disk.UsedBytes;
 
-        log.Log.ResetTo(new LogSnapshot { LastIndex = new(40), LastTerm = new(2), EndOffset = new(90), Epochs = EpochTable.Empty.With(new(2), new(1), Offset.Zero) }, 1);
+        log.Log.ResetTo(
+            new LogSnapshot
+            {
+                LastIndex = new(40),
+                LastTerm = new(2),
+                EndOffset = new(90),
+                Epochs = EpochTable.Empty.With(new(2), new(1), Offset.Zero),
+            },
+            1
+        );
         log.Flush();
 
         Assert.Equal([true], log.DiskFullReports);
@@ -352,7 +373,9 @@ public class LogFaultTests
         }
     }
 
-    /// <summary>A later segment of the same name would pass for one that may have lost something, after a stop in order too.</summary>
+    /// <summary>
+    /// A later segment of the same name would pass for one that may have lost something, after a stop in order too.
+    /// </summary>
     [Fact]
     public void The_mark_of_a_failed_sync_goes_with_the_segment_that_never_came_into_use()
     {
@@ -371,10 +394,15 @@ public class LogFaultTests
         Assert.Single(reopened.Log.SegmentBoundaries);
         Assert.Empty(Marks());
 
-        IEnumerable<string> Marks() => disk.ListFiles(LogHarness.Directory).Where(static name => name.EndsWith(FailedSync.Suffix, StringComparison.Ordinal));
+        IEnumerable<string> Marks() =>
+            disk.ListFiles(LogHarness.Directory)
+                .Where(static name => name.EndsWith(FailedSync.Suffix, StringComparison.Ordinal));
     }
 
-    /// <summary>Two that trim at once would each delete the oldest segment: the second of them one that is still needed, and then all others.</summary>
+    /// <summary>
+    /// Two that trim at once would each delete the oldest segment: the second of them one that is still needed, and
+    /// then all others.
+    /// </summary>
     [Fact]
     public void Close_waits_for_the_flush_under_way_and_deletes_nothing_that_it_deletes()
     {
@@ -387,7 +415,8 @@ public class LogFaultTests
         var closing = new Thread(() => log.Log.Close());
         disk.BeforeChange = (operation, _) =>
         {
-            if (operation != DiskOperation.SyncDirectory) return;
+            if (operation != DiskOperation.SyncDirectory)
+                return;
             disk.BeforeChange = null;
             closing.Start();
             SpinWait.SpinUntil(() => (closing.ThreadState & ThreadState.WaitSleepJoin) != 0 || !closing.IsAlive);

@@ -12,14 +12,17 @@ public sealed class LogFolderCreatorTests
     public LogFolderCreatorTests()
     {
         _folders = new LogFolderCreator(_disk);
-        _disk.BeforeChange = (operation, path) => _rootSyncs += operation == DiskOperation.SyncDirectory && path.Length == 0 ? 1 : 0;
+        _disk.BeforeChange = (operation, path) =>
+            _rootSyncs += operation == DiskOperation.SyncDirectory && path.Length == 0 ? 1 : 0;
     }
 
     [Fact]
     public void Folders_made_ahead_become_durable_by_one_sync()
     {
-        foreach (var name in (string[])["a", "b", "c"]) _folders.Prepare(name);
-        foreach (var name in (string[])["a", "b", "c"]) _folders.Create(name);
+        foreach (var name in (string[])["a", "b", "c"])
+            _folders.Prepare(name);
+        foreach (var name in (string[])["a", "b", "c"])
+            _folders.Create(name);
 
         Assert.Equal(1, _rootSyncs);
         Assert.All(_disk.EnumerateCrashStates(100), state => Assert.Equal(["a", "b", "c"], state.ListDirectories("")));

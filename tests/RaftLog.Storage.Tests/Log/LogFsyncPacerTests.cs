@@ -6,7 +6,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>A log with a backlog beside one that writes little. The clock moves only by syncs, and where a test moves it.</summary>
+/// <summary>
+/// A log with a backlog beside one that writes little. The clock moves only by syncs, and where a test moves it.
+/// </summary>
 public sealed class LogFsyncPacerTests
 {
     private const int Large = 1 << 20;
@@ -23,7 +25,11 @@ public sealed class LogFsyncPacerTests
     {
         _flusher = new() { FsyncScheduler = new FsyncScheduler(_clock) };
         _greedy = new(_disk, new LogOptions(), scheduler: _flusher);
-        _modest = new(new SimulatedDisk(2) { BeforeChange = (operation, _) => Pass(operation, _modestSync) }, new LogOptions(), scheduler: _flusher);
+        _modest = new(
+            new SimulatedDisk(2) { BeforeChange = (operation, _) => Pass(operation, _modestSync) },
+            new LogOptions(),
+            scheduler: _flusher
+        );
         _disk.BeforeChange = (operation, _) => _syncs += Pass(operation, TimeSpan.FromMilliseconds(10));
         SyncsOf(_greedy, Large / 8);
     }
@@ -51,7 +57,10 @@ public sealed class LogFsyncPacerTests
     [Fact]
     public void A_log_without_the_right_of_way_slows_nobody_down()
     {
-        SyncsOf(new LogHarness(new SimulatedDisk(3), new LogOptions { HasFsyncPriority = false }, scheduler: _flusher), 100);
+        SyncsOf(
+            new LogHarness(new SimulatedDisk(3), new LogOptions { HasFsyncPriority = false }, scheduler: _flusher),
+            100
+        );
 
         Assert.Equal(1, SyncsOf(_greedy, Large));
     }
@@ -125,7 +134,8 @@ public sealed class LogFsyncPacerTests
     private int SyncsOf(LogHarness log, params int[] sizes)
     {
         _syncs = 0;
-        foreach (var size in sizes) log.AppendData(term: 1, valueBytes: size, fill: (byte)(size % 251));
+        foreach (var size in sizes)
+            log.AppendData(term: 1, valueBytes: size, fill: (byte)(size % 251));
         log.Log.WriteAppended();
         _flusher.FlushAll();
         return _syncs;
@@ -133,7 +143,8 @@ public sealed class LogFsyncPacerTests
 
     private int Pass(DiskOperation operation, TimeSpan ofSync)
     {
-        if (operation != DiskOperation.SyncData) return 0;
+        if (operation != DiskOperation.SyncData)
+            return 0;
         _clock.Advance(ofSync);
         return 1;
     }

@@ -8,8 +8,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// Random histories of a log against a plain list: whatever the order of appends, truncations, rolls, trims, flushes, kills and clean
-/// stops, the log serves exactly what the list holds, from memory and from disk.
+/// Random histories of a log against a plain list: whatever the order of appends, truncations, rolls, trims, flushes,
+/// kills and clean stops, the log serves exactly what the list holds, from memory and from disk.
 /// </summary>
 public class LogModelTests
 {
@@ -29,12 +29,23 @@ public class LogModelTests
         LoseIndexes,
     }
 
-    private static readonly Gen<(Step Step, int Pick)[]> Histories =
-        Gen.Select(Gen.Frequency(
-            (8, Gen.Const(Step.Append)), (3, Gen.Const(Step.AppendMany)), (2, Gen.Const(Step.NewTerm)), (1, Gen.Const(Step.Configure)),
-            (3, Gen.Const(Step.Roll)), (3, Gen.Const(Step.Truncate)), (1, Gen.Const(Step.Trim)), (5, Gen.Const(Step.Flush)),
-            (1, Gen.Const(Step.Kill)), (1, Gen.Const(Step.Stop)), (1, Gen.Const(Step.Reset)), (1, Gen.Const(Step.LoseIndexes))),
-            Gen.Int[0, 1000]).Array[1, 60];
+    private static readonly Gen<(Step Step, int Pick)[]> Histories = Gen.Select(
+        Gen.Frequency(
+            (8, Gen.Const(Step.Append)),
+            (3, Gen.Const(Step.AppendMany)),
+            (2, Gen.Const(Step.NewTerm)),
+            (1, Gen.Const(Step.Configure)),
+            (3, Gen.Const(Step.Roll)),
+            (3, Gen.Const(Step.Truncate)),
+            (1, Gen.Const(Step.Trim)),
+            (5, Gen.Const(Step.Flush)),
+            (1, Gen.Const(Step.Kill)),
+            (1, Gen.Const(Step.Stop)),
+            (1, Gen.Const(Step.Reset)),
+            (1, Gen.Const(Step.LoseIndexes))
+        ),
+        Gen.Int[0, 1000]
+    ).Array[1, 60];
 
     [Fact]
     public void Log_agrees_with_a_plain_list_through_any_history() =>
@@ -80,23 +91,29 @@ public class LogModelTests
                     Note(_log.AppendData(Term, 1 + (pick % 4), pick, pick, _fill++));
                     break;
                 case Step.AppendMany:
-                    for (var i = 0; i < pick % 8; i++) Do(Step.Append, pick);
+                    for (var i = 0; i < pick % 8; i++)
+                        Do(Step.Append, pick);
                     break;
                 case Step.NewTerm:
                     Note(_log.AppendNoOp(Term + 1));
                     break;
                 case Step.Configure:
-                    if (_now.Configurations.Count > 0) _now.CommittedConfiguration = _now.Configurations[^1].Index;
+                    if (_now.Configurations.Count > 0)
+                        _now.CommittedConfiguration = _now.Configurations[^1].Index;
                     Note(_log.AppendConfiguration(Term, (byte)pick, _fill++));
                     break;
                 case Step.Roll when _log.Log.LastIndex >= _log.Log.SegmentBoundaries[^1].FirstIndex:
-                    if (pick % 3 == 0) _log.Log.RollWithoutSnapshot(1);
-                    else _log.Roll((byte)pick);
+                    if (pick % 3 == 0)
+                        _log.Log.RollWithoutSnapshot(1);
+                    else
+                        _log.Roll((byte)pick);
                     break;
                 case Step.Truncate when _now.Count > 0:
-                    // Raft truncates nothing committed, and a configuration follows another only once that one is committed.
+                    // Raft truncates nothing committed, and a configuration follows another only once that one is
+                    // committed.
                     var index = _now.First + (pick % _now.Count);
-                    if (index > _now.CommittedConfiguration) Truncate(index);
+                    if (index > _now.CommittedConfiguration)
+                        Truncate(index);
                     break;
                 case Step.Trim:
                     Trim(_log.Log.SegmentBoundaries[pick % _log.Log.SegmentBoundaries.Length].FirstIndex);
@@ -118,7 +135,11 @@ public class LogModelTests
                     Reset(pick);
                     break;
                 case Step.LoseIndexes:
-                    foreach (var name in _disk.ListFiles(LogHarness.Directory).Where(name => name.EndsWith("index", StringComparison.Ordinal)))
+                    foreach (
+                        var name in _disk
+                            .ListFiles(LogHarness.Directory)
+                            .Where(name => name.EndsWith("index", StringComparison.Ordinal))
+                    )
                         _disk.DeleteFile($"{LogHarness.Directory}/{name}");
                     break;
                 default:
@@ -134,14 +155,17 @@ public class LogModelTests
             Assert.Equal(_now.First, _log.Log.FirstIndex.Value);
             Assert.Equal(_now.Entries, _log.Contents());
             Assert.Equal(_now.Epochs, _log.Log.Epochs.Rows.ToArray().Where(row => row.StartIndex.Value >= _now.First));
-            Assert.Equal(_now.LastConfiguration, _log.Log.Configurations.Count == 0 ? null : Convert.ToHexString(_log.Log.Configurations[^1].Bytes.Span));
+            Assert.Equal(
+                _now.LastConfiguration,
+                _log.Log.Configurations.Count == 0 ? null : Convert.ToHexString(_log.Log.Configurations[^1].Bytes.Span)
+            );
             Assert.True(_log.Log.AckableIndex <= _log.Log.LastIndex);
             CheckOffsets();
         }
 
         private void CheckOffsets()
         {
-            for (var offset = _log.Log.FirstOffset; offset < _log.Log.EndOffset;)
+            for (var offset = _log.Log.FirstOffset; offset < _log.Log.EndOffset; )
             {
                 using var lease = new BatchLease();
                 var status = _log.Log.TryReadTail(offset, _log.Log.EndOffset, 700, atLeastOne: true, lease);
@@ -149,7 +173,8 @@ public class LogModelTests
                     status = _log.Log.Read(offset, _log.Log.EndOffset, 700, atLeastOne: true, lease);
                 Assert.Equal(LogReadStatus.Hit, status);
                 Assert.Equal(offset, lease.FirstOffset);
-                foreach (var batch in lease.Batches) Assert.Contains(Convert.ToHexString(batch.Span), _now.Batches);
+                foreach (var batch in lease.Batches)
+                    Assert.Contains(Convert.ToHexString(batch.Span), _now.Batches);
                 offset = lease.EndOffset;
             }
         }
@@ -157,8 +182,10 @@ public class LogModelTests
         private void Note(LogEntry entry)
         {
             _now.Entries.Add(LogHarness.Describe(entry, entry.Kind == EntryKind.NoOp ? default : LastPayload()));
-            if (entry.Kind == EntryKind.Data) _now.Batches.Add(Convert.ToHexString(LastPayload()));
-            if (entry.Kind == EntryKind.Configuration) _now.Configurations.Add((entry.Index.Value, Convert.ToHexString(LastPayload())));
+            if (entry.Kind == EntryKind.Data)
+                _now.Batches.Add(Convert.ToHexString(LastPayload()));
+            if (entry.Kind == EntryKind.Configuration)
+                _now.Configurations.Add((entry.Index.Value, Convert.ToHexString(LastPayload())));
             if (_now.Epochs.Count == 0 ? entry.Term > _now.BoundaryTerm : entry.Term > _now.Epochs[^1].Term)
                 _now.Epochs.Add(new EpochStart(entry.Term, entry.Index, entry.BaseOffset));
         }
@@ -166,7 +193,10 @@ public class LogModelTests
         private byte[] LastPayload()
         {
             using var lease = new EntryLease();
-            Assert.Equal(LogReadStatus.Hit, _log.Log.TryReadTailEntries(_log.Log.LastIndex, _log.Log.LastIndex, 1, lease));
+            Assert.Equal(
+                LogReadStatus.Hit,
+                _log.Log.TryReadTailEntries(_log.Log.LastIndex, _log.Log.LastIndex, 1, lease)
+            );
             return lease.Entries[0].PayloadSpan.ToArray();
         }
 
@@ -180,7 +210,8 @@ public class LogModelTests
 
         private void Trim(LogIndex target)
         {
-            if (!_log.Log.TrimTo(target)) return;
+            if (!_log.Log.TrimTo(target))
+                return;
             _now.Entries.RemoveRange(0, (int)(target.Value - _now.First));
             _now.BoundaryTerm = _log.Log.BoundaryTerm;
             _now.First = target.Value;
@@ -194,7 +225,8 @@ public class LogModelTests
                 LastIndex = new LogIndex(pick),
                 LastTerm = new Term(pick == 0 ? 0 : Term),
                 EndOffset = new Offset(pick == 0 ? 0 : pick * 2L),
-                Epochs = pick == 0 ? EpochTable.Empty : EpochTable.Empty.With(new Term(Term), new LogIndex(1), Offset.Zero),
+                Epochs =
+                    pick == 0 ? EpochTable.Empty : EpochTable.Empty.With(new Term(Term), new LogIndex(1), Offset.Zero),
                 State = new byte[pick],
             };
             _log.Log.ResetTo(snapshot, nowMs: 1);
@@ -236,15 +268,16 @@ public class LogModelTests
 
         public string? LastConfiguration => Configurations.Count == 0 ? null : Configurations[^1].Bytes;
 
-        public ModelState Clone() => new()
-        {
-            First = First,
-            BoundaryTerm = BoundaryTerm,
-            Entries = [.. Entries],
-            Batches = [.. Batches],
-            Epochs = [.. Epochs],
-            Configurations = [.. Configurations],
-            CommittedConfiguration = CommittedConfiguration,
-        };
+        public ModelState Clone() =>
+            new()
+            {
+                First = First,
+                BoundaryTerm = BoundaryTerm,
+                Entries = [.. Entries],
+                Batches = [.. Batches],
+                Epochs = [.. Epochs],
+                Configurations = [.. Configurations],
+                CommittedConfiguration = CommittedConfiguration,
+            };
     }
 }

@@ -15,7 +15,10 @@ public class PartitionLogTests
         var log = new LogHarness(_disk);
 
         Assert.Equal(RecoveryOutcome.Clean, log.Recovered.Outcome);
-        Assert.Equal((1, 0, 0, 0), (log.Log.FirstIndex.Value, log.Log.LastIndex.Value, log.Log.EndOffset.Value, log.Log.LastTerm.Value));
+        Assert.Equal(
+            (1, 0, 0, 0),
+            (log.Log.FirstIndex.Value, log.Log.LastIndex.Value, log.Log.EndOffset.Value, log.Log.LastTerm.Value)
+        );
         Assert.Empty(_disk.ListDirectories(""));
     }
 
@@ -81,7 +84,12 @@ public class PartitionLogTests
     [InlineData(-1, 9000, 9000, 800, 800)]
     [InlineData(-1, -1, 0, long.MaxValue, -1)]
     public void A_segment_is_as_old_as_its_newest_record_or_its_being_written(
-        long maxTimestampMs, long lastUntimedMs, long lastAppendMs, long nextCreatedMs, long expected)
+        long maxTimestampMs,
+        long lastUntimedMs,
+        long lastAppendMs,
+        long nextCreatedMs,
+        long expected
+    )
     {
         var segment = new Segment
         {
@@ -122,7 +130,8 @@ public class PartitionLogTests
         var entries = new List<LogEntry>();
         for (var i = 0; i < 40; i++)
         {
-            if (i % 7 == 0) log.AppendNoOp(1 + (i / 10));
+            if (i % 7 == 0)
+                log.AppendNoOp(1 + (i / 10));
             RollWhenDue(log, 200);
             entries.Add(log.AppendData(1 + (i / 10), records: 1 + (i % 4), valueBytes: 100, fill: (byte)i));
             log.Flush();
@@ -132,8 +141,10 @@ public class PartitionLogTests
         {
             using var lease = new BatchLease();
             var status = log.Log.TryReadTail(offset, log.Log.EndOffset, 500, atLeastOne: true, lease);
-            if (tailBytes == 0) Assert.Equal(LogReadStatus.NotInMemory, status);
-            if (status == LogReadStatus.NotInMemory) status = log.Log.Read(offset, log.Log.EndOffset, 500, atLeastOne: true, lease);
+            if (tailBytes == 0)
+                Assert.Equal(LogReadStatus.NotInMemory, status);
+            if (status == LogReadStatus.NotInMemory)
+                status = log.Log.Read(offset, log.Log.EndOffset, 500, atLeastOne: true, lease);
 
             var first = entries.Single(entry => entry.BaseOffset <= offset && offset < entry.EndOffset);
             var expected = entries.Where(entry => entry.Index >= first.Index).Take(3).ToList();
@@ -141,7 +152,9 @@ public class PartitionLogTests
             Assert.Equal(first.BaseOffset, lease.FirstOffset);
             Assert.Equal(expected.Count, lease.Batches.Count);
             Assert.Equal(expected[^1].EndOffset, lease.EndOffset);
-            Assert.All(lease.Batches.Zip(expected), pair => Assert.Equal(pair.Second.BaseOffset.Value, BatchFields.BaseOffset(pair.First.Span)));
+            Assert.All(lease.Batches.Zip(expected), pair =>
+                Assert.Equal(pair.Second.BaseOffset.Value, BatchFields.BaseOffset(pair.First.Span))
+            );
             Assert.All(lease.Batches, batch => Assert.True(BatchFields.CrcMatches(batch.Span)));
         }
     }
@@ -154,14 +167,18 @@ public class PartitionLogTests
         var log = new LogHarness(_disk, tailBytes: tailBytes);
         FillSegments(log, 30);
         log.Flush();
-        if (tailBytes == 0) Assert.Equal(0, log.Budget.Bytes);
+        if (tailBytes == 0)
+            Assert.Equal(0, log.Budget.Bytes);
         var all = log.Contents();
 
         for (var index = new LogIndex(1); index <= log.Log.LastIndex; index += 1)
         {
             using var lease = new EntryLease();
             Assert.Equal(LogReadStatus.Hit, log.Log.ReadEntries(index, log.Log.LastIndex, 300, lease));
-            Assert.Equal(all[(int)index.Value - 1], LogHarness.Describe(lease.Entries[0], lease.Entries[0].PayloadSpan));
+            Assert.Equal(
+                all[(int)index.Value - 1],
+                LogHarness.Describe(lease.Entries[0], lease.Entries[0].PayloadSpan)
+            );
             Assert.True(lease.Entries.Count == 1 || lease.PayloadBytes <= 300);
         }
     }
@@ -202,9 +219,18 @@ public class PartitionLogTests
         {
             RollWhenDue(log, 120);
             var term = Math.Max(1, log.Log.LastTerm.Value) + (i % 9 == 8 ? 1 : 0);
-            if (i % 9 == 8) log.AppendNoOp(term);
-            else if (i % 11 == 5) log.AppendConfiguration(term, (byte)i);
-            else log.AppendData(term, records: 1 + (i % 3), valueBytes: 60 + i, timestampMs: 1000 + (i * 10), fill: (byte)i);
+            if (i % 9 == 8)
+                log.AppendNoOp(term);
+            else if (i % 11 == 5)
+                log.AppendConfiguration(term, (byte)i);
+            else
+                log.AppendData(
+                    term,
+                    records: 1 + (i % 3),
+                    valueBytes: 60 + i,
+                    timestampMs: 1000 + (i * 10),
+                    fill: (byte)i
+                );
         }
     }
 
@@ -218,6 +244,7 @@ public class PartitionLogTests
             BaseOffset = log.Log.EndOffset,
             Payload = new PayloadPool(0).Rent(payloadBytes),
         };
-        if (log.Log.ShouldRollBefore(next.PayloadLength, 1)) log.Roll((byte)log.Log.LastIndex.Value);
+        if (log.Log.ShouldRollBefore(next.PayloadLength, 1))
+            log.Roll((byte)log.Log.LastIndex.Value);
     }
 }

@@ -17,30 +17,34 @@ public sealed class RepairTests
 
     [Fact]
     public void A_repaired_log_equals_its_twin_also_after_a_truncation_and_a_power_cut() =>
-        Gen.Select(Gen.Int[0, 3], Gen.Int[0, SegmentBytes - 1], Gen.Int[1, 1200], Gen.Int[2, 18]).ForAll(static (segment, position, length, truncateAt) =>
-        {
-            var (disk, twin) = (new SimulatedDisk(1), Filled(new SimulatedDisk(2)));
-            Filled(disk).Log.Close();
-            var first = 1 + (4 * segment);
-            Overwrite(disk, first, position, Math.Min(length, SegmentBytes - position));
-            var log = new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail);
+        Gen.Select(Gen.Int[0, 3], Gen.Int[0, SegmentBytes - 1], Gen.Int[1, 1200], Gen.Int[2, 18])
+            .ForAll(
+                static (segment, position, length, truncateAt) =>
+                {
+                    var (disk, twin) = (new SimulatedDisk(1), Filled(new SimulatedDisk(2)));
+                    Filled(disk).Log.Close();
+                    var first = 1 + (4 * segment);
+                    Overwrite(disk, first, position, Math.Min(length, SegmentBytes - position));
+                    var log = new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail);
 
-            Repair(log, first, twin);
+                    Repair(log, first, twin);
 
-            Assert.Equal(twin.Contents(), log.Contents());
-            foreach (var each in (LogHarness[])[log, twin])
-            {
-                each.Log.TruncateFrom(new LogIndex(truncateAt));
-                each.AppendData(term: 9);
-                each.Roll();
-                each.AppendData(term: 9);
-                each.Flush();
-            }
+                    Assert.Equal(twin.Contents(), log.Contents());
+                    foreach (var each in (LogHarness[])[log, twin])
+                    {
+                        each.Log.TruncateFrom(new LogIndex(truncateAt));
+                        each.AppendData(term: 9);
+                        each.Roll();
+                        each.AppendData(term: 9);
+                        each.Flush();
+                    }
 
-            disk.Crash(CrashMode.LosingAllUnsynced);
-            Assert.Equal(twin.Contents(), Reopened(disk).Contents());
-            Assert.Empty(Findings(disk));
-        }, runs: 100);
+                    disk.Crash(CrashMode.LosingAllUnsynced);
+                    Assert.Equal(twin.Contents(), Reopened(disk).Contents());
+                    Assert.Empty(Findings(disk));
+                },
+                runs: 100
+            );
 
     [Fact]
     public void A_gap_of_the_source_is_cut_to_the_corrupt_range()
@@ -120,11 +124,21 @@ public sealed class RepairTests
         Overwrite(_disk, 9, 128 + 425 + 100, 1);
         var skipped = new List<LogCorruption>();
 
-        var status = log.Log.Rewriter.Begin(log.Log.FirstIndex, new LogIndex(17), Keeping(static _ => false), segmentSkipped: skipped.Add).Finish();
+        var status = log
+            .Log.Rewriter.Begin(
+                log.Log.FirstIndex,
+                new LogIndex(17),
+                Keeping(static _ => false),
+                segmentSkipped: skipped.Add
+            )
+            .Finish();
 
         Assert.Equal((RewriteStatus.Done, 10), (status, Assert.Single(skipped).Index.Value));
         Assert.Equal([1, 9, 13, 17], log.Starts());
-        Assert.Equal([true, false, true, false], log.Log.SegmentBoundaries.Select(static segment => segment.IsRewritten));
+        Assert.Equal(
+            [true, false, true, false],
+            log.Log.SegmentBoundaries.Select(static segment => segment.IsRewritten)
+        );
     }
 
     [Fact]
@@ -136,7 +150,8 @@ public sealed class RepairTests
 
         for (var i = 0; i < bytes.Length; i++)
         {
-            if (i != 425) Assert.Null(EntryBlock.TryDecode(bytes.AsSpan(0, i)));
+            if (i != 425)
+                Assert.Null(EntryBlock.TryDecode(bytes.AsSpan(0, i)));
             bytes[i] ^= 4;
             Assert.Null(EntryBlock.TryDecode(bytes));
             bytes[i] ^= 4;
@@ -152,7 +167,8 @@ public sealed class RepairTests
         var status = RewriteStatus.More;
         while (status == RewriteStatus.More)
         {
-            status = repair.Missing is not { } missing ? repair.Step(500)
+            status =
+                repair.Missing is not { } missing ? repair.Step(500)
                 : source is null ? repair.Discard(missing, log.Log.Epochs)
                 : repair.Fill(EntryBlock.TryDecode(Encoded(source, missing.Index, missing.Index))!);
         }
@@ -177,5 +193,6 @@ public sealed class RepairTests
         file.SyncData();
     }
 
-    private static IReadOnlyList<Finding> Findings(IDisk disk) => new DirectoryInspection(disk).Inspect(LogHarness.Directory, static (_, _) => true).Findings;
+    private static IReadOnlyList<Finding> Findings(IDisk disk) =>
+        new DirectoryInspection(disk).Inspect(LogHarness.Directory, static (_, _) => true).Findings;
 }

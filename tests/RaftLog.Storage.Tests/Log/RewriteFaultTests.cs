@@ -7,7 +7,10 @@ using static RaftLog.Storage.Tests.Log.RewrittenLogs;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>Whatever happens at any point of a rewrite, each run of segments is the old one or the new one, and the new ones come first.</summary>
+/// <summary>
+/// Whatever happens at any point of a rewrite, each run of segments is the old one or the new one, and the new ones
+/// come first.
+/// </summary>
 public class RewriteFaultTests
 {
     /// <summary>The log before a pass of <see cref="Keeps"/>, and after each of its two swaps.</summary>
@@ -25,14 +28,19 @@ public class RewriteFaultTests
         using var pass = Filled(disk).Begin(Keeping(Keeps));
         var seen = new SortedSet<string>(StringComparer.Ordinal);
 
-        CrashExplorer.Explore(disk, 40, _ => Assert.Equal(RewriteStatus.Done, pass.Finish()), crashed =>
-        {
-            var log = Reopened(crashed);
-            Assert.Contains(log.Shape(), Stages[(int)(pass.DoneEnd.Value / 8)..]);
-            seen.Add(log.Shape());
-            log.Rewrite(Keeps);
-            Assert.Equal(Stages[^1], log.Shape());
-        });
+        CrashExplorer.Explore(
+            disk,
+            40,
+            _ => Assert.Equal(RewriteStatus.Done, pass.Finish()),
+            crashed =>
+            {
+                var log = Reopened(crashed);
+                Assert.Contains(log.Shape(), Stages[(int)(pass.DoneEnd.Value / 8)..]);
+                seen.Add(log.Shape());
+                log.Rewrite(Keeps);
+                Assert.Equal(Stages[^1], log.Shape());
+            }
+        );
 
         Assert.Equal(Stages.Length, seen.Count);
     }
@@ -47,37 +55,51 @@ public class RewriteFaultTests
         log.Rewrite(Keeps);
 
         Assert.NotEmpty(killed);
-        foreach (var left in killed) CrashExplorer.Explore(left, 8, static same => Reopened(same), static crashed => Assert.Contains(Reopened(crashed).Shape(), Stages));
+        foreach (var left in killed)
+            CrashExplorer.Explore(
+                left,
+                8,
+                static same => Reopened(same),
+                static crashed => Assert.Contains(Reopened(crashed).Shape(), Stages)
+            );
     }
 
     [Theory]
     [InlineData(DiskFailure.Full)]
     [InlineData(DiskFailure.Io)]
-    public void Every_operation_may_fail(DiskFailure failure) => AtEveryChange((disk, log, point) =>
-    {
-        var changes = 0;
-        disk.BeforeChange = (_, path) =>
-        {
-            if (changes++ == point) throw new DiskException(failure, path, "refused");
-        };
+    public void Every_operation_may_fail(DiskFailure failure) =>
+        AtEveryChange(
+            (disk, log, point) =>
+            {
+                var changes = 0;
+                disk.BeforeChange = (_, path) =>
+                {
+                    if (changes++ == point)
+                        throw new DiskException(failure, path, "refused");
+                };
 
-        var thrown = Record.Exception(() => log.Begin(Keeping(Keeps)).Finish());
+                var thrown = Record.Exception(() => log.Begin(Keeping(Keeps)).Finish());
 
-        Assert.True(thrown is null || (thrown is StorageFailedException && failure == DiskFailure.Io), thrown?.ToString());
-        Assert.Contains(log.Shape(), Stages);
-        if (failure == DiskFailure.Full) Assert.Empty(log.Failures);
-        if (log.Failures.Count > 0)
-        {
-            log.Log.Close();
-            log = Reopened(disk);
-        }
+                Assert.True(
+                    thrown is null || (thrown is StorageFailedException && failure == DiskFailure.Io),
+                    thrown?.ToString()
+                );
+                Assert.Contains(log.Shape(), Stages);
+                if (failure == DiskFailure.Full)
+                    Assert.Empty(log.Failures);
+                if (log.Failures.Count > 0)
+                {
+                    log.Log.Close();
+                    log = Reopened(disk);
+                }
 
-        log.Flush();
-        AssertNoDraft(disk);
-        log.Rewrite(Keeps);
-        disk.Crash(CrashMode.LosingAllUnsynced);
-        Assert.Equal(Stages[^1], Reopened(disk).Shape());
-    });
+                log.Flush();
+                AssertNoDraft(disk);
+                log.Rewrite(Keeps);
+                disk.Crash(CrashMode.LosingAllUnsynced);
+                Assert.Equal(Stages[^1], Reopened(disk).Shape());
+            }
+        );
 
     [Theory]
     [InlineData("read")]
@@ -86,18 +108,22 @@ public class RewriteFaultTests
     [InlineData("trim between")]
     [InlineData("truncate")]
     [InlineData("reset")]
-    public void The_pump_may_act_before_every_operation(string action) => AtEveryChange((disk, log, point) =>
-    {
-        var changes = 0;
-        disk.BeforeChange = (_, _) =>
-        {
-            if (changes++ == point) Act(log, action);
-        };
+    public void The_pump_may_act_before_every_operation(string action) =>
+        AtEveryChange(
+            (disk, log, point) =>
+            {
+                var changes = 0;
+                disk.BeforeChange = (_, _) =>
+                {
+                    if (changes++ == point)
+                        Act(log, action);
+                };
 
-        log.Begin(Keeping(Keeps)).Finish();
+                log.Begin(Keeping(Keeps)).Finish();
 
-        AssertSettles(disk, log);
-    });
+                AssertSettles(disk, log);
+            }
+        );
 
     [Theory]
     [InlineData("roll")]
@@ -112,7 +138,8 @@ public class RewriteFaultTests
             var disk = new SimulatedDisk(3);
             var log = Filled(disk);
             using var pass = log.Begin(Keeping(Keeps));
-            for (var i = 0; i < steps; i++) pass.Step(1);
+            for (var i = 0; i < steps; i++)
+                pass.Step(1);
 
             Act(log, action);
             log.Flush();
@@ -127,7 +154,8 @@ public class RewriteFaultTests
     {
         var disk = new SimulatedDisk(4);
         var log = new LogHarness(disk);
-        for (var i = 0; i < 3; i++) log.AppendData(1, valueBytes: 300_000);
+        for (var i = 0; i < 3; i++)
+            log.AppendData(1, valueBytes: 300_000);
         log.Roll();
         log.Flush();
         using var pass = log.Begin(Keeping(static index => index != 3));
@@ -146,11 +174,16 @@ public class RewriteFaultTests
     [InlineData(17, 16, RewriteStatus.NoSpace)]
     [InlineData(28, 16, RewriteStatus.Done)]
     [InlineData(2, 1, RewriteStatus.Done)]
-    public void Only_a_small_draft_may_take_from_the_reserve_of_the_disk(int freeMiB, int keptMiB, RewriteStatus expected)
+    public void Only_a_small_draft_may_take_from_the_reserve_of_the_disk(
+        int freeMiB,
+        int keptMiB,
+        RewriteStatus expected
+    )
     {
         var disk = new SimulatedDisk(9);
         var log = new LogHarness(disk, freeDiskBytesMin: 2 << 20);
-        for (var i = 0; i < 20; i++) log.AppendData(1, valueBytes: 1 << 20);
+        for (var i = 0; i < 20; i++)
+            log.AppendData(1, valueBytes: 1 << 20);
         log.Roll();
         log.Flush();
         disk.CapacityBytes = disk.UsedBytes + (freeMiB << 20);
@@ -200,7 +233,10 @@ public class RewriteFaultTests
         var (batches, corrupt) = (0, 0);
 
         new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail).Log.Replay(
-            new LogIndex(1), (in LogEntry entry, ReadOnlySpan<byte> _) => batches += entry.Kind == EntryKind.Data ? 1 : 0, _ => corrupt++);
+            new LogIndex(1),
+            (in LogEntry entry, ReadOnlySpan<byte> _) => batches += entry.Kind == EntryKind.Data ? 1 : 0,
+            _ => corrupt++
+        );
 
         Assert.Equal((4, places), (batches, corrupt));
     }
@@ -215,8 +251,10 @@ public class RewriteFaultTests
         log.Rewrite(Keeps);
         log.Log.Close();
 
-        using (var file = disk.Open(PathOf(9, ".log"), DiskOpenMode.ReadWrite)) file.SetLength(file.Length - 64);
-        if (!isShorter) disk.DeleteFile(PathOf(9, ".log"));
+        using (var file = disk.Open(PathOf(9, ".log"), DiskOpenMode.ReadWrite))
+            file.SetLength(file.Length - 64);
+        if (!isShorter)
+            disk.DeleteFile(PathOf(9, ".log"));
 
         Assert.Equal(CorruptionKind.Missing, new LogHarness(disk).Recovered.Corruption?.Kind);
     }
@@ -226,7 +264,10 @@ public class RewriteFaultTests
     {
         using var folder = new TemporaryFolder();
         var log = Filled(new PosixDisk(folder.Path), segments: 12, tailBytes: 1);
-        var writer = Task.Run(() => Array.ForEach([1, 2, 3, 4, 5, 6, 7], rest => log.Rewrite(index => index % 8 != rest)), TestContext.Current.CancellationToken);
+        var writer = Task.Run(
+            () => Array.ForEach([1, 2, 3, 4, 5, 6, 7], rest => log.Rewrite(index => index % 8 != rest)),
+            TestContext.Current.CancellationToken
+        );
 
         for (var i = 0; i < 6 || !writer.IsCompleted; i++)
         {
@@ -263,12 +304,24 @@ public class RewriteFaultTests
     {
         switch (action)
         {
-            case "roll": log.Roll(); break;
-            case "trim into": log.Log.TrimTo(new LogIndex(5)); break;
-            case "trim between": log.Log.TrimTo(new LogIndex(9)); break;
-            case "truncate": log.Log.TruncateFrom(new LogIndex(17)); break;
-            case "reset": log.Log.ResetTo(log.Log.DescribeState(default), 1); break;
-            default: Assert.Contains(log.Shape(), Stages); break;
+            case "roll":
+                log.Roll();
+                break;
+            case "trim into":
+                log.Log.TrimTo(new LogIndex(5));
+                break;
+            case "trim between":
+                log.Log.TrimTo(new LogIndex(9));
+                break;
+            case "truncate":
+                log.Log.TruncateFrom(new LogIndex(17));
+                break;
+            case "reset":
+                log.Log.ResetTo(log.Log.DescribeState(default), 1);
+                break;
+            default:
+                Assert.Contains(log.Shape(), Stages);
+                break;
         }
     }
 
@@ -280,7 +333,9 @@ public class RewriteFaultTests
         Assert.Empty(log.Failures);
         AssertNoDraft(disk);
         var (contents, entries) = (log.Contents(), log.Shape().Split(' '));
-        Assert.All(Enumerable.Range(1, 16).Where(index => Keeps(index) && index >= log.Log.FirstIndex.Value), index => Assert.Contains($"{index}", entries));
+        Assert.All(Enumerable.Range(1, 16).Where(index => Keeps(index) && index >= log.Log.FirstIndex.Value), index =>
+            Assert.Contains($"{index}", entries)
+        );
         disk.Crash(CrashMode.LosingAllUnsynced);
         Assert.Equal(contents, Reopened(disk).Contents());
     }

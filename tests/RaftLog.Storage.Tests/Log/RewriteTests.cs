@@ -19,10 +19,14 @@ public class RewriteTests
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk, tailBytes: 1);
-        for (var i = 0; i < 2000; i++) log.AppendData(1);
-        if (areInNextSegment) log.Roll();
-        for (var i = 0; i < 40; i++) log.AppendData(1, valueBytes: 100_000);
-        if (!areInNextSegment) log.Roll();
+        for (var i = 0; i < 2000; i++)
+            log.AppendData(1);
+        if (areInNextSegment)
+            log.Roll();
+        for (var i = 0; i < 40; i++)
+            log.AppendData(1, valueBytes: 100_000);
+        if (!areInNextSegment)
+            log.Roll();
         log.Flush();
 
         log.Rewrite(static index => index > 2000);
@@ -65,7 +69,10 @@ public class RewriteTests
         var opened = Reopened(_disk).Log;
 
         var first = opened.SegmentBoundaries[0];
-        Assert.Equal((128 + (5 * 64) + 361, 30, 5015, true), (first.Bytes, first.NewestTimeMs, first.LastAppendTimeMs, first.IsRewritten));
+        Assert.Equal(
+            (128 + (5 * 64) + 361, 30, 5015, true),
+            (first.Bytes, first.NewestTimeMs, first.LastAppendTimeMs, first.IsRewritten)
+        );
         Assert.Equal(new Term(2), opened.TermAt(new LogIndex(9)));
     }
 
@@ -82,7 +89,14 @@ public class RewriteTests
 
         Assert.Equal("02008000", Convert.ToHexString(header, 12, 4));
         Assert.Equal("02000000" + "1100000000000000" + "4001000000000000", Convert.ToHexString(header, 108, 20));
-        byte[] seeded = [.. header[16..36], .. header[60..64], .. header[40..48], .. header[64..72], .. header[108..112]];
+        byte[] seeded =
+        [
+            .. header[16..36],
+            .. header[60..64],
+            .. header[40..48],
+            .. header[64..72],
+            .. header[108..112],
+        ];
         Assert.Equal(Crc32C.Compute(seeded), BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(56)));
     }
 
@@ -127,7 +141,10 @@ public class RewriteTests
 
         log.Rewrite(static index => index != 6);
 
-        Assert.Equal([false, true, false, false, false], log.Log.SegmentBoundaries.Select(static segment => segment.IsRewritten));
+        Assert.Equal(
+            [false, true, false, false, false],
+            log.Log.SegmentBoundaries.Select(static segment => segment.IsRewritten)
+        );
         log.Log.Close();
         Assert.Equal([1, 5, 9, 13, 17], Reopened(_disk).Starts());
     }
@@ -147,7 +164,13 @@ public class RewriteTests
     [InlineData(7, 34, 32, 34, 2)]
     [InlineData(7, 32, 24, 32, 0)]
     [InlineData(13, 20, 13, 20, 0)]
-    public void A_read_in_a_gap_gets_the_next_batch_or_an_empty_one_that_leads_to_the_end(long from, long end, long first, long next, int records)
+    public void A_read_in_a_gap_gets_the_next_batch_or_an_empty_one_that_leads_to_the_end(
+        long from,
+        long end,
+        long first,
+        long next,
+        int records
+    )
     {
         var log = Filled(_disk);
         log.Rewrite(static index => index == 3);
@@ -155,15 +178,22 @@ public class RewriteTests
         log.Log.ReadEntries(log.Log.FirstIndex, log.Log.LastIndex, 1 << 20, entries);
         var follower = new LogHarness(new SimulatedDisk(2)).Log;
         follower.Append([.. entries.Entries]);
-        using BatchLease fromDisk = new(), fromMemory = new();
+        using BatchLease fromDisk = new(),
+            fromMemory = new();
 
-        Assert.Equal(LogReadStatus.NotInMemory, log.Log.TryReadTail(new Offset(from), new Offset(end), 1, true, fromDisk));
+        Assert.Equal(
+            LogReadStatus.NotInMemory,
+            log.Log.TryReadTail(new Offset(from), new Offset(end), 1, true, fromDisk)
+        );
         log.Log.Read(new Offset(from), new Offset(end), 1, true, fromDisk);
         follower.TryReadTail(new Offset(from), new Offset(end), 1, true, fromMemory);
 
         var batch = Assert.Single(fromDisk.Batches).ToArray();
         var header = new RecordBatchHeader(batch);
-        Assert.Equal((first, next, records), (header.BaseOffset.Value, first + header.LastOffsetDelta + 1, header.RecordsCount));
+        Assert.Equal(
+            (first, next, records),
+            (header.BaseOffset.Value, first + header.LastOffsetDelta + 1, header.RecordsCount)
+        );
         Assert.True(RecordBatch.HasValidCrc(batch));
         Assert.Equal(batch, Assert.Single(fromMemory.Batches).ToArray());
     }
@@ -172,17 +202,28 @@ public class RewriteTests
     public void Reads_by_offset_and_by_time_pass_over_gaps_and_emptied_batches()
     {
         var log = Filled(_disk);
-        log.Begin(static (in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement) =>
-        {
-            byte[] emptied = [.. payload[..57], 0, 0, 0, 0];
-            BinaryPrimitives.WriteInt32BigEndian(emptied.AsSpan(8), 49);
-            BinaryPrimitives.WriteUInt32BigEndian(emptied.AsSpan(17), RecordBatch.ComputeCrc(emptied));
-            replacement = emptied;
-            return entry.Index.Value switch { 5 => EntryAction.Replace, 9 => EntryAction.Keep, _ => EntryAction.Drop };
-        }).Finish();
+        log.Begin(
+                static (in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement) =>
+                {
+                    byte[] emptied = [.. payload[..57], 0, 0, 0, 0];
+                    BinaryPrimitives.WriteInt32BigEndian(emptied.AsSpan(8), 49);
+                    BinaryPrimitives.WriteUInt32BigEndian(emptied.AsSpan(17), RecordBatch.ComputeCrc(emptied));
+                    replacement = emptied;
+                    return entry.Index.Value switch
+                    {
+                        5 => EntryAction.Replace,
+                        9 => EntryAction.Keep,
+                        _ => EntryAction.Drop,
+                    };
+                }
+            )
+            .Finish();
         using var batches = new BatchLease();
 
-        Assert.Equal(LogReadStatus.Empty, log.Log.Read(Offset.Zero, log.Log.EndOffset, 100, atLeastOne: false, batches));
+        Assert.Equal(
+            LogReadStatus.Empty,
+            log.Log.Read(Offset.Zero, log.Log.EndOffset, 100, atLeastOne: false, batches)
+        );
         log.Log.Read(Offset.Zero, log.Log.EndOffset, 1, atLeastOne: true, batches);
 
         Assert.Equal("[1-4] 5 [6-6] [7-8] 9 [10-12] [13-16] 17", log.Shape());
@@ -197,13 +238,18 @@ public class RewriteTests
         var log = Filled(_disk);
         var before = log.Contents();
 
-        Assert.Throws<InvariantBrokenException>(() => log.Begin(static (in LogEntry entry, ReadOnlySpan<byte> _, out ReadOnlySpan<byte> replacement) =>
-        {
-            var batch = new byte[80];
-            LogHarness.WriteBatch(batch, entry.BaseOffset, entry.Term.Value, records: 1, 0, 0);
-            replacement = batch;
-            return EntryAction.Replace;
-        }).Finish());
+        Assert.Throws<InvariantBrokenException>(() =>
+            log.Begin(
+                    static (in LogEntry entry, ReadOnlySpan<byte> _, out ReadOnlySpan<byte> replacement) =>
+                    {
+                        var batch = new byte[80];
+                        LogHarness.WriteBatch(batch, entry.BaseOffset, entry.Term.Value, records: 1, 0, 0);
+                        replacement = batch;
+                        return EntryAction.Replace;
+                    }
+                )
+                .Finish()
+        );
 
         Assert.Equal(before, log.Contents());
     }
@@ -222,11 +268,19 @@ public class RewriteTests
         Assert.Equal([1, 2, 5, 6, 7, 8, 9, 10, 11], seen);
 
         long Scan(long from, long bytesMax, long stopAt = 0) =>
-            log.Log.Rewriter.Scan(new LogIndex(from), new LogIndex(12), bytesMax, (in LogEntry entry, ReadOnlySpan<byte> _) =>
-            {
-                if (entry.Index.Value != stopAt) seen.Add(entry.Index.Value);
-                return entry.Index.Value != stopAt;
-            }).Value;
+            log
+                .Log.Rewriter.Scan(
+                    new LogIndex(from),
+                    new LogIndex(12),
+                    bytesMax,
+                    (in LogEntry entry, ReadOnlySpan<byte> _) =>
+                    {
+                        if (entry.Index.Value != stopAt)
+                            seen.Add(entry.Index.Value);
+                        return entry.Index.Value != stopAt;
+                    }
+                )
+                .Value;
     }
 
     [Theory]
@@ -241,8 +295,10 @@ public class RewriteTests
         var generation = log.Log.Generation;
         Assert.Equal([1, 2], log.Log.Rewriter.ReadProgress());
 
-        if (isReset) log.Log.ResetTo(log.Log.ReadSnapshot(new LogIndex(9))!, 1);
-        else log.Log.TruncateFrom(new LogIndex(10));
+        if (isReset)
+            log.Log.ResetTo(log.Log.ReadSnapshot(new LogIndex(9))!, 1);
+        else
+            log.Log.TruncateFrom(new LogIndex(10));
         log.Flush();
         log.Log.Rewriter.SaveProgress([3], generation);
 

@@ -55,9 +55,12 @@ public sealed class SegmentHandleCacheTests
         using var evicted = Create("p/a.log", 7);
         Create("p/b.log", 9).Dispose();
 
-        if (change == "delete") _cache.DeleteFile("p/a.log");
-        else if (change == "replace") _cache.Rename("p/b.log", "p/a.log");
-        else _cache.Rename("p", "q");
+        if (change == "delete")
+            _cache.DeleteFile("p/a.log");
+        else if (change == "replace")
+            _cache.Rename("p/b.log", "p/a.log");
+        else
+            _cache.Rename("p", "q");
         Create("c.log", 0).Dispose();
 
         Assert.Equal(7, FirstByte(evicted));
@@ -102,8 +105,10 @@ public sealed class SegmentHandleCacheTests
         for (var i = 1; i <= 12; i++)
         {
             log.AppendData(term: 1, fill: (byte)i);
-            if (i % 3 == 0) log.Roll();
-            if (i == 10) log.Log.TruncateFrom(new(8));
+            if (i % 3 == 0)
+                log.Roll();
+            if (i == 10)
+                log.Log.TruncateFrom(new(8));
             log.Flush();
             Create($"p/{i}.log", 0).Dispose();
         }
@@ -125,7 +130,8 @@ public sealed class SegmentHandleCacheTests
         Assert.Throws<DiskException>(() => cache.Open("p/other", DiskOpenMode.CreateNew));
 
         Assert.Equal(4, cache.OpenCount);
-        for (var i = 0; i < 1000; i++) files[i % files.Count].Write([1], 0);
+        for (var i = 0; i < 1000; i++)
+            files[i % files.Count].Write([1], 0);
         Assert.Equal(8, cache.OpenCount);
         files.ForEach(static file => file.Dispose());
     }

@@ -14,7 +14,8 @@ public sealed class SparseIndexTests
     {
         const int Entries = 300_000;
         var index = new SparseIndex();
-        for (var i = 0; i < Entries; i++) index.Observe(RowAt(i), maxTimestampBeforeMs: i - 1, IntervalBytes);
+        for (var i = 0; i < Entries; i++)
+            index.Observe(RowAt(i), maxTimestampBeforeMs: i - 1, IntervalBytes);
 
         Assert.InRange(index.Rows.Count, SparseIndex.RowsMax / 2, SparseIndex.RowsMax);
         Assert.True(index.TimeRows.Count <= index.Rows.Count);
@@ -31,33 +32,42 @@ public sealed class SparseIndexTests
         Assert.InRange(readInVainMax, IntervalBytes, 5L * Entries * EntryBytes / (2 * SparseIndex.RowsMax));
     }
 
-    /// <summary>A truncation to a row takes the segment's largest timestamp from here, so thinning must not lose a step of it.</summary>
+    /// <summary>
+    /// A truncation to a row takes the segment's largest timestamp from here, so thinning must not lose a step of it.
+    /// </summary>
     [Fact]
     public void Each_row_knows_the_largest_timestamp_before_it_however_often_the_index_was_thinned()
     {
-        Gen.Int[0, 50].Array[10_000, 20_000].ForAll(
-            steps =>
-            {
-                var index = new SparseIndex();
-                var largestBefore = new long[steps.Length];
-                var largest = -1L;
-                for (var i = 0; i < steps.Length; i++)
+        Gen.Int[0, 50]
+            .Array[10_000, 20_000]
+            .ForAll(
+                steps =>
                 {
-                    largestBefore[i] = largest;
-                    index.Observe(RowAt(i), largest, intervalBytes: 500);
+                    var index = new SparseIndex();
+                    var largestBefore = new long[steps.Length];
+                    var largest = -1L;
+                    for (var i = 0; i < steps.Length; i++)
+                    {
+                        largestBefore[i] = largest;
+                        index.Observe(RowAt(i), largest, intervalBytes: 500);
 
-                    // It stands still for long stretches, so that most rows bring no step of their own.
-                    if (steps[i] == 0) largest += 1 + (i % 7);
-                }
+                        // It stands still for long stretches, so that most rows bring no step of their own.
+                        if (steps[i] == 0)
+                            largest += 1 + (i % 7);
+                    }
 
-                foreach (var row in index.Rows) Assert.Equal(largestBefore[row.Index.Value - 1], index.MaxTimestampBefore(row.Index));
-                for (var ms = 0L; ms <= largest; ms += 5)
-                {
-                    if (index.FloorTime(ms) is { } row) Assert.True(largestBefore[row.Index.Value - 1] < ms);
-                }
-            },
-            runs: 20);
+                    foreach (var row in index.Rows)
+                        Assert.Equal(largestBefore[row.Index.Value - 1], index.MaxTimestampBefore(row.Index));
+                    for (var ms = 0L; ms <= largest; ms += 5)
+                    {
+                        if (index.FloorTime(ms) is { } row)
+                            Assert.True(largestBefore[row.Index.Value - 1] < ms);
+                    }
+                },
+                runs: 20
+            );
     }
 
-    private static SparseRow RowAt(int entry) => new(new LogIndex(entry + 1), new Offset(entry), 128 + ((long)entry * EntryBytes), (uint)entry);
+    private static SparseRow RowAt(int entry) =>
+        new(new LogIndex(entry + 1), new Offset(entry), 128 + ((long)entry * EntryBytes), (uint)entry);
 }

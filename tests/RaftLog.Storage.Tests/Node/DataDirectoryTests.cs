@@ -43,8 +43,10 @@ public sealed class DataDirectoryTests
     public void Data_without_an_identity_is_left_alone(string name, bool isFolder)
     {
         var disk = new MemoryDisk();
-        if (isFolder) disk.CreateDirectory(name);
-        else disk.Open(name, DiskOpenMode.CreateNew).Dispose();
+        if (isFolder)
+            disk.CreateDirectory(name);
+        else
+            disk.Open(name, DiskOpenMode.CreateNew).Dispose();
 
         var rejection = Refused(disk, DataDirectoryProblem.IdentityMissing);
         Assert.Contains(name, rejection.Message, StringComparison.Ordinal);
@@ -90,7 +92,8 @@ public sealed class DataDirectoryTests
     public void A_directory_in_use_is_refused_until_it_is_released()
     {
         var disk = new MemoryDisk();
-        using (Open(disk)) Refused(disk, DataDirectoryProblem.InUse);
+        using (Open(disk))
+            Refused(disk, DataDirectoryProblem.InUse);
         Open(disk).Dispose();
     }
 
@@ -125,9 +128,11 @@ public sealed class DataDirectoryTests
     {
         var disk = new SimulatedDisk(1);
         Guid uuid;
-        using (var directory = Open(disk)) uuid = directory.NodeUuid;
+        using (var directory = Open(disk))
+            uuid = directory.NodeUuid;
         long length;
-        using (var file = disk.Open(DataDirectory.MetaPath, DiskOpenMode.Read)) length = file.Length;
+        using (var file = disk.Open(DataDirectory.MetaPath, DiskOpenMode.Read))
+            length = file.Length;
         var rejected = 0;
         for (long position = 0; position < length; position++)
         {
@@ -157,11 +162,13 @@ public sealed class DataDirectoryTests
         var disk = new SimulatedDisk(1);
         Open(disk).Dispose();
         long length;
-        using (var file = disk.Open(DataDirectory.MetaPath, DiskOpenMode.Read)) length = file.Length;
+        using (var file = disk.Open(DataDirectory.MetaPath, DiskOpenMode.Read))
+            length = file.Length;
         for (long cut = 0; cut < length; cut++)
         {
             var corrupt = disk.Clone();
-            using (var file = corrupt.Open(DataDirectory.MetaPath, DiskOpenMode.ReadWrite)) file.SetLength(cut);
+            using (var file = corrupt.Open(DataDirectory.MetaPath, DiskOpenMode.ReadWrite))
+                file.SetLength(cut);
             Refused(corrupt, DataDirectoryProblem.Corrupt);
         }
     }
@@ -170,27 +177,33 @@ public sealed class DataDirectoryTests
     public void A_clean_stop_counts_once()
     {
         var disk = new MemoryDisk();
-        using (var directory = Open(disk)) directory.MarkCleanStop();
-        using (var rejected = Open(disk)) Assert.True(rejected.WasStoppedCleanly);
+        using (var directory = Open(disk))
+            directory.MarkCleanStop();
+        using (var rejected = Open(disk))
+            Assert.True(rejected.WasStoppedCleanly);
         using (var directory = Open(disk))
         {
             Assert.True(directory.WasStoppedCleanly);
             directory.RecordBoot();
         }
 
-        using (var directory = Open(disk)) Assert.False(directory.WasStoppedCleanly);
+        using (var directory = Open(disk))
+            Assert.False(directory.WasStoppedCleanly);
     }
 
     [Fact]
     public void Opening_changes_nothing_before_the_run_begins()
     {
         var disk = new SimulatedDisk(1);
-        using (var directory = Open(disk)) directory.MarkCleanStop();
+        using (var directory = Open(disk))
+            directory.MarkCleanStop();
         disk.BeforeChange = (operation, path) =>
         {
-            if (operation is not (DiskOperation.SyncData or DiskOperation.SyncDirectory)) Assert.Fail($"{operation} {path}");
+            if (operation is not (DiskOperation.SyncData or DiskOperation.SyncDirectory))
+                Assert.Fail($"{operation} {path}");
         };
-        using (Open(disk, Options() with { BootId = "boot-2" })) Assert.True(disk.FileExists(DataDirectory.CleanStopPath));
+        using (Open(disk, Options() with { BootId = "boot-2" }))
+            Assert.True(disk.FileExists(DataDirectory.CleanStopPath));
         Refused(disk, DataDirectoryProblem.WrongNode, Options() with { NodeId = new NodeId(2) });
     }
 
@@ -200,8 +213,10 @@ public sealed class DataDirectoryTests
         var disk = new MemoryDisk();
         var nextBoot = Options() with { BootId = "boot-2" };
         Open(disk).Dispose();
-        using (var same = Open(disk)) Assert.False(same.MayHaveLostUnsynced);
-        using (var next = Open(disk, nextBoot)) Assert.True(next.MayHaveLostUnsynced);
+        using (var same = Open(disk))
+            Assert.False(same.MayHaveLostUnsynced);
+        using (var next = Open(disk, nextBoot))
+            Assert.True(next.MayHaveLostUnsynced);
         using (var stillInDoubt = Open(disk, nextBoot))
         {
             Assert.True(stillInDoubt.MayHaveLostUnsynced);
@@ -217,7 +232,8 @@ public sealed class DataDirectoryTests
     public void A_clean_stop_vouches_for_the_boots_around_it_only()
     {
         var disk = new MemoryDisk();
-        using (var directory = Open(disk)) directory.MarkCleanStop();
+        using (var directory = Open(disk))
+            directory.MarkCleanStop();
         using (var second = Open(disk, Options() with { BootId = "boot-2" }))
         {
             Assert.False(second.MayHaveLostUnsynced);
@@ -248,7 +264,9 @@ public sealed class DataDirectoryTests
         Assert.Empty(disk.ListDirectories("trash"));
     }
 
-    /// <summary>Power is cut at every step of a directory's life; it must open again, with the identity it had shown.</summary>
+    /// <summary>
+    /// Power is cut at every step of a directory's life; it must open again, with the identity it had shown.
+    /// </summary>
     [Fact]
     public void Every_crash_state_of_its_life_opens_with_the_same_identity()
     {
@@ -285,26 +303,36 @@ public sealed class DataDirectoryTests
             crashed =>
             {
                 using var directory = Open(crashed);
-                if (uuid is { } known) Assert.Equal(known, directory.NodeUuid);
-                if (cluster is not null) Assert.Equal(cluster, directory.ClusterId);
-                if (isClean) Assert.True(directory.WasStoppedCleanly);
-                if (!mayBeClean) Assert.False(directory.WasStoppedCleanly);
-                if (thrownAway) Assert.DoesNotContain("t-0.x", crashed.ListDirectories(""));
+                if (uuid is { } known)
+                    Assert.Equal(known, directory.NodeUuid);
+                if (cluster is not null)
+                    Assert.Equal(cluster, directory.ClusterId);
+                if (isClean)
+                    Assert.True(directory.WasStoppedCleanly);
+                if (!mayBeClean)
+                    Assert.False(directory.WasStoppedCleanly);
+                if (thrownAway)
+                    Assert.DoesNotContain("t-0.x", crashed.ListDirectories(""));
                 Assert.True(crashed.FileExists(StateJournal.Path));
-            });
+            }
+        );
 
         Assert.True(exploration.Points > 25 && exploration.States > 80, exploration.ToString());
     }
 
-    /// <summary>A killed process leaves names in the page cache; the next one must not build on them before they are durable.</summary>
+    /// <summary>
+    /// A killed process leaves names in the page cache; the next one must not build on them before they are durable.
+    /// </summary>
     [Fact]
     public void Kill_at_any_step_then_a_power_cut_after_the_restart_keeps_the_identity()
     {
         var disk = new SimulatedDisk(3);
         var kills = new List<SimulatedDisk>();
         disk.BeforeChange = (_, _) => kills.Add(disk.Clone());
-        using (var directory = Open(disk)) directory.MarkCleanStop();
-        using (var directory = Open(disk)) directory.RecordBoot();
+        using (var directory = Open(disk))
+            directory.MarkCleanStop();
+        using (var directory = Open(disk))
+            directory.RecordBoot();
         Assert.True(kills.Count > 15);
         foreach (var killed in kills)
         {
@@ -333,9 +361,7 @@ public sealed class DataDirectoryTests
             {
                 Open(disk).Dispose();
             }
-            catch (DiskException e) when (e.Failure == DiskFailure.Full)
-            {
-            }
+            catch (DiskException e) when (e.Failure == DiskFailure.Full) { }
 
             disk.CapacityBytes = null;
             Open(disk).Dispose();
@@ -347,21 +373,27 @@ public sealed class DataDirectoryTests
     {
         var id = MachineBoot.ReadId(TimeProvider.System);
         Assert.NotEmpty(id);
-        if (OperatingSystem.IsLinux()) Assert.Equal(id, MachineBoot.ReadId(TimeProvider.System));
+        if (OperatingSystem.IsLinux())
+            Assert.Equal(id, MachineBoot.ReadId(TimeProvider.System));
     }
 
-    private static DataDirectoryOptions Options() => new()
-    {
-        Location = "/data",
-        NodeId = new NodeId(1),
-        BootId = "boot-1",
-        CreatedBy = "RaftLog tests",
-    };
+    private static DataDirectoryOptions Options() =>
+        new()
+        {
+            Location = "/data",
+            NodeId = new NodeId(1),
+            BootId = "boot-1",
+            CreatedBy = "RaftLog tests",
+        };
 
     private static DataDirectory Open(IDisk disk, DataDirectoryOptions? options = null) =>
         DataDirectory.Open(disk, options ?? Options());
 
-    private static DataDirectoryException Refused(IDisk disk, DataDirectoryProblem problem, DataDirectoryOptions? options = null)
+    private static DataDirectoryException Refused(
+        IDisk disk,
+        DataDirectoryProblem problem,
+        DataDirectoryOptions? options = null
+    )
     {
         var rejection = Assert.Throws<DataDirectoryException>(() => Open(disk, options));
         Assert.Equal(problem, rejection.Problem);

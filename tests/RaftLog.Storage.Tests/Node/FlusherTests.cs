@@ -40,7 +40,8 @@ public sealed class FlusherTests
         using var gated = new Gated();
         flusher.Schedule(gated);
         Assert.True(gated.Entered.WaitOne(WaitTimeout));
-        for (var i = 0; i < 100; i++) flusher.Schedule(gated);
+        for (var i = 0; i < 100; i++)
+            flusher.Schedule(gated);
         gated.Release.Set();
         flusher.Dispose();
 
@@ -74,9 +75,14 @@ public sealed class FlusherTests
         turns.EndLowVolumeSync(turns.Now);
         using var flusher = new Flusher(threads: 4) { FsyncScheduler = turns };
         static Gated Backlog() => new() { BacklogBytes = 1 << 20 };
-        using Gated first = Backlog(), second = Backlog(), third = Backlog(), fourth = Backlog(), modest = new();
+        using Gated first = Backlog(),
+            second = Backlog(),
+            third = Backlog(),
+            fourth = Backlog(),
+            modest = new();
 
-        foreach (var flushable in (Gated[])[first, second, third, fourth, modest]) flusher.Schedule(flushable);
+        foreach (var flushable in (Gated[])[first, second, third, fourth, modest])
+            flusher.Schedule(flushable);
         Assert.True(first.Entered.WaitOne(WaitTimeout) && modest.Entered.WaitOne(WaitTimeout));
         Assert.Equal(3, flusher.Waiting);
 
@@ -96,7 +102,8 @@ public sealed class FlusherTests
     {
         var gated = Enumerable.Range(0, 3).Select(static _ => new Gated(FlushPriority.Background)).ToList();
         using var flusher = new Flusher(threads: 3);
-        foreach (var one in gated) flusher.Schedule(one);
+        foreach (var one in gated)
+            flusher.Schedule(one);
         Assert.True(gated[0].Entered.WaitOne(WaitTimeout) && gated[1].Entered.WaitOne(WaitTimeout));
 
         using var ordinary = new Gated();
@@ -104,7 +111,8 @@ public sealed class FlusherTests
         Assert.True(ordinary.Entered.WaitOne(WaitTimeout));
         ordinary.Release.Set();
         Assert.Equal(0, gated[2].Flushes);
-        foreach (var one in gated) one.Dispose();
+        foreach (var one in gated)
+            one.Dispose();
         flusher.Dispose();
         Assert.All(gated, static one => Assert.Equal(1, one.Flushes));
     }
@@ -143,14 +151,17 @@ public sealed class FlusherTests
         using var flusher = new Flusher(threads: 1);
         using var gated = new Gated();
         var counters = Enumerable.Range(0, 100).Select(_ => new Counter()).ToArray();
-        foreach (var counter in counters) flusher.Schedule(counter);
+        foreach (var counter in counters)
+            flusher.Schedule(counter);
         flusher.Schedule(gated);
         Assert.True(gated.Entered.WaitOne(WaitTimeout)); // the queue has been as long as it will be, and is empty again
 
         var allocated = Allocations.Of(() =>
         {
-            foreach (var counter in counters) flusher.Schedule(counter);
-            foreach (var counter in counters) flusher.Schedule(counter);
+            foreach (var counter in counters)
+                flusher.Schedule(counter);
+            foreach (var counter in counters)
+                flusher.Schedule(counter);
         });
         Assert.Equal(0, allocated);
         gated.Release.Set();
@@ -160,13 +171,16 @@ public sealed class FlusherTests
     public void The_journal_saves_from_many_threads_through_the_flusher()
     {
         var disk = new MemoryDisk();
-        using var directory = DataDirectory.Open(disk, new DataDirectoryOptions
-        {
-            Location = "memory",
-            NodeId = new NodeId(1),
-            BootId = "boot",
-            CreatedBy = "test",
-        });
+        using var directory = DataDirectory.Open(
+            disk,
+            new DataDirectoryOptions
+            {
+                Location = "memory",
+                NodeId = new NodeId(1),
+                BootId = "boot",
+                CreatedBy = "test",
+            }
+        );
         var topic = Guid.NewGuid();
         using (var flusher = new Flusher(threads: 2))
         using (var journal = StateJournal.Open(directory, flusher, new StateJournalOptions { GarbageRecordsMax = 10 }))
@@ -175,7 +189,10 @@ public sealed class FlusherTests
             {
                 for (var term = 1; term <= 200; term++)
                 {
-                    journal.Save(new RaftGroupId(topic, partition), new JournaledReplica(new Term(term), new NodeId(1), topic, ReplicaFlags.None));
+                    journal.Save(
+                        new RaftGroupId(topic, partition),
+                        new JournaledReplica(new Term(term), new NodeId(1), topic, ReplicaFlags.None)
+                    );
                 }
             });
             flusher.Dispose();
@@ -201,7 +218,8 @@ public sealed class FlusherTests
 
         public bool Flush()
         {
-            if (Interlocked.Increment(ref _inside) != 1) Overlapped = true;
+            if (Interlocked.Increment(ref _inside) != 1)
+                Overlapped = true;
             Flushed = Interlocked.Read(ref _appended);
             Thread.Yield();
             Interlocked.Decrement(ref _inside);
@@ -229,11 +247,18 @@ public sealed class FlusherTests
             return false;
         }
 
-        /// <summary>Lets the flush go on; the flusher, declared before this, is disposed after it. The events go with the process.</summary>
+        /// <summary>
+        /// Lets the flush go on; the flusher, declared before this, is disposed after it. The events go with the
+        /// process.
+        /// </summary>
         public void Dispose() => Release.Set();
     }
 
-    private sealed class Named(string name, ConcurrentQueue<string> order, FlushPriority priority = FlushPriority.Ordinary) : IFlushable
+    private sealed class Named(
+        string name,
+        ConcurrentQueue<string> order,
+        FlushPriority priority = FlushPriority.Ordinary
+    ) : IFlushable
     {
         public FlushPriority Priority => priority;
 

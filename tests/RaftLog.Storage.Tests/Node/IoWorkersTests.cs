@@ -15,11 +15,15 @@ public sealed class IoWorkersTests
         using var release = new ManualResetEvent(initialState: false);
         var runs = 0;
         var workers = new IoWorkers(threads: 1, queueMax: 2);
-        Assert.True(workers.TryRun(new DelegateIoJob(() =>
-        {
-            entered.Set();
-            Assert.True(release.WaitOne(WaitTimeout));
-        })));
+        Assert.True(
+            workers.TryRun(
+                new DelegateIoJob(() =>
+                {
+                    entered.Set();
+                    Assert.True(release.WaitOne(WaitTimeout));
+                })
+            )
+        );
         Assert.True(entered.WaitOne(WaitTimeout));
         Assert.True(workers.TryRun(new DelegateIoJob(() => runs++)));
         Assert.True(workers.TryRun(new DelegateIoJob(() => runs++)));

@@ -35,7 +35,8 @@ public sealed class RecoveryCheckpointTests
         var disk = new SimulatedDisk(1);
         RecoveryCheckpoint.Load(disk).Write([(Group(0), Entry(10))], clean: true);
         long length;
-        using (var file = disk.Open(RecoveryCheckpoint.Path, DiskOpenMode.Read)) length = file.Length;
+        using (var file = disk.Open(RecoveryCheckpoint.Path, DiskOpenMode.Read))
+            length = file.Length;
         for (var position = 0; position < length; position++)
         {
             for (var bit = 0; bit < 8; bit++)
@@ -46,7 +47,8 @@ public sealed class RecoveryCheckpointTests
             }
 
             var cut = disk.Clone();
-            using (var file = cut.Open(RecoveryCheckpoint.Path, DiskOpenMode.ReadWrite)) file.SetLength(position);
+            using (var file = cut.Open(RecoveryCheckpoint.Path, DiskOpenMode.ReadWrite))
+                file.SetLength(position);
             AssertUseless(cut);
         }
 
@@ -95,9 +97,11 @@ public sealed class RecoveryCheckpointTests
                 Assert.Null(read.Problem);
                 var has = read.TryGet(Group(0), out var entry);
                 Assert.True(has || oldest == 0);
-                if (has) Assert.InRange(entry.SyncedIndex.Value, Math.Max(1, oldest), newest);
+                if (has)
+                    Assert.InRange(entry.SyncedIndex.Value, Math.Max(1, oldest), newest);
                 Assert.False(has && forgotten);
-            });
+            }
+        );
 
         Assert.True(exploration.States > 50, exploration.ToString());
     }
@@ -109,7 +113,8 @@ public sealed class RecoveryCheckpointTests
     {
         var disk = new SimulatedDisk(1);
         RecoveryCheckpoint.Load(disk).Write([(Group(0), Entry(10))], clean: true);
-        if (isFull) disk.CapacityBytes = disk.UsedBytes;
+        if (isFull)
+            disk.CapacityBytes = disk.UsedBytes;
 
         RecoveryCheckpoint.Load(disk).BeginRun();
 

@@ -42,7 +42,9 @@ public sealed class ReplacingInTwoStepsTests
         using var directory = Open(new TwoStepDisk(killed));
         for (var start = 0; start < 2; start++)
         {
-            var rejection = Assert.Throws<StateJournalCorruptException>(() => StateJournal.Open(directory, new ManualFlushScheduler()));
+            var rejection = Assert.Throws<StateJournalCorruptException>(() =>
+                StateJournal.Open(directory, new ManualFlushScheduler())
+            );
             Assert.Contains(NextJournal, rejection.Message, StringComparison.Ordinal);
         }
 
@@ -54,7 +56,9 @@ public sealed class ReplacingInTwoStepsTests
     {
         var (killed, _) = KillWhileTheJournalIsReplaced();
         using var directory = Open(killed);
-        var rejection = Assert.Throws<StateJournalCorruptException>(() => StateJournal.Open(directory, new ManualFlushScheduler()));
+        var rejection = Assert.Throws<StateJournalCorruptException>(() =>
+            StateJournal.Open(directory, new ManualFlushScheduler())
+        );
         Assert.Contains("missing", rejection.Message, StringComparison.Ordinal);
         directory.RecordBoot();
         Assert.Contains("state.journal.1.tmp", killed.ListFiles(""));
@@ -77,7 +81,10 @@ public sealed class ReplacingInTwoStepsTests
             Assert.Equal((false, uuid, "c-1"), (directory.IsNew, directory.NodeUuid, directory.ClusterId));
         }
 
-        Assert.Equal(DataDirectoryProblem.IdentityMissing, Assert.Throws<DataDirectoryException>(() => Open(killed)).Problem);
+        Assert.Equal(
+            DataDirectoryProblem.IdentityMissing,
+            Assert.Throws<DataDirectoryException>(() => Open(killed)).Problem
+        );
     }
 
     [Fact]
@@ -109,17 +116,27 @@ public sealed class ReplacingInTwoStepsTests
         Assert.False(disk.FileExists(leftover));
     }
 
-    private static (SimulatedDisk Killed, Dictionary<RaftGroupId, JournaledReplica> Votes) KillWhileTheJournalIsReplaced()
+    private static (
+        SimulatedDisk Killed,
+        Dictionary<RaftGroupId, JournaledReplica> Votes
+    ) KillWhileTheJournalIsReplaced()
     {
         var disk = new TwoStepDisk(new SimulatedDisk(1));
         using var directory = Open(disk);
         var scheduler = new ManualFlushScheduler();
-        using var journal = StateJournal.Open(directory, scheduler, new StateJournalOptions { GarbageRecordsMax = 4, ExtensionRecords = 2 });
+        using var journal = StateJournal.Open(
+            directory,
+            scheduler,
+            new StateJournalOptions { GarbageRecordsMax = 4, ExtensionRecords = 2 }
+        );
         for (var term = 1; !disk.KilledBetween.ContainsKey(StateJournal.Path); term++)
         {
             for (var i = 0; i < 3; i++)
             {
-                journal.Save(new RaftGroupId(ReplicaUuid, i), new JournaledReplica(new Term(term), new NodeId(i), ReplicaUuid, ReplicaFlags.None));
+                journal.Save(
+                    new RaftGroupId(ReplicaUuid, i),
+                    new JournaledReplica(new Term(term), new NodeId(i), ReplicaUuid, ReplicaFlags.None)
+                );
             }
 
             scheduler.FlushAll();
@@ -128,11 +145,15 @@ public sealed class ReplacingInTwoStepsTests
         return (disk.KilledBetween[StateJournal.Path], journal.ListReplicas().ToDictionary());
     }
 
-    private static DataDirectory Open(IDisk disk) => DataDirectory.Open(disk, new DataDirectoryOptions
-    {
-        Location = "/data",
-        NodeId = new NodeId(1),
-        BootId = "boot-1",
-        CreatedBy = "RaftLog tests",
-    });
+    private static DataDirectory Open(IDisk disk) =>
+        DataDirectory.Open(
+            disk,
+            new DataDirectoryOptions
+            {
+                Location = "/data",
+                NodeId = new NodeId(1),
+                BootId = "boot-1",
+                CreatedBy = "RaftLog tests",
+            }
+        );
 }

@@ -18,7 +18,13 @@ public sealed class StateJournalTests
         var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
         using (var journal = Open(disk, scheduler))
         {
-            journal.Save(Group(1), State(3, vote: 2) with { Flags = ReplicaFlags.MemoryDurability | ReplicaFlags.Suspect });
+            journal.Save(
+                Group(1),
+                State(3, vote: 2) with
+                {
+                    Flags = ReplicaFlags.MemoryDurability | ReplicaFlags.Suspect,
+                }
+            );
             journal.Save(Group(2), State(0, vote: -1));
             journal.Save(Group(2), State(int.MaxValue, vote: int.MaxValue));
             journal.Save(Group(3), State(1));
@@ -49,7 +55,13 @@ public sealed class StateJournalTests
         }
 
         using var again = Open(disk, scheduler);
-        Assert.Equal(State(3) with { Flags = ReplicaFlags.HasLog | ReplicaFlags.Suspect }, Assert.Single(again.ListReplicas()).Value);
+        Assert.Equal(
+            State(3) with
+            {
+                Flags = ReplicaFlags.HasLog | ReplicaFlags.Suspect,
+            },
+            Assert.Single(again.ListReplicas()).Value
+        );
         Assert.Equal([2], listener.Saved);
     }
 
@@ -64,7 +76,12 @@ public sealed class StateJournalTests
         Assert.Equal([1], listener.Saved);
 
         journal.Save(Group(1), State(4), listener);
-        disk.Inject(new SimulatedFault(DiskOperation.Write, StateJournal.Path, Times: int.MaxValue) { Failure = DiskFailure.Full });
+        disk.Inject(
+            new SimulatedFault(DiskOperation.Write, StateJournal.Path, Times: int.MaxValue)
+            {
+                Failure = DiskFailure.Full,
+            }
+        );
         Assert.Equal(DiskFailure.Full, Assert.Throws<DiskException>(journal.MakeDurable).Failure);
         disk.HealFaults();
         journal.MakeDurable();
@@ -81,7 +98,8 @@ public sealed class StateJournalTests
         var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
         using var journal = Open(disk, scheduler);
         var listener = new Listener();
-        for (var i = 0; i < 1000; i++) journal.Save(Group(i), State(1, vote: 1), listener);
+        for (var i = 0; i < 1000; i++)
+            journal.Save(Group(i), State(1, vote: 1), listener);
         var syncs = 0;
         disk.BeforeChange = (operation, _) => syncs += operation == DiskOperation.SyncData ? 1 : 0;
 
@@ -124,8 +142,11 @@ public sealed class StateJournalTests
     public void An_empty_or_foreign_journal_is_refused()
     {
         var disk = NewDisk();
-        Assert.Throws<StateJournalCorruptException>(() => StateJournal.Open(disk, Guid.Empty, new ManualFlushScheduler()));
-        using (var file = disk.Open(StateJournal.Path, DiskOpenMode.ReadWrite)) file.SetLength(0);
+        Assert.Throws<StateJournalCorruptException>(() =>
+            StateJournal.Open(disk, Guid.Empty, new ManualFlushScheduler())
+        );
+        using (var file = disk.Open(StateJournal.Path, DiskOpenMode.ReadWrite))
+            file.SetLength(0);
         Assert.Throws<StateJournalCorruptException>(() => Open(disk, new ManualFlushScheduler()));
     }
 
@@ -193,7 +214,8 @@ public sealed class StateJournalTests
         }
 
         var written = new byte[2 * JournalFormat.SlotBytes];
-        using (var file = disk.Open(StateJournal.Path, DiskOpenMode.Read)) file.Read(written, 2 * JournalFormat.SlotBytes);
+        using (var file = disk.Open(StateJournal.Path, DiskOpenMode.Read))
+            file.Read(written, 2 * JournalFormat.SlotBytes);
         for (var survived = 0; survived < written.Length; survived++)
         {
             var torn = before.Clone();
@@ -217,13 +239,16 @@ public sealed class StateJournalTests
         }
     }
 
-    /// <summary>Sectors of one unsynced batch survive in any order: a hole with intact records after it is a torn tail.</summary>
+    /// <summary>
+    /// Sectors of one unsynced batch survive in any order: a hole with intact records after it is a torn tail.
+    /// </summary>
     [Fact]
     public void A_hole_in_a_batch_that_was_never_acknowledged_is_cut()
     {
         var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
         var journal = Open(disk, scheduler);
-        for (var i = 0; i < 30; i++) journal.Save(Group(i), State(1, vote: 1));
+        for (var i = 0; i < 30; i++)
+            journal.Save(Group(i), State(1, vote: 1));
         disk.Inject(new SimulatedFault(DiskOperation.SyncData) { Lies = true });
         scheduler.FlushAll();
 
@@ -231,15 +256,20 @@ public sealed class StateJournalTests
         foreach (var crashed in disk.EnumerateCrashStates(400))
         {
             using var recovered = Open(crashed, scheduler);
-            if (recovered.ListReplicas().Count is > 0 and < 30) holes++;
-            Assert.Equal(Enumerable.Range(0, recovered.ListReplicas().Count).Select(Group), recovered.ListReplicas().Select(r => r.Key));
+            if (recovered.ListReplicas().Count is > 0 and < 30)
+                holes++;
+            Assert.Equal(
+                Enumerable.Range(0, recovered.ListReplicas().Count).Select(Group),
+                recovered.ListReplicas().Select(r => r.Key)
+            );
         }
 
         Assert.True(holes > 10);
     }
 
     /// <summary>
-    /// What lay behind a hole must not come back when the hole is filled with the very record that was lost: the chain would fit.
+    /// What lay behind a hole must not come back when the hole is filled with the very record that was lost: the chain
+    /// would fit.
     /// </summary>
     [Fact]
     public void Remains_behind_a_hole_stay_gone_when_the_same_record_is_saved_again()
@@ -254,7 +284,8 @@ public sealed class StateJournalTests
 
         using (var file = disk.Open(StateJournal.Path, DiskOpenMode.ReadWrite))
         {
-            file.Write(new byte[JournalFormat.SlotBytes], JournalFormat.SlotBytes); // the first of the two never reached the disk
+            // the first of the two never reached the disk
+            file.Write(new byte[JournalFormat.SlotBytes], JournalFormat.SlotBytes);
         }
 
         using (var journal = Open(disk, scheduler))
@@ -301,10 +332,13 @@ public sealed class StateJournalTests
     public void A_full_disk_holds_saves_up_and_they_go_through_once_there_is_room()
     {
         var (disk, scheduler, listener) = (NewDisk(), new ManualFlushScheduler(), new Listener());
-        using (var journal = StateJournal.Open(disk, NodeUuid, scheduler, new StateJournalOptions { ExtensionRecords = 4 }))
+        using (
+            var journal = StateJournal.Open(disk, NodeUuid, scheduler, new StateJournalOptions { ExtensionRecords = 4 })
+        )
         {
             disk.CapacityBytes = disk.UsedBytes;
-            for (var i = 0; i < 4; i++) journal.Save(Group(i), State(1), listener);
+            for (var i = 0; i < 4; i++)
+                journal.Save(Group(i), State(1), listener);
             scheduler.FlushAll();
             Assert.Equal(4, journal.SyncedTicket); // written to the reserve
             journal.Save(Group(4), State(1), listener);
@@ -354,7 +388,9 @@ public sealed class StateJournalTests
         Assert.Equal(flushed, journal.SyncedTicket);
     }
 
-    /// <summary>Power is cut at every step of saves, deletes and rewrites: what a ticket promised is there, nothing goes back.</summary>
+    /// <summary>
+    /// Power is cut at every step of saves, deletes and rewrites: what a ticket promised is there, nothing goes back.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -387,7 +423,8 @@ public sealed class StateJournalTests
                         journal.Save(group, latest[group]);
                     }
 
-                    if (random.Chance(0.4)) continue;
+                    if (random.Chance(0.4))
+                        continue;
                     scheduler.FlushAll();
                     promised = new(latest);
                     mayBeGone.Clear();
@@ -400,7 +437,8 @@ public sealed class StateJournalTests
                 {
                     foreach (var (group, state) in promised)
                     {
-                        if (mayBeGone.Contains(group)) continue;
+                        if (mayBeGone.Contains(group))
+                            continue;
                         Assert.True(journal.TryGet(group, out var found), $"replica {group} is gone");
                         Assert.True(found.MayFollow(state), $"{state} went back to {found}");
                     }
@@ -412,12 +450,15 @@ public sealed class StateJournalTests
                 crashed.Crash(CrashMode.LosingAllUnsynced);
                 using var again = Open(crashed, scheduler);
                 Assert.True(again.TryGet(Group(99), out _));
-            });
+            }
+        );
 
         Assert.True(exploration.Points > 80 && exploration.States > 1000, exploration.ToString());
     }
 
-    /// <summary>A record read after kill -9 may be in the page cache only; what is decided on it must not vanish with the power.</summary>
+    /// <summary>
+    /// A record read after kill -9 may be in the page cache only; what is decided on it must not vanish with the power.
+    /// </summary>
     [Fact]
     public void A_vote_seen_after_a_kill_survives_the_power_cut_that_follows()
     {
@@ -438,7 +479,8 @@ public sealed class StateJournalTests
         {
             killed.Crash(CrashMode.KeepingAll);
             JournaledReplica seen;
-            using (var restarted = Open(killed, scheduler)) restarted.TryGet(Group(1), out seen);
+            using (var restarted = Open(killed, scheduler))
+                restarted.TryGet(Group(1), out seen);
             killed.Crash(CrashMode.LosingAllUnsynced);
             using var recovered = Open(killed, scheduler);
             recovered.TryGet(Group(1), out var after);
@@ -455,7 +497,11 @@ public sealed class StateJournalTests
         {
             for (var term = 1; term <= 12; term++)
             {
-                for (var i = 0; i < 3; i++) journal.Save(Group(i), new JournaledReplica(new Term(term), NodeId.None, ReplicaUuid, ReplicaFlags.None));
+                for (var i = 0; i < 3; i++)
+                    journal.Save(
+                        Group(i),
+                        new JournaledReplica(new Term(term), NodeId.None, ReplicaUuid, ReplicaFlags.None)
+                    );
                 scheduler.FlushAll();
             }
         }
@@ -464,7 +510,8 @@ public sealed class StateJournalTests
         for (var length = 0; length < 4 * JournalFormat.SlotBytes; length++)
         {
             var cut = disk.Clone();
-            using (var shortened = cut.Open(StateJournal.Path, DiskOpenMode.ReadWrite)) shortened.SetLength(length);
+            using (var shortened = cut.Open(StateJournal.Path, DiskOpenMode.ReadWrite))
+                shortened.SetLength(length);
             Assert.Throws<StateJournalCorruptException>(() => Open(cut, new ManualFlushScheduler()));
         }
     }
@@ -476,16 +523,35 @@ public sealed class StateJournalTests
         var headerCrc = JournalFormat.WriteHeader(header, NodeUuid, generation: 3);
         var slot = new byte[JournalFormat.SlotBytes];
         var record = new JournalRecord(
-            new RaftGroupId(ReplicaUuid, 258), JournalRecordKind.State, new JournaledReplica(new Term(5), new NodeId(7), NodeUuid, ReplicaFlags.Suspect));
+            new RaftGroupId(ReplicaUuid, 258),
+            JournalRecordKind.State,
+            new JournaledReplica(new Term(5), new NodeId(7), NodeUuid, ReplicaFlags.Suspect)
+        );
         JournalFormat.WriteRecord(slot, record, new JournalPosition(2, 0x01020304, 1), headerCrc);
 
         Assert.Equal(
-            "524C534A" + "0100" + "0000" + "11111111222233334444555555555555" + "0300000000000000" + new string('0', 56),
-            Convert.ToHexString(header)[..120]);
+            "524C534A"
+                + "0100"
+                + "0000"
+                + "11111111222233334444555555555555"
+                + "0300000000000000"
+                + new string('0', 56),
+            Convert.ToHexString(header)[..120]
+        );
         Assert.Equal(
-            "04030201" + "02000000" + "AAAAAAAABBBBCCCCDDDDEEEEEEEEEE01" + "02010000" + "05000000" + "07000000"
-            + "01000000" + "11111111222233334444555555555555" + "01" + "02" + "5AA5",
-            Convert.ToHexString(slot)[8..]);
+            "04030201"
+                + "02000000"
+                + "AAAAAAAABBBBCCCCDDDDEEEEEEEEEE01"
+                + "02010000"
+                + "05000000"
+                + "07000000"
+                + "01000000"
+                + "11111111222233334444555555555555"
+                + "01"
+                + "02"
+                + "5AA5",
+            Convert.ToHexString(slot)[8..]
+        );
         Assert.Equal(0xE3069283u, Crc32C.Compute("123456789"u8)); // CRC-32C's check value
     }
 
@@ -501,7 +567,8 @@ public sealed class StateJournalTests
 
     private static RaftGroupId Group(int partition) => new(ReplicaUuid, partition);
 
-    private static JournaledReplica State(int term, int vote = 1) => new(new Term(term), new NodeId(vote), ReplicaUuid, ReplicaFlags.None);
+    private static JournaledReplica State(int term, int vote = 1) =>
+        new(new Term(term), new NodeId(vote), ReplicaUuid, ReplicaFlags.None);
 
     private sealed class Listener : IStateSaveListener
     {

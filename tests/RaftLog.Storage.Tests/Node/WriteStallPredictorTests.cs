@@ -44,7 +44,10 @@ public sealed class WriteStallPredictorTests : IDisposable
     [InlineData(100, 0, false)]
     public void Pumps_stop_writing_before_Linux_makes_writers_sleep(int dirty, int underWay, bool isFast)
     {
-        File.WriteAllText(Counters, $"nr_free_pages 9\nnr_dirty {dirty}\nnr_writeback {underWay}\nnr_dirty_threshold 200\nnr_dirty_background_threshold 100\nlast 1\n");
+        File.WriteAllText(
+            Counters,
+            $"nr_free_pages 9\nnr_dirty {dirty}\nnr_writeback {underWay}\nnr_dirty_threshold 200\nnr_dirty_background_threshold 100\nlast 1\n"
+        );
 
         Assert.Equal(isFast, new WriteStallPredictor(new DirtyPages(Counters), () => _now, threads: 1).IsFast());
     }

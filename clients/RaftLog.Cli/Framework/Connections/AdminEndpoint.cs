@@ -8,7 +8,8 @@ using RaftLog.Client.Connections.Security;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// A client for one RaftLog broker's admin endpoint. It uses no proxy and follows no redirects, so credentials go only to that endpoint.
+/// A client for one RaftLog broker's admin endpoint. It uses no proxy and follows no redirects, so credentials go only
+/// to that endpoint.
 /// </summary>
 internal sealed class AdminEndpoint : IDisposable
 {
@@ -22,17 +23,27 @@ internal sealed class AdminEndpoint : IDisposable
     /// <exception cref="CliException">A certificate cannot be read.</exception>
     internal AdminEndpoint(Uri url, TlsOptions tls, SaslOptions? sasl)
     {
-        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = ConnectTimeout };
-        if (url.Scheme == Uri.UriSchemeHttps) ConfigureTls(handler, tls, tls.ServerName ?? url.IdnHost);
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            AllowAutoRedirect = false,
+            ConnectTimeout = ConnectTimeout,
+        };
+        if (url.Scheme == Uri.UriSchemeHttps)
+            ConfigureTls(handler, tls, tls.ServerName ?? url.IdnHost);
         (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Timeout.InfiniteTimeSpan });
         if (sasl is { Username: { } user, Password: { } password })
-            _credentials = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+            _credentials = new AuthenticationHeaderValue(
+                "Basic",
+                Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))
+            );
     }
 
     internal Uri Url { get; }
 
     /// <summary>
-    /// True to withhold the password until the endpoint sends RaftLog's authentication challenge. Any program may be listening at a guessed address.
+    /// True to withhold the password until the endpoint sends RaftLog's authentication challenge. Any program may be
+    /// listening at a guessed address.
     /// </summary>
     internal bool WithholdsPassword { get; set; }
 
@@ -41,25 +52,41 @@ internal sealed class AdminEndpoint : IDisposable
     /// <param name="extraTimeout">Extra time added to the request timeout.</param>
     /// <param name="ct">Cancels the request.</param>
     /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
-    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, TimeSpan extraTimeout, CancellationToken ct) => SendAsync(path, json: null, extraTimeout, ct);
+    internal Task<(HttpStatusCode Status, string Body)> GetAsync(
+        string path,
+        TimeSpan extraTimeout,
+        CancellationToken ct
+    ) => SendAsync(path, json: null, extraTimeout, ct);
 
     /// <summary>Sends a GET with the default timeout.</summary>
-    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct) => GetAsync(path, TimeSpan.Zero, ct);
+    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct) =>
+        GetAsync(path, TimeSpan.Zero, ct);
 
     /// <summary>Sends a POST with <paramref name="json"/>, or a GET if that is null.</summary>
     /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
-    internal async Task<(HttpStatusCode Status, string Body)> SendAsync(string path, string? json, TimeSpan extraTimeout, CancellationToken ct)
+    internal async Task<(HttpStatusCode Status, string Body)> SendAsync(
+        string path,
+        string? json,
+        TimeSpan extraTimeout,
+        CancellationToken ct
+    )
     {
         using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
-        if (!WithholdsPassword) request.Headers.Authorization = _credentials;
-        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
+        if (!WithholdsPassword)
+            request.Headers.Authorization = _credentials;
+        if (json is not null)
+            request.Content = new StringContent(json, Encoding.UTF8, "application/json");
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeout.CancelAfter(RequestTimeout + extraTimeout);
         try
         {
             using var response = await _http.SendAsync(request, timeout.Token);
             var body = await response.Content.ReadAsStringAsync(timeout.Token);
-            if (request.Headers.Authorization is null && _credentials is not null && IsAuthenticationChallenge(response, body))
+            if (
+                request.Headers.Authorization is null
+                && _credentials is not null
+                && IsAuthenticationChallenge(response, body)
+            )
             {
                 WithholdsPassword = false;
                 return await SendAsync(path, json, extraTimeout, ct);
@@ -73,26 +100,34 @@ internal sealed class AdminEndpoint : IDisposable
                     response.StatusCode == HttpStatusCode.Forbidden
                         ? $"{AdminApiCall.ParseProblem(body)?.Detail ?? "This user is not authorized to describe the cluster."} (HTTP 403)"
                         : "Authentication failed: credentials are missing or invalid. (HTTP 401)",
-                    $"Use --sasl-user with a user who is authorized to {(json is null ? "describe the cluster" : "make this change")}. The password is sent only over HTTPS or to localhost.");
+                    $"Use --sasl-user with a user who is authorized to {(json is null ? "describe the cluster" : "make this change")}. The password is sent only over HTTPS or to localhost."
+                );
         }
-        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception e)
+            when (e is HttpRequestException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
             throw new CliException(
                 ExitCode.CannotConnect,
                 $"Cannot reach the admin endpoint {Url}.",
                 _certificateError ?? (e is HttpRequestException ? e.Message : "The request timed out."),
-                "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka does not.");
+                "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka does not."
+            );
         }
     }
 
     public void Dispose() => _http.Dispose();
 
-    private static bool IsAuthenticationChallenge(HttpResponseMessage response, string body) => response.StatusCode switch
-    {
-        HttpStatusCode.Unauthorized => response.Headers.WwwAuthenticate.ToString().Contains("realm=\"RaftLog\"", StringComparison.Ordinal),
-        HttpStatusCode.Forbidden => AdminApiCall.ParseProblem(body)?.Code?.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) == true,
-        _ => false,
-    };
+    private static bool IsAuthenticationChallenge(HttpResponseMessage response, string body) =>
+        response.StatusCode switch
+        {
+            HttpStatusCode.Unauthorized => response
+                .Headers.WwwAuthenticate.ToString()
+                .Contains("realm=\"RaftLog\"", StringComparison.Ordinal),
+            HttpStatusCode.Forbidden => AdminApiCall
+                .ParseProblem(body)
+                ?.Code?.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) == true,
+            _ => false,
+        };
 
     private void ConfigureTls(SocketsHttpHandler handler, TlsOptions tls, string name)
     {
@@ -105,15 +140,24 @@ internal sealed class AdminEndpoint : IDisposable
             {
                 // The handler validated the certificate against the URL's host. Use the configured server name instead.
                 if (tls.ServerName is not null && certificate is X509Certificate2 serverCertificate)
-                    errors = serverCertificate.MatchesHostname(name) ? errors & ~SslPolicyErrors.RemoteCertificateNameMismatch : errors | SslPolicyErrors.RemoteCertificateNameMismatch;
-                _certificateError = trust.ProblemWith(name, certificate, chain, errors) is var (detail, remedy) ? Failures.ReplaceOptionNames($"{detail} {remedy}") : null;
+                    errors = serverCertificate.MatchesHostname(name)
+                        ? errors & ~SslPolicyErrors.RemoteCertificateNameMismatch
+                        : errors | SslPolicyErrors.RemoteCertificateNameMismatch;
+                _certificateError = trust.ProblemWith(name, certificate, chain, errors) is var (detail, remedy)
+                    ? Failures.ReplaceOptionNames($"{detail} {remedy}")
+                    : null;
                 return _certificateError is null;
             };
         }
         catch (TlsFileException e)
         {
             handler.Dispose();
-            throw new CliException(ExitCode.UsageError, "A certificate cannot be read.", Failures.ReplaceOptionNames(e.Message), "Check that it is the right file.");
+            throw new CliException(
+                ExitCode.UsageError,
+                "A certificate cannot be read.",
+                Failures.ReplaceOptionNames(e.Message),
+                "Check that it is the right file."
+            );
         }
     }
 }

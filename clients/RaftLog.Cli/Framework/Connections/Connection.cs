@@ -6,7 +6,8 @@ namespace RaftLog.Cli;
 /// <param name="run">The current invocation.</param>
 /// <param name="settings">The cluster's address and credentials.</param>
 /// <param name="first">The first cluster's settings, if this connection is to a second cluster.</param>
-internal sealed class Connection(Invocation run, ConnectionSettings settings, ConnectionSettings? first = null) : IAsyncDisposable
+internal sealed class Connection(Invocation run, ConnectionSettings settings, ConnectionSettings? first = null)
+    : IAsyncDisposable
 {
     /// <summary>Long enough for a leader election, but short enough for interactive use.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
@@ -22,8 +23,11 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
     /// <exception cref="CliException">A secret is missing.</exception>
     internal async Task<RaftLogClientOptions> ClientOptionsAsync()
     {
-        if (_clientOptions is not null) return _clientOptions;
-        run.Terminal.WriteVerbose(settings.All.Select(static set => $"{set.Key.Key}: {set.Value.Value} (from {set.Value.Source})"));
+        if (_clientOptions is not null)
+            return _clientOptions;
+        run.Terminal.WriteVerbose(
+            settings.All.Select(static set => $"{set.Key.Key}: {set.Value.Value} (from {set.Value.Source})")
+        );
         return _clientOptions = new RaftLogClientOptions
         {
             BootstrapServers = settings.BootstrapServers,
@@ -39,7 +43,8 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
     /// <exception cref="CliException">No broker responds, or authentication fails.</exception>
     internal async Task<RaftLogClient> ClientAsync()
     {
-        if (_client is not null) return _client;
+        if (_client is not null)
+            return _client;
         _client = new RaftLogClient(await ClientOptionsAsync());
         try
         {
@@ -48,12 +53,15 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         }
         catch (RaftLogException e) when (Failures.Translate(e) is var failure)
         {
-            var what = $"Cannot {(failure.ExitCode == ExitCode.NotAuthorized ? "authenticate to" : "reach")} {settings.BootstrapServers}.";
+            var what =
+                $"Cannot {(failure.ExitCode == ExitCode.NotAuthorized ? "authenticate to" : "reach")} {settings.BootstrapServers}.";
             throw new CliException(failure.ExitCode, what, failure.Reason, failure.Advice) { Code = failure.Code };
         }
     }
 
-    /// <summary>Opens RaftLog's admin endpoint with this connection's certificates and user. The caller disposes it.</summary>
+    /// <summary>
+    /// Opens RaftLog's admin endpoint with this connection's certificates and user. The caller disposes it.
+    /// </summary>
     /// <param name="url">Overrides <c>--admin-url</c>, to reach another broker.</param>
     /// <exception cref="CliException">A secret is missing, or a certificate cannot be read.</exception>
     internal async Task<AdminEndpoint> OpenAdminAsync(Uri? url = null)
@@ -62,36 +70,57 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         var sasl = (await ClientOptionsAsync()).Sasl;
 
         // Unlike SCRAM, HTTP Basic authentication sends the password in clear text.
-        var maySendPassword = url.Scheme == Uri.UriSchemeHttps || url.IsLoopback || settings.IsEnabled(Options.AllowUnencryptedSecrets);
+        var maySendPassword =
+            url.Scheme == Uri.UriSchemeHttps || url.IsLoopback || settings.IsEnabled(Options.AllowUnencryptedSecrets);
         return new AdminEndpoint(url, ReadTls(), maySendPassword ? sasl : null);
     }
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private TlsOptions ReadTls() => new()
-    {
-        CaFile = settings[Options.TlsCa],
-        CertificateFile = settings[Options.TlsCert],
-        KeyFile = settings[Options.TlsKey],
-        KeyPassword = ReadSecret(Options.TlsKeyPasswordFile),
-        ServerName = settings[Options.TlsServerName],
-    };
+    private TlsOptions ReadTls() =>
+        new()
+        {
+            CaFile = settings[Options.TlsCa],
+            CertificateFile = settings[Options.TlsCert],
+            KeyFile = settings[Options.TlsKey],
+            KeyPassword = ReadSecret(Options.TlsKeyPasswordFile),
+            ServerName = settings[Options.TlsServerName],
+        };
 
     private async Task<SaslOptions> ReadSaslAsync(SaslMechanism mechanism)
     {
-        var sasl = new SaslOptions { Mechanism = mechanism, AllowUnencryptedSecrets = settings.IsEnabled(Options.AllowUnencryptedSecrets) };
+        var sasl = new SaslOptions
+        {
+            Mechanism = mechanism,
+            AllowUnencryptedSecrets = settings.IsEnabled(Options.AllowUnencryptedSecrets),
+        };
         if (mechanism == SaslMechanism.OAuthBearer)
         {
             var token = ReadSecret(Options.SaslTokenFile) ?? throw MissingSecretError("token", Options.SaslTokenFile);
 
             // Reread the file each time: the token may be renewed while a consumer runs.
-            return sasl with { TokenProvider = _ => ValueTask.FromResult(File.Exists(settings[Options.SaslTokenFile]) ? ReadSecret(Options.SaslTokenFile) ?? token : token) };
+            return sasl with
+            {
+                TokenProvider = _ =>
+                    ValueTask.FromResult(
+                        File.Exists(settings[Options.SaslTokenFile])
+                            ? ReadSecret(Options.SaslTokenFile) ?? token
+                            : token
+                    ),
+            };
         }
 
         var user = settings[Options.SaslUser];
         var prompt = first is null ? $"Password for {user}" : $"Password for {user} at {settings.BootstrapServers}";
-        var password = ReadSecret(Options.SaslPasswordFile) ?? (run.CliEnvironment.IsStdinTerminal ? await run.Terminal.PromptSecretAsync(prompt, run.Token) : "");
-        return password.Length > 0 ? sasl with { Username = user, Password = password } : throw MissingSecretError($"password for {user}", Options.SaslPasswordFile);
+        var password = ReadSecret(Options.SaslPasswordFile)
+            ?? (run.CliEnvironment.IsStdinTerminal ? await run.Terminal.PromptSecretAsync(prompt, run.Token) : "");
+        return password.Length > 0
+            ? sasl with
+            {
+                Username = user,
+                Password = password,
+            }
+            : throw MissingSecretError($"password for {user}", Options.SaslPasswordFile);
     }
 
     private string? ReadSecret(Setting file) =>
@@ -100,18 +129,27 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         : run.CliEnvironment.Variable(SecretVariable(file));
 
     /// <summary>
-    /// True if the secret's environment variable belongs to the first cluster and must not be sent to this one. The same user may reuse it with
-    /// SCRAM, which does not send the password.
+    /// True if the secret's environment variable belongs to the first cluster and must not be sent to this one. The
+    /// same user may reuse it with SCRAM, which does not send the password.
     /// </summary>
     private bool BelongsToFirstCluster(Setting file) =>
-        first?.Mechanism is { } mechanism && first[file] is null && file == (mechanism == SaslMechanism.OAuthBearer ? Options.SaslTokenFile : Options.SaslPasswordFile)
-        && !(settings.Mechanism is SaslMechanism.ScramSha256 or SaslMechanism.ScramSha512 && settings[Options.SaslUser] == first[Options.SaslUser]);
+        first?.Mechanism is { } mechanism
+        && first[file] is null
+        && file == (mechanism == SaslMechanism.OAuthBearer ? Options.SaslTokenFile : Options.SaslPasswordFile)
+        && !(
+            settings.Mechanism is SaslMechanism.ScramSha256 or SaslMechanism.ScramSha512
+            && settings[Options.SaslUser] == first[Options.SaslUser]
+        );
 
     private static string SecretVariable(Setting file) => file.Variable[..^"_FILE".Length];
 
-    private CliException MissingSecretError(string secret, Setting file) => new(
-        ExitCode.UsageError,
-        "Cannot authenticate.",
-        $"No {secret} was provided.",
-        first is null ? $"Use {file.Option.Name}, or set {SecretVariable(file)}." : $"Set {file.Key} in the profile for {settings.BootstrapServers}.");
+    private CliException MissingSecretError(string secret, Setting file) =>
+        new(
+            ExitCode.UsageError,
+            "Cannot authenticate.",
+            $"No {secret} was provided.",
+            first is null
+                ? $"Use {file.Option.Name}, or set {SecretVariable(file)}."
+                : $"Set {file.Key} in the profile for {settings.BootstrapServers}."
+        );
 }

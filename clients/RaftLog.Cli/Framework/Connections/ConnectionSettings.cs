@@ -4,8 +4,9 @@ using RaftLog.Client.Connections;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// The value and source of each <see cref="Setting"/>. Precedence: flag, profile named by <c>--profile</c>, environment variable, current profile.
-/// The current profile is ignored if a flag or variable sets the bootstrap servers, because its credentials are for another cluster.
+/// The value and source of each <see cref="Setting"/>. Precedence: flag, profile named by <c>--profile</c>, environment
+/// variable, current profile. The current profile is ignored if a flag or variable sets the bootstrap servers, because
+/// its credentials are for another cluster.
 /// </summary>
 internal sealed class ConnectionSettings
 {
@@ -23,25 +24,37 @@ internal sealed class ConnectionSettings
     private readonly ConnectionOptions _options;
     private readonly int _defaultAdminPort;
 
-    private ConnectionSettings(Invocation run) => (_options, _defaultAdminPort) = (run.Root.Connection, run.CliEnvironment.DefaultAdminPort);
+    private ConnectionSettings(Invocation run) =>
+        (_options, _defaultAdminPort) = (run.Root.Connection, run.CliEnvironment.DefaultAdminPort);
 
     /// <summary>The settings that have a value.</summary>
     internal IReadOnlyDictionary<Setting, (string Value, string Source)> All => _values;
 
     internal string BootstrapServers => this[_options.BootstrapServers] ?? DefaultServers;
 
-    internal bool HasTls => this[_options.Tls] is not null
-        ? IsEnabled(_options.Tls)
-        : (this[_options.TlsCa] ?? this[_options.TlsCert] ?? this[_options.TlsServerName]) is not null;
+    internal bool HasTls =>
+        this[_options.Tls] is not null
+            ? IsEnabled(_options.Tls)
+            : (this[_options.TlsCa] ?? this[_options.TlsCert] ?? this[_options.TlsServerName]) is not null;
 
     internal Uri AdminUrl => AdminUrls[0];
 
     /// <summary>The configured admin URL, or else the default admin port of each bootstrap server.</summary>
-    internal IReadOnlyList<Uri> AdminUrls => this[_options.AdminUrl] is { } url
-        ? [new Uri(url.TrimEnd('/') + "/")]
-        : [.. BrokerAddress.ParseList(BootstrapServers).Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, _defaultAdminPort).Uri).Distinct()];
+    internal IReadOnlyList<Uri> AdminUrls =>
+        this[_options.AdminUrl] is { } url
+            ? [new Uri(url.TrimEnd('/') + "/")]
+            :
+            [
+                .. BrokerAddress
+                    .ParseList(BootstrapServers)
+                    .Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, _defaultAdminPort).Uri)
+                    .Distinct(),
+            ];
 
-    /// <summary>True if no admin URL is configured. <see cref="AdminUrls"/> may then belong to another cluster on the same hosts.</summary>
+    /// <summary>
+    /// True if no admin URL is configured. <see cref="AdminUrls"/> may then belong to another cluster on the same
+    /// hosts.
+    /// </summary>
     internal bool IsAdminUrlGuessed => this[_options.AdminUrl] is null;
 
     /// <summary>The SASL mechanism, or null if SASL is not used.</summary>
@@ -57,13 +70,28 @@ internal sealed class ConnectionSettings
     /// <exception cref="CliException">A value is invalid, or the profile does not exist.</exception>
     internal static ConnectionSettings Resolve(Invocation run)
     {
-        var (options, cliEnvironment, profile) = (run.Root.Connection, run.CliEnvironment, run.Get(run.Root.Connection.Profile));
+        var (options, cliEnvironment, profile) = (
+            run.Root.Connection,
+            run.CliEnvironment,
+            run.Get(run.Root.Connection.Profile)
+        );
         var settings = new ConnectionSettings(run);
         settings.MergeFlags(run);
-        if (profile is not null) settings.Merge(ProfileFile.Read(run), profile);
-        settings.Merge(setting => cliEnvironment.Variable(setting.Variable), static setting => setting.Variable, cliEnvironment.WorkingDirectory);
-        if (profile is null && cliEnvironment.Variable(ProfileFile.Variable) is { } chosen) settings.Merge(ProfileFile.Read(run), chosen);
-        else if (profile is null && settings[options.BootstrapServers] is null && ProfileFile.Read(run) is { Current: { } current } file) settings.Merge(file, current);
+        if (profile is not null)
+            settings.Merge(ProfileFile.Read(run), profile);
+        settings.Merge(
+            setting => cliEnvironment.Variable(setting.Variable),
+            static setting => setting.Variable,
+            cliEnvironment.WorkingDirectory
+        );
+        if (profile is null && cliEnvironment.Variable(ProfileFile.Variable) is { } chosen)
+            settings.Merge(ProfileFile.Read(run), chosen);
+        else if (
+            profile is null
+            && settings[options.BootstrapServers] is null
+            && ProfileFile.Read(run) is { Current: { } current } file
+        )
+            settings.Merge(file, current);
         return settings.Validate();
     }
 
@@ -87,7 +115,12 @@ internal sealed class ConnectionSettings
 
     internal bool IsEnabled(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
 
-    private void MergeFlags(Invocation run) => Merge(setting => setting.GetFlagValue(run), static setting => setting.Option.Name, run.CliEnvironment.WorkingDirectory);
+    private void MergeFlags(Invocation run) =>
+        Merge(
+            setting => setting.GetFlagValue(run),
+            static setting => setting.Option.Name,
+            run.CliEnvironment.WorkingDirectory
+        );
 
     private void Merge(ProfileFile file, string name)
     {
@@ -99,7 +132,8 @@ internal sealed class ConnectionSettings
     {
         foreach (var setting in _options.All)
         {
-            if (valueOf(setting) is { Length: > 0 } value) _values.TryAdd(setting, (setting.IsFile ? Path.GetFullPath(value, folder) : value, sourceOf(setting)));
+            if (valueOf(setting) is { Length: > 0 } value)
+                _values.TryAdd(setting, (setting.IsFile ? Path.GetFullPath(value, folder) : value, sourceOf(setting)));
         }
     }
 
@@ -107,32 +141,55 @@ internal sealed class ConnectionSettings
     {
         foreach (var (setting, (value, source)) in _values)
         {
-            if (ValidateValue(setting, value) is { } problem) throw InvalidSettingsError($"{setting.Key} (from {source}) {problem}.");
+            if (ValidateValue(setting, value) is { } problem)
+                throw InvalidSettingsError($"{setting.Key} (from {source}) {problem}.");
         }
 
-        if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null) throw InvalidSettingsError("--tls-key requires --tls-cert.");
-        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null) throw InvalidSettingsError("This --sasl-mechanism requires --sasl-user.");
-        if (Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer && !HasTls && !IsEnabled(_options.AllowUnencryptedSecrets))
-            throw InvalidSettingsError("PLAIN and OAUTHBEARER send the secret in clear text: add --tls, or --allow-unencrypted-secrets on a trusted network.");
+        if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null)
+            throw InvalidSettingsError("--tls-key requires --tls-cert.");
+        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null)
+            throw InvalidSettingsError("This --sasl-mechanism requires --sasl-user.");
+        if (
+            Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer
+            && !HasTls
+            && !IsEnabled(_options.AllowUnencryptedSecrets)
+        )
+            throw InvalidSettingsError(
+                "PLAIN and OAUTHBEARER send the secret in clear text: add --tls, or --allow-unencrypted-secrets on a trusted network."
+            );
         return this;
     }
 
     private string? ValidateValue(Setting setting, string value)
     {
-        if (setting.Option is Option<bool>) return value.ToUpperInvariant() is "TRUE" or "FALSE" or "1" or "0" ? null : $"is '{value}', but must be true or false";
-        if (setting == _options.SaslMechanism) return Mechanisms.ContainsKey(value) ? null : $"is '{value}', but must be one of {string.Join(", ", Mechanisms.Keys)}";
+        if (setting.Option is Option<bool>)
+            return value.ToUpperInvariant() is "TRUE" or "FALSE" or "1" or "0"
+                ? null
+                : $"is '{value}', but must be true or false";
+        if (setting == _options.SaslMechanism)
+            return Mechanisms.ContainsKey(value)
+                ? null
+                : $"is '{value}', but must be one of {string.Join(", ", Mechanisms.Keys)}";
 
         // Do not echo addresses in errors: they may contain passwords.
         if (setting == _options.AdminUrl)
-            return Uri.TryCreate(value, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" } ? null : "must be a URL such as http://localhost:9644, without credentials";
-        return setting != _options.BootstrapServers || IsValidBrokerList(value) ? null : "must be a list of addresses such as localhost:9092 or node1:9092,node2:9092";
+            return
+                Uri.TryCreate(value, UriKind.Absolute, out var url)
+                && url is { Scheme: "http" or "https", UserInfo: "" }
+                ? null
+                : "must be a URL such as http://localhost:9644, without credentials";
+        return setting != _options.BootstrapServers || IsValidBrokerList(value)
+            ? null
+            : "must be a list of addresses such as localhost:9092 or node1:9092,node2:9092";
     }
 
     private static bool IsValidBrokerList(string servers)
     {
         try
         {
-            return Array.TrueForAll(BrokerAddress.ParseList(servers), static broker => Uri.CheckHostName(broker.Host) != UriHostNameType.Unknown);
+            return Array.TrueForAll(BrokerAddress.ParseList(servers), static broker =>
+                Uri.CheckHostName(broker.Host) != UriHostNameType.Unknown
+            );
         }
         catch (ArgumentException)
         {
@@ -140,5 +197,6 @@ internal sealed class ConnectionSettings
         }
     }
 
-    private static CliException InvalidSettingsError(string why) => new(ExitCode.UsageError, "Invalid connection settings.", why, "List the connection options: raftlog --help");
+    private static CliException InvalidSettingsError(string why) =>
+        new(ExitCode.UsageError, "Invalid connection settings.", why, "List the connection options: raftlog --help");
 }

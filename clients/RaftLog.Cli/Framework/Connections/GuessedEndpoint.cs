@@ -6,12 +6,14 @@ using RaftLog.Server.AdminApi;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// Verifies an admin URL that was derived from the bootstrap servers. The default port on that host may belong to another cluster, such as <c>raftlog
-/// dev</c>.
+/// Verifies an admin URL that was derived from the bootstrap servers. The default port on that host may belong to
+/// another cluster, such as <c>raftlog dev</c>.
 /// </summary>
 internal static class GuessedEndpoint
 {
-    /// <summary>Returns the cluster id of the bootstrap servers, or null if they do not respond promptly, as during an outage.</summary>
+    /// <summary>
+    /// Returns the cluster id of the bootstrap servers, or null if they do not respond promptly, as during an outage.
+    /// </summary>
     /// <exception cref="CliException">A secret is missing.</exception>
     internal static async Task<string?> GetExpectedClusterIdAsync(Invocation run)
     {
@@ -26,14 +28,20 @@ internal static class GuessedEndpoint
     }
 
     /// <summary>
-    /// Returns an error if the endpoint belongs to another cluster. Returns null if the cluster id matches or the endpoint serves no overview.
+    /// Returns an error if the endpoint belongs to another cluster. Returns null if the cluster id matches or the
+    /// endpoint serves no overview.
     /// </summary>
     /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
-    internal static async Task<CliException?> FindMismatchAsync(Invocation run, AdminEndpoint endpoint, string expectedClusterId)
+    internal static async Task<CliException?> FindMismatchAsync(
+        Invocation run,
+        AdminEndpoint endpoint,
+        string expectedClusterId
+    )
     {
         endpoint.WithholdsPassword = true;
         var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + "overview", run.Token);
-        if (status != HttpStatusCode.OK || ParseClusterId(body) is not { } found) return null;
+        if (status != HttpStatusCode.OK || ParseClusterId(body) is not { } found)
+            return null;
         if (found == expectedClusterId)
         {
             endpoint.WithholdsPassword = false;
@@ -44,7 +52,8 @@ internal static class GuessedEndpoint
             ExitCode.UsageError,
             $"The admin endpoint {endpoint.Url} belongs to another cluster.",
             $"It belongs to cluster {found}, and {run.Connection.Settings.BootstrapServers} to cluster {expectedClusterId}.",
-            "Specify the correct endpoint with --admin-url. Only RaftLog has this endpoint; Apache Kafka does not.");
+            "Specify the correct endpoint with --admin-url. Only RaftLog has this endpoint; Apache Kafka does not."
+        );
     }
 
     /// <summary>Reads only <c>clusterId</c>, so it works with the overview of any release.</summary>
@@ -52,7 +61,11 @@ internal static class GuessedEndpoint
     {
         try
         {
-            return JsonElement.Parse(overview) is { ValueKind: JsonValueKind.Object } fields && fields.TryGetProperty("clusterId", out var id) ? id.ToString() : null;
+            return
+                JsonElement.Parse(overview) is { ValueKind: JsonValueKind.Object } fields
+                && fields.TryGetProperty("clusterId", out var id)
+                ? id.ToString()
+                : null;
         }
         catch (JsonException)
         {

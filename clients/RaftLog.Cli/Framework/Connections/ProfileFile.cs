@@ -3,7 +3,10 @@ using YamlDotNet.RepresentationModel;
 
 namespace RaftLog.Cli.Framework.Connections;
 
-/// <summary>The user's <c>profiles.yaml</c>: each profile's settings, keyed by flag name, and the current profile. It holds no secrets.</summary>
+/// <summary>
+/// The user's <c>profiles.yaml</c>: each profile's settings, keyed by flag name, and the current profile. It holds no
+/// secrets.
+/// </summary>
 internal sealed class ProfileFile
 {
     /// <summary>The environment variable that selects a profile for one shell.</summary>
@@ -26,9 +29,13 @@ internal sealed class ProfileFile
     {
         var cliEnvironment = run.CliEnvironment;
         var home = cliEnvironment.Variable("XDG_CONFIG_HOME")
-            ?? Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify);
+            ?? Environment.GetFolderPath(
+                Environment.SpecialFolder.ApplicationData,
+                Environment.SpecialFolderOption.DoNotVerify
+            );
         var file = new ProfileFile(cliEnvironment.FullPath(Path.Combine(home, "raftlog")));
-        if (!File.Exists(file.Location)) return file;
+        if (!File.Exists(file.Location))
+            return file;
         var yaml = new YamlStream();
         try
         {
@@ -44,25 +51,41 @@ internal sealed class ProfileFile
             throw file.ParseError(Mark.Empty, "invalid YAML");
         }
 
-        foreach (var document in yaml.Documents) file.LoadDocument(document.RootNode, [.. run.Root.Connection.All.Select(static setting => setting.Key)]);
+        foreach (var document in yaml.Documents)
+            file.LoadDocument(document.RootNode, [.. run.Root.Connection.All.Select(static setting => setting.Key)]);
         return file;
     }
 
     /// <exception cref="CliException">There is no such profile.</exception>
-    internal Dictionary<string, string> Find(string name) => Profiles.GetValueOrDefault(name) ?? throw new CliException(
-        ExitCode.NotFound,
-        $"Profile {name} does not exist.",
-        Profiles.Count == 0 ? $"{Location} defines no profiles." : $"{Location} defines {string.Join(", ", Profiles.Keys)}.",
-        $"Choose another profile, or create it: raftlog profile add {name} -b HOST:PORT");
+    internal Dictionary<string, string> Find(string name) =>
+        Profiles.GetValueOrDefault(name)
+        ?? throw new CliException(
+            ExitCode.NotFound,
+            $"Profile {name} does not exist.",
+            Profiles.Count == 0
+                ? $"{Location} defines no profiles."
+                : $"{Location} defines {string.Join(", ", Profiles.Keys)}.",
+            $"Choose another profile, or create it: raftlog profile add {name} -b HOST:PORT"
+        );
 
     /// <summary>Replaces the file atomically. A symbolic link is preserved.</summary>
     internal async Task SaveAsync()
     {
         var root = new YamlMappingNode();
-        if (Current is not null) root.Add("current", Current);
-        root.Add("profiles", new YamlMappingNode(Profiles.Select(static profile => Pair(profile.Key, new YamlMappingNode(profile.Value.Select(static s => Pair(s.Key, s.Value)))))));
+        if (Current is not null)
+            root.Add("current", Current);
+        root.Add(
+            "profiles",
+            new YamlMappingNode(
+                Profiles.Select(static profile =>
+                    Pair(profile.Key, new YamlMappingNode(profile.Value.Select(static s => Pair(s.Key, s.Value))))
+                )
+            )
+        );
         Directory.CreateDirectory(Folder);
-        var target = File.Exists(Location) ? File.ResolveLinkTarget(Location, returnFinalTarget: true)?.FullName ?? Location : Location;
+        var target = File.Exists(Location)
+            ? File.ResolveLinkTarget(Location, returnFinalTarget: true)?.FullName ?? Location
+            : Location;
         var temporaryPath = $"{target}.{Environment.ProcessId}.tmp";
         await using var text = new StringWriter();
         new YamlStream(new YamlDocument(root)).Save(text, assignAnchors: false);
@@ -83,23 +106,37 @@ internal sealed class ProfileFile
             }
 
             foreach (var (profile, settings) in EntriesOf(node, known: null))
-                Profiles[profile] = EntriesOf(settings, keys).ToDictionary(static entry => entry.Name, entry => TextOf(entry.Value));
+                Profiles[profile] = EntriesOf(settings, keys)
+                    .ToDictionary(static entry => entry.Name, entry => TextOf(entry.Value));
         }
     }
 
     private IEnumerable<(string Name, YamlNode Value)> EntriesOf(YamlNode node, string[]? known)
     {
-        if (node is YamlScalarNode { Value: null or "" }) yield break;
-        foreach (var (key, value) in (node as YamlMappingNode ?? throw ParseError(node.Start, "expected a mapping")).Children)
+        if (node is YamlScalarNode { Value: null or "" })
+            yield break;
+        foreach (
+            var (key, value) in (node as YamlMappingNode ?? throw ParseError(node.Start, "expected a mapping")).Children
+        )
         {
             var name = TextOf(key);
-            if (known?.Contains(name) == false) throw ParseError(key.Start, $"unknown key '{name}'{(Spelling.Closest(name, known) is { } near ? $"; did you mean '{near}'?" : "")}");
+            if (known?.Contains(name) == false)
+                throw ParseError(
+                    key.Start,
+                    $"unknown key '{name}'{(Spelling.Closest(name, known) is { } near ? $"; did you mean '{near}'?" : "")}"
+                );
             yield return (name, value);
         }
     }
 
-    private string TextOf(YamlNode node) => (node as YamlScalarNode ?? throw ParseError(node.Start, "expected a single value")).Value ?? "";
+    private string TextOf(YamlNode node) =>
+        (node as YamlScalarNode ?? throw ParseError(node.Start, "expected a single value")).Value ?? "";
 
     private CliException ParseError(Mark position, string problem) =>
-        new(ExitCode.UsageError, "The profiles cannot be read.", $"{Location}:{position.Line}:{position.Column}: {problem}", "Correct the file, or delete it.");
+        new(
+            ExitCode.UsageError,
+            "The profiles cannot be read.",
+            $"{Location}:{position.Line}:{position.Column}: {problem}",
+            "Correct the file, or delete it."
+        );
 }

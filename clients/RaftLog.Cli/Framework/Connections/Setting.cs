@@ -12,10 +12,11 @@ internal sealed record Setting(Option Option, bool IsFile = false)
     internal string Variable => "RAFTLOG_" + Key.ToUpperInvariant().Replace('-', '_');
 
     /// <summary>Returns the flag's value, or null if the flag is absent.</summary>
-    internal string? GetFlagValue(Invocation run) => Option switch
-    {
-        _ when !run.Has(Option) => null,
-        Option<bool> flag => run.Get(flag) ? "true" : "false",
-        _ => run.Get((Option<string?>)Option),
-    };
+    internal string? GetFlagValue(Invocation run) =>
+        Option switch
+        {
+            _ when !run.Has(Option) => null,
+            Option<bool> flag => run.Get(flag) ? "true" : "false",
+            _ => run.Get((Option<string?>)Option),
+        };
 }

@@ -9,12 +9,16 @@ internal static class CertificateStores
     internal const string CaStoreName = "Root";
     internal const string ClientStoreName = "My";
 
-    /// <summary>The newest valid match that has a private key, so that a renewed certificate can be installed beside the old one.</summary>
+    /// <summary>
+    /// The newest valid match that has a private key, so that a renewed certificate can be installed beside the old
+    /// one.
+    /// </summary>
     /// <exception cref="CryptographicException">No usable certificate matches.</exception>
     internal static X509Certificate2 FindClientCertificate(CertificateStoreOptions options)
     {
         var withKeys = Find(options, ClientStoreName).Where(static c => c.HasPrivateKey).ToList();
-        if (withKeys.Count == 0) throw new CryptographicException("the matching certificate has no private key");
+        if (withKeys.Count == 0)
+            throw new CryptographicException("the matching certificate has no private key");
 
         // The system's clock, as in the TLS handshake.
         var now = DateTime.Now;
@@ -26,22 +30,31 @@ internal static class CertificateStores
     /// <exception cref="CryptographicException">No certificate matches, or the store cannot be opened.</exception>
     internal static X509Certificate2Collection Find(CertificateStoreOptions options, string defaultName)
     {
-        using var store = new X509Store(options.Name ?? defaultName, options.Location, OpenFlags.ReadOnly | OpenFlags.OpenExistingOnly);
+        using var store = new X509Store(
+            options.Name ?? defaultName,
+            options.Location,
+            OpenFlags.ReadOnly | OpenFlags.OpenExistingOnly
+        );
         var (matches, thumbprint) = (new X509Certificate2Collection(), options.ThumbprintDigits);
         foreach (var certificate in store.Certificates)
         {
             string[] names = thumbprint is null
                 ? [certificate.Subject, certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false)]
                 : [certificate.Thumbprint, certificate.GetCertHashString(HashAlgorithmName.SHA256)];
-            if (names.Contains(thumbprint ?? options.Subject, StringComparer.OrdinalIgnoreCase)) matches.Add(certificate);
-            else certificate.Dispose();
+            if (names.Contains(thumbprint ?? options.Subject, StringComparer.OrdinalIgnoreCase))
+                matches.Add(certificate);
+            else
+                certificate.Dispose();
         }
 
-        if (matches.Count > 0) return matches;
+        if (matches.Count > 0)
+            return matches;
         throw new CryptographicException(
-            $"it holds no certificate with {(thumbprint is null ? $"the subject '{options.Subject}'" : $"the thumbprint {thumbprint}")}");
+            $"it holds no certificate with {(thumbprint is null ? $"the subject '{options.Subject}'" : $"the thumbprint {thumbprint}")}"
+        );
     }
 
     /// <summary>The store, for messages.</summary>
-    internal static string Describe(CertificateStoreOptions options, string defaultName) => $"the store {options.Location}/{options.Name ?? defaultName}";
+    internal static string Describe(CertificateStoreOptions options, string defaultName) =>
+        $"the store {options.Location}/{options.Name ?? defaultName}";
 }

@@ -9,7 +9,9 @@ internal interface ISaslConversation
     /// <summary>The client's first token.</summary>
     ValueTask<byte[]> BeginAsync(CancellationToken ct);
 
-    /// <summary>Returns the response to a broker challenge, or null if the exchange has completed successfully.</summary>
+    /// <summary>
+    /// Returns the response to a broker challenge, or null if the exchange has completed successfully.
+    /// </summary>
     /// <exception cref="SaslException">The broker failed verification or sent an invalid challenge.</exception>
     byte[]? EvaluateChallenge(ReadOnlySpan<byte> token);
 }

@@ -6,7 +6,9 @@ using System.Text.Json;
 
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>Requests tokens with the client credentials grant (RFC 6749, section 4.4). Tokens are treated as opaque.</summary>
+/// <summary>
+/// Requests tokens with the client credentials grant (RFC 6749, section 4.4). Tokens are treated as opaque.
+/// </summary>
 /// <param name="options">The validated options.</param>
 /// <param name="client">The clock and the timeout.</param>
 internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions client)
@@ -24,9 +26,16 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
 
     /// <summary>Both parts are form-encoded first (RFC 6749, section 2.3.1).</summary>
     private string BasicCredentials =>
-        Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Uri.EscapeDataString(options.ClientId!)}:{Uri.EscapeDataString(options.ClientSecret!)}")); // checked
+        // checked
+        Convert.ToBase64String(
+            Encoding.UTF8.GetBytes(
+                $"{Uri.EscapeDataString(options.ClientId!)}:{Uri.EscapeDataString(options.ClientSecret!)}"
+            )
+        );
 
-    /// <summary>Sends one request, limited by <see cref="RaftLogClientOptions.ConnectTimeout"/>. Never throws.</summary>
+    /// <summary>
+    /// Sends one request, limited by <see cref="RaftLogClientOptions.ConnectTimeout"/>. Never throws.
+    /// </summary>
     internal async Task<OidcResult> RequestAsync()
     {
         var start = client.TimeProvider.GetTimestamp();
@@ -34,7 +43,11 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
         try
         {
             // Requests are rare, so each has its own connection, and nothing is left to dispose.
-            using var http = new HttpClient(NewHandler()) { MaxResponseContentBufferSize = ResponseBytesMax, Timeout = Timeout.InfiniteTimeSpan };
+            using var http = new HttpClient(NewHandler())
+            {
+                MaxResponseContentBufferSize = ResponseBytesMax,
+                Timeout = Timeout.InfiniteTimeSpan,
+            };
             using var request = NewRequest();
             using var response = await http.SendAsync(request, limit.Token).ConfigureAwait(false);
             using var json = Parse(await response.Content.ReadAsStreamAsync(limit.Token).ConfigureAwait(false));
@@ -46,12 +59,21 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
             return e switch
             {
                 TlsFileException => Permanent(e.Message, "The file is read again for each token request."),
-                _ when limit.IsCancellationRequested => Transient($"{Name} did not respond within {client.ConnectTimeout.TotalSeconds} s."),
-                HttpRequestException { HttpRequestError: HttpRequestError.ConfigurationLimitExceeded } =>
-                    Permanent($"{Name} sent a response above the limit of {ResponseBytesMax} bytes.", CheckEndpoint),
-                HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: AuthenticationException tls } =>
-                    Permanent($"{Name} failed the TLS handshake: {Quote(tls.Message)}.",
-                        "Check the URL, and set Sasl.Oidc.CaFile if the issuer has a private CA."),
+                _ when limit.IsCancellationRequested => Transient(
+                    $"{Name} did not respond within {client.ConnectTimeout.TotalSeconds} s."
+                ),
+                HttpRequestException { HttpRequestError: HttpRequestError.ConfigurationLimitExceeded } => Permanent(
+                    $"{Name} sent a response above the limit of {ResponseBytesMax} bytes.",
+                    CheckEndpoint
+                ),
+                HttpRequestException
+                {
+                    HttpRequestError: HttpRequestError.SecureConnectionError,
+                    InnerException: AuthenticationException tls
+                } => Permanent(
+                    $"{Name} failed the TLS handshake: {Quote(tls.Message)}.",
+                    "Check the URL, and set Sasl.Oidc.CaFile if the issuer has a private CA."
+                ),
                 _ => Transient($"{Name} is unreachable: {Quote(e.GetBaseException().Message)}."),
             };
         }
@@ -59,25 +81,39 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
 
     private SocketsHttpHandler NewHandler()
     {
-        var trust = options.CaFile is null ? null : TlsFiles.ReadTrust(new TlsOptions { CaFile = options.CaFile }, "Sasl.Oidc");
+        var trust = options.CaFile is null
+            ? null
+            : TlsFiles.ReadTrust(new TlsOptions { CaFile = options.CaFile }, "Sasl.Oidc");
 
         // A redirect, or a proxy for plain http, would get the secret.
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = !options.TokenEndpoint!.IsLoopback }; // checked
-        if (trust is null) return handler;
+        // checked
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            UseProxy = !options.TokenEndpoint!.IsLoopback,
+        };
+        if (trust is null)
+            return handler;
         handler.SslOptions.CertificateChainPolicy = trust.Policy();
-        handler.SslOptions.RemoteCertificateValidationCallback =
-            (_, certificate, chain, errors) => trust.ProblemWith(options.TokenEndpoint.IdnHost, certificate, chain, errors) is null;
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            trust.ProblemWith(options.TokenEndpoint.IdnHost, certificate, chain, errors) is null;
         return handler;
     }
 
     private HttpRequestMessage NewRequest()
     {
         var form = new Dictionary<string, string>(options.Parameters) { ["grant_type"] = "client_credentials" };
-        if (options.Scope is { } scope) form["scope"] = scope;
-        if (options.Audience is { } audience) form["audience"] = audience;
+        if (options.Scope is { } scope)
+            form["scope"] = scope;
+        if (options.Audience is { } audience)
+            form["audience"] = audience;
         var request = new HttpRequestMessage(HttpMethod.Post, options.TokenEndpoint);
-        if (options.SendCredentialsInBody) (form["client_id"], form["client_secret"]) = (options.ClientId!, options.ClientSecret!); // checked
-        else request.Headers.Authorization = new AuthenticationHeaderValue("Basic", BasicCredentials);
+        // checked
+        if (options.SendCredentialsInBody)
+            (form["client_id"], form["client_secret"]) = (options.ClientId!, options.ClientSecret!);
+        else
+            request.Headers.Authorization = new AuthenticationHeaderValue("Basic", BasicCredentials);
         request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
         request.Content = new FormUrlEncodedContent(form);
         return request;
@@ -89,10 +125,22 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
             return Permanent($"{Name} returned no valid access_token{ErrorOf(json)}.", CheckEndpoint);
 
         // Some issuers send the number as a string.
-        var lifetime = double.TryParse(Field(json, "expires_in"), NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds) && seconds > 0
-            ? TimeSpan.FromSeconds(Math.Min(seconds, LifetimeMax.TotalSeconds))
-            : DefaultLifetime;
-        return new OidcResult { Token = token, Lifetime = lifetime, RequestedAt = start };
+        var lifetime =
+            double.TryParse(
+                Field(json, "expires_in"),
+                NumberStyles.Float,
+                CultureInfo.InvariantCulture,
+                out var seconds
+            )
+            && seconds > 0
+                ? TimeSpan.FromSeconds(Math.Min(seconds, LifetimeMax.TotalSeconds))
+                : DefaultLifetime;
+        return new OidcResult
+        {
+            Token = token,
+            Lifetime = lifetime,
+            RequestedAt = start,
+        };
     }
 
     private OidcResult ReadError(int status, JsonDocument? json)
@@ -110,17 +158,22 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
     /// <summary>The issuer's error (RFC 6749, section 5.2) after a colon; empty if there is none.</summary>
     private string ErrorOf(JsonDocument? json)
     {
-        if (Field(json, "error") is not { } error) return "";
+        if (Field(json, "error") is not { } error)
+            return "";
         return $": {Quote(Field(json, "error_description") is { } description ? $"{error}: {description}" : error)}";
     }
 
-    /// <summary>Sanitizes untrusted text for logging. An issuer may echo the request, so every encoding of the secret is redacted.</summary>
+    /// <summary>
+    /// Sanitizes untrusted text for logging. An issuer may echo the request, so every encoding of the secret is
+    /// redacted.
+    /// </summary>
     private string Quote(string text)
     {
         var secret = options.ClientSecret!; // checked
         var escaped = Uri.EscapeDataString(secret);
         string[] forms = [BasicCredentials, escaped, escaped.Replace("%20", "+", StringComparison.Ordinal), secret];
-        foreach (var form in forms) text = text.Replace(form, "***", StringComparison.OrdinalIgnoreCase);
+        foreach (var form in forms)
+            text = text.Replace(form, "***", StringComparison.OrdinalIgnoreCase);
         return string.Concat(text.Take(QuoteLengthMax).Select(static c => char.IsControl(c) ? ' ' : c)).TrimEnd('.');
     }
 
@@ -137,10 +190,14 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
     }
 
     private static string? Field(JsonDocument? json, string name) =>
-        json?.RootElement is { ValueKind: JsonValueKind.Object } root && root.TryGetProperty(name, out var value)
-            && value.ValueKind is JsonValueKind.String or JsonValueKind.Number ? value.ToString() : null;
+        json?.RootElement is { ValueKind: JsonValueKind.Object } root
+        && root.TryGetProperty(name, out var value)
+        && value.ValueKind is JsonValueKind.String or JsonValueKind.Number
+            ? value.ToString()
+            : null;
 
-    private static OidcResult Transient(string detail) => new() { Problem = new Problem(ErrorCode.NetworkException, Detail: detail) };
+    private static OidcResult Transient(string detail) =>
+        new() { Problem = new Problem(ErrorCode.NetworkException, Detail: detail) };
 
     private static OidcResult Permanent(string detail, string remedy) =>
         new() { Problem = new Problem(ErrorCode.SaslAuthenticationFailed, Detail: detail, Remedy: remedy) };

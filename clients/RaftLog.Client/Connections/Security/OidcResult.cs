@@ -1,6 +1,8 @@
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>The outcome of one token request: a token, or a problem. Not a record, so that it never prints the token.</summary>
+/// <summary>
+/// The outcome of one token request: a token, or a problem. Not a record, so that it never prints the token.
+/// </summary>
 internal sealed class OidcResult
 {
     internal string? Token { get; init; }

@@ -2,13 +2,22 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>Shares one OIDC token, and one request for the next, among all connections of a client. Refreshes on demand. Thread-safe.</summary>
+/// <summary>
+/// Shares one OIDC token, and one request for the next, among all connections of a client. Refreshes on demand.
+/// Thread-safe.
+/// </summary>
 internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions options)
 {
-    /// <summary>The share of its lifetime after which a token is refreshed. Connections reauthenticate later than this, so they get a new token.</summary>
+    /// <summary>
+    /// The share of its lifetime after which a token is refreshed. Connections reauthenticate later than this, so they
+    /// get a new token.
+    /// </summary>
     private const double RefreshAt = 0.75;
 
-    /// <summary>The share of its lifetime after which a token counts as expired: it must still be valid when the broker validates it.</summary>
+    /// <summary>
+    /// The share of its lifetime after which a token counts as expired: it must still be valid when the broker
+    /// validates it.
+    /// </summary>
     private const double ExpireAt = 0.98;
 
     /// <summary>The longest wait for a refresh while the current token is valid.</summary>
@@ -29,16 +38,21 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
     /// <exception cref="CallFailedException">There is no valid token, and the request for one failed.</exception>
     internal async ValueTask<string> GetAsync(CancellationToken ct)
     {
-        if (CurrentBefore(RefreshAt) is { } fresh) return fresh;
+        if (CurrentBefore(RefreshAt) is { } fresh)
+            return fresh;
         var request = Request();
         if (CurrentBefore(ExpireAt) is not null)
         {
-            await ((Task)request).WaitAsync(RefreshWaitMax, options.TimeProvider, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (CurrentBefore(ExpireAt) is { } valid) return valid;
+            await ((Task)request)
+                .WaitAsync(RefreshWaitMax, options.TimeProvider, ct)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (CurrentBefore(ExpireAt) is { } valid)
+                return valid;
         }
 
         var result = await request.WaitAsync(ct).ConfigureAwait(false);
-        return result.Token ?? throw new CallFailedException(result.Problem!, mayHaveArrived: false); // set if there is no token
+        // set if there is no token
+        return result.Token ?? throw new CallFailedException(result.Problem!, mayHaveArrived: false);
     }
 
     /// <summary>Drops a token that a broker has rejected, as after the issuer has rotated its keys.</summary>
@@ -46,21 +60,32 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
     {
         lock (_gate)
         {
-            if (_current?.Token == token) _current = null;
+            if (_current?.Token == token)
+                _current = null;
         }
     }
 
     private string? CurrentBefore(double share) =>
-        _current is { } current && options.TimeProvider.GetElapsedTime(current.RequestedAt) < current.Lifetime * share ? current.Token : null;
+        _current is { } current && options.TimeProvider.GetElapsedTime(current.RequestedAt) < current.Lifetime * share
+            ? current.Token
+            : null;
 
-    /// <summary>The request in flight, or a new one. A result is reused for the longest backoff, so that retries do not flood the issuer.</summary>
+    /// <summary>
+    /// The request in flight, or a new one. A result is reused for the longest backoff, so that retries do not flood
+    /// the issuer.
+    /// </summary>
     private Task<OidcResult> Request()
     {
         lock (_gate)
         {
             var backoff = options.RetryBackoffMax;
-            if (_request is { IsCompleted: true, Result: { Token: not null } last } && last.Lifetime / 2 < backoff) backoff = last.Lifetime / 2;
-            if (_request is null || (_request.IsCompleted && options.TimeProvider.GetElapsedTime(_respondedAt) >= backoff)) _request = Task.Run(RefreshAsync);
+            if (_request is { IsCompleted: true, Result: { Token: not null } last } && last.Lifetime / 2 < backoff)
+                backoff = last.Lifetime / 2;
+            if (
+                _request is null
+                || (_request.IsCompleted && options.TimeProvider.GetElapsedTime(_respondedAt) >= backoff)
+            )
+                _request = Task.Run(RefreshAsync);
             return _request;
         }
     }
@@ -71,10 +96,12 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
         lock (_gate)
         {
             _respondedAt = options.TimeProvider.GetTimestamp();
-            if (result.Token is not null) _current = result;
+            if (result.Token is not null)
+                _current = result;
         }
 
-        if (result.Problem is { } problem && CurrentBefore(ExpireAt) is not null) OidcLog.RefreshFailed(_log, problem.Description);
+        if (result.Problem is { } problem && CurrentBefore(ExpireAt) is not null)
+            OidcLog.RefreshFailed(_log, problem.Description);
         return result;
     }
 }

@@ -7,7 +7,8 @@ internal sealed class PlainConversation(string username, string password) : ISas
 {
     public string Mechanism => "PLAIN";
 
-    public ValueTask<byte[]> BeginAsync(CancellationToken ct) => ValueTask.FromResult(Encoding.UTF8.GetBytes($"\0{username}\0{password}"));
+    public ValueTask<byte[]> BeginAsync(CancellationToken ct) =>
+        ValueTask.FromResult(Encoding.UTF8.GetBytes($"\0{username}\0{password}"));
 
     public byte[]? EvaluateChallenge(ReadOnlySpan<byte> token) => null;
 }

@@ -5,12 +5,19 @@ namespace RaftLog.Client.Connections.Security;
 /// <summary>Performs SASL authentication on an established connection.</summary>
 internal static class SaslClientAuthenticator
 {
-    private const string Remedy = "Check Sasl in the client's options: the mechanism, the user and the password or token.";
+    private const string Remedy =
+        "Check Sasl in the client's options: the mechanism, the user and the password or token.";
 
     /// <summary>Authenticates or reauthenticates.</summary>
     /// <returns>The session lifetime; null if the session does not expire.</returns>
-    /// <exception cref="CallFailedException">The broker rejected the credentials, failed verification, or did not respond.</exception>
-    internal static async Task<TimeSpan?> RunAsync(BrokerConnection connection, ConnectionServices services, CancellationToken ct)
+    /// <exception cref="CallFailedException">
+    /// The broker rejected the credentials, failed verification, or did not respond.
+    /// </exception>
+    internal static async Task<TimeSpan?> RunAsync(
+        BrokerConnection connection,
+        ConnectionServices services,
+        CancellationToken ct
+    )
     {
         var timeout = services.Options.RequestTimeout;
         var conversation = CreateConversation(services.Options.Sasl!, services.Tokens); // checked by the callers
@@ -18,14 +25,24 @@ internal static class SaslClientAuthenticator
         var lifetimeMs = 0L;
         try
         {
-            for (var token = await BeginAsync(connection, conversation, services, ct).ConfigureAwait(false); token is not null;)
+            for (
+                var token = await BeginAsync(connection, conversation, services, ct).ConfigureAwait(false);
+                token is not null;
+
+            )
             {
-                using var response = await connection.CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
-                    new SaslAuthenticateRequest { AuthBytes = token }, timeout, ct).ConfigureAwait(false);
+                using var response = await connection
+                    .CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+                        new SaslAuthenticateRequest { AuthBytes = token },
+                        timeout,
+                        ct
+                    )
+                    .ConfigureAwait(false);
                 var body = response.Body;
                 if (body.ErrorCode != ErrorCode.None)
                 {
-                    if (conversation is BearerConversation { Token: { } rejected }) services.Tokens?.Reject(rejected);
+                    if (conversation is BearerConversation { Token: { } rejected })
+                        services.Tokens?.Reject(rejected);
                     throw Rejected(connection, body.ErrorCode, body.ErrorMessage);
                 }
 
@@ -41,32 +58,64 @@ internal static class SaslClientAuthenticator
         return lifetimeMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(lifetimeMs, int.MaxValue)) : null;
     }
 
-    private static ISaslConversation CreateConversation(SaslOptions options, OidcTokenCache? tokens) => options.Mechanism switch
-    {
-        // Validation guarantees that each mechanism's options are set.
-        SaslMechanism.Plain => new PlainConversation(options.Username!, options.Password!),
-        SaslMechanism.OAuthBearer => new BearerConversation(tokens is null ? options.TokenProvider! : tokens.GetAsync, options.Extensions),
-        SaslMechanism.ScramSha256 =>
-            new ScramConversation("SCRAM-SHA-256", HashAlgorithmName.SHA256, options.Username!, options.Password!, ScramConversation.NewNonce()),
-        _ => new ScramConversation("SCRAM-SHA-512", HashAlgorithmName.SHA512, options.Username!, options.Password!, ScramConversation.NewNonce()),
-    };
+    private static ISaslConversation CreateConversation(SaslOptions options, OidcTokenCache? tokens) =>
+        options.Mechanism switch
+        {
+            // Validation guarantees that each mechanism's options are set.
+            SaslMechanism.Plain => new PlainConversation(options.Username!, options.Password!),
+            SaslMechanism.OAuthBearer => new BearerConversation(
+                tokens is null ? options.TokenProvider! : tokens.GetAsync,
+                options.Extensions
+            ),
+            SaslMechanism.ScramSha256 => new ScramConversation(
+                "SCRAM-SHA-256",
+                HashAlgorithmName.SHA256,
+                options.Username!,
+                options.Password!,
+                ScramConversation.NewNonce()
+            ),
+            _ => new ScramConversation(
+                "SCRAM-SHA-512",
+                HashAlgorithmName.SHA512,
+                options.Username!,
+                options.Password!,
+                ScramConversation.NewNonce()
+            ),
+        };
 
-    private static async Task HandshakeAsync(BrokerConnection connection, string mechanism, TimeSpan timeout, CancellationToken ct)
+    private static async Task HandshakeAsync(
+        BrokerConnection connection,
+        string mechanism,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
     {
         const string NoSasl = "This listener does not use SASL.";
         const string UsePort = "Leave Sasl out of the client's options, or use the address of a SASL listener.";
-        if (!connection.Versions.TryChoose(ApiKey.SaslHandshake, out _, out _)) throw Failure(connection, ErrorCode.UnsupportedSaslMechanism, NoSasl, UsePort);
-        using var response = await connection.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
-            new SaslHandshakeRequest { Mechanism = mechanism }, timeout, ct).ConfigureAwait(false);
+        if (!connection.Versions.TryChoose(ApiKey.SaslHandshake, out _, out _))
+            throw Failure(connection, ErrorCode.UnsupportedSaslMechanism, NoSasl, UsePort);
+        using var response = await connection
+            .CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
+                new SaslHandshakeRequest { Mechanism = mechanism },
+                timeout,
+                ct
+            )
+            .ConfigureAwait(false);
         var body = response.Body;
-        if (body.ErrorCode == ErrorCode.None) return;
-        if (body.ErrorCode == ErrorCode.IllegalSaslState) throw Failure(connection, body.ErrorCode, NoSasl, UsePort);
+        if (body.ErrorCode == ErrorCode.None)
+            return;
+        if (body.ErrorCode == ErrorCode.IllegalSaslState)
+            throw Failure(connection, body.ErrorCode, NoSasl, UsePort);
         var offered = body.Mechanisms.Count == 0 ? "" : $" Enabled mechanisms: {string.Join(", ", body.Mechanisms)}.";
         throw Rejected(connection, body.ErrorCode, $"The listener does not accept {mechanism}.{offered}");
     }
 
     private static async Task<byte[]?> BeginAsync(
-        BrokerConnection connection, ISaslConversation conversation, ConnectionServices services, CancellationToken ct)
+        BrokerConnection connection,
+        ISaslConversation conversation,
+        ConnectionServices services,
+        CancellationToken ct
+    )
     {
         var options = services.Options;
         using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
@@ -78,7 +127,13 @@ internal static class SaslClientAuthenticator
         }
         catch (CallFailedException e)
         {
-            throw new CallFailedException(e.Problem with { Where = connection.Address.ToString() }, mayHaveArrived: false);
+            throw new CallFailedException(
+                e.Problem with
+                {
+                    Where = connection.Address.ToString(),
+                },
+                mayHaveArrived: false
+            );
         }
         catch (Exception e) when (e is not SaslException && !ct.IsCancellationRequested)
         {
@@ -91,8 +146,13 @@ internal static class SaslClientAuthenticator
         }
     }
 
-    private static CallFailedException Rejected(BrokerConnection connection, ErrorCode code, string? detail) => Failure(connection, code, detail, Remedy);
+    private static CallFailedException Rejected(BrokerConnection connection, ErrorCode code, string? detail) =>
+        Failure(connection, code, detail, Remedy);
 
-    private static CallFailedException Failure(BrokerConnection connection, ErrorCode code, string? detail, string remedy) =>
-        new(new Problem(code, connection.Address.ToString(), detail, Remedy: remedy), mayHaveArrived: false);
+    private static CallFailedException Failure(
+        BrokerConnection connection,
+        ErrorCode code,
+        string? detail,
+        string remedy
+    ) => new(new Problem(code, connection.Address.ToString(), detail, Remedy: remedy), mayHaveArrived: false);
 }

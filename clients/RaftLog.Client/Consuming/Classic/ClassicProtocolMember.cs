@@ -3,15 +3,15 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Consuming.Classic;
 
 /// <summary>
-/// A group member that uses the classic protocol, for clusters without KIP-848. In each rebalance all members send JoinGroup, the leader computes the
-/// assignment, and all receive it through SyncGroup.
+/// A group member that uses the classic protocol, for clusters without KIP-848. In each rebalance all members send
+/// JoinGroup, the leader computes the assignment, and all receive it through SyncGroup.
 /// </summary>
 /// <remarks>
 /// <code>
 /// joining -- all have joined --> syncing -- the leader has assigned --> stable -- rebalance --> releasing -- revoked --> joining
 /// </code>
-/// The member revokes all partitions before rejoining (eager), unless it offers only the cooperative assignor. A cooperative member keeps its
-/// partitions, and rejoins a second time if it had to revoke some.
+/// The member revokes all partitions before rejoining (eager), unless it offers only the cooperative assignor. A
+/// cooperative member keeps its partitions, and rejoins a second time if it had to revoke some.
 /// </remarks>
 internal sealed class ClassicProtocolMember(GroupSettings settings, Func<ClusterView> view) : IGroupMember
 {
@@ -51,7 +51,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     public bool HasLeft { get; private set; }
 
     /// <summary>True while it rejoins without any partitions.</summary>
-    internal bool IsJoiningWithoutPartitions => _phase is Phase.Joining or Phase.Syncing && _ownership.With(Target).Count == 0;
+    internal bool IsJoiningWithoutPartitions =>
+        _phase is Phase.Joining or Phase.Syncing && _ownership.With(Target).Count == 0;
 
     /// <summary>True if its next request is a join.</summary>
     internal bool IsAboutToJoin => _phase == Phase.Joining && !_isLeaving && !Target.IsLost;
@@ -60,18 +61,28 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     public IWireMessage? NextRequest(bool isDue)
     {
-        if (HasLeft) return null;
+        if (HasLeft)
+            return null;
         if (_isLeaving)
         {
             // A static member does not leave on shutdown, so it keeps its assignment until its session expires.
             if (_memberId.Length > 0 && (settings.InstanceId is null || !_isLeavingPermanently))
-                return new LeaveGroupRequest { GroupId = settings.GroupId, Members = [new() { MemberId = _memberId, GroupInstanceId = settings.InstanceId }] };
+                return new LeaveGroupRequest
+                {
+                    GroupId = settings.GroupId,
+                    Members = [new() { MemberId = _memberId, GroupInstanceId = settings.InstanceId }],
+                };
             CompleteLeave();
             return null;
         }
 
-        if (Target.IsLost) return null;
-        if (_phase == Phase.Stable && (_hasNewTopics || (_isLeader && PartitionCounts().Any(s => _partitionCounts[s.Key] != s.Value)))) Rebalance();
+        if (Target.IsLost)
+            return null;
+        if (
+            _phase == Phase.Stable
+            && (_hasNewTopics || (_isLeader && PartitionCounts().Any(s => _partitionCounts[s.Key] != s.Value)))
+        )
+            Rebalance();
         return _phase switch
         {
             Phase.Joining => Join(),
@@ -114,12 +125,14 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     {
         if (Target.IsLost)
         {
-            if (!ReferenceEquals(reconciled, Target)) return;
+            if (!ReferenceEquals(reconciled, Target))
+                return;
             Target = TargetAssignment.Empty();
         }
 
         _ownership.Owned = ownedPartitions;
-        if (_phase == Phase.Releasing && ReferenceEquals(reconciled, Target) && ownedPartitions.Count == 0) _phase = Phase.Joining;
+        if (_phase == Phase.Releasing && ReferenceEquals(reconciled, Target) && ownedPartitions.Count == 0)
+            _phase = Phase.Joining;
         RejoinIfReleased();
     }
 
@@ -142,7 +155,10 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
             ProtocolType = "consumer",
             SessionTimeoutMs = (int)settings.SessionTimeout.TotalMilliseconds,
             RebalanceTimeoutMs = (int)settings.RebalanceTimeout.TotalMilliseconds,
-            Protocols = [.. settings.Assignors.Select(a => new JoinGroupRequest.Protocol { Name = a, Metadata = subscription })],
+            Protocols =
+            [
+                .. settings.Assignors.Select(a => new JoinGroupRequest.Protocol { Name = a, Metadata = subscription }),
+            ],
         };
     }
 
@@ -157,20 +173,37 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
             ProtocolType = "consumer",
             ProtocolName = _assignor,
         };
-        if (!_isLeader) return request;
+        if (!_isLeader)
+            return request;
         _partitionCounts = PartitionCounts();
         _missing = [.. _partitionCounts.Where(static s => s.Value == 0).Select(static s => s.Key)];
-        if (!_assigns) return request;
-        var assignment = _assignor == StickyAssignor.Name ? StickyAssignor.Assign(_members, SizeOf) : RangeAssignor.Assign(_members, SizeOf);
+        if (!_assigns)
+            return request;
+        var assignment =
+            _assignor == StickyAssignor.Name
+                ? StickyAssignor.Assign(_members, SizeOf)
+                : RangeAssignor.Assign(_members, SizeOf);
         foreach (var (member, partitions) in assignment)
-            request.Assignments.Add(new SyncGroupRequest.AssignmentRow { MemberId = member, Assignment = GroupAssignment.Encode(partitions) });
+            request.Assignments.Add(
+                new SyncGroupRequest.AssignmentRow
+                {
+                    MemberId = member,
+                    Assignment = GroupAssignment.Encode(partitions),
+                }
+            );
         return request;
 
         int SizeOf(string topic) => _partitionCounts[topic];
     }
 
     private HeartbeatRequest CreateHeartbeat() =>
-        new() { GroupId = settings.GroupId, MemberId = _memberId, GenerationId = _generation, GroupInstanceId = settings.InstanceId };
+        new()
+        {
+            GroupId = settings.GroupId,
+            MemberId = _memberId,
+            GenerationId = _generation,
+            GroupInstanceId = settings.InstanceId,
+        };
 
     private Problem? HandleJoinResponse(JoinGroupResponse joined)
     {
@@ -186,7 +219,13 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
                 // A returning static leader skips the assignment and only monitors topic metadata (KIP-814).
                 _assigns = _isLeader && !joined.SkipAssignment;
                 _members = [.. joined.Members.Select(GroupSubscription.Decode)];
-                _missing = [.. _members.SelectMany(static m => m.Topics).Distinct(StringComparer.Ordinal).Where(t => !view().Topics.ContainsKey(t))];
+                _missing =
+                [
+                    .. _members
+                        .SelectMany(static m => m.Topics)
+                        .Distinct(StringComparer.Ordinal)
+                        .Where(t => !view().Topics.ContainsKey(t)),
+                ];
                 _phase = Phase.Syncing;
                 return null;
             default:
@@ -196,15 +235,21 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     private Problem? HandleSyncResponse(SyncGroupResponse synced)
     {
-        if (synced.ErrorCode != ErrorCode.None) return HandleError(synced.ErrorCode);
+        if (synced.ErrorCode != ErrorCode.None)
+            return HandleError(synced.ErrorCode);
         _phase = Phase.Stable;
         var partitions = GroupAssignment.Decode(synced.Assignment);
-        if (!partitions.SetEquals(Target.Partitions)) Target = new TargetAssignment(partitions);
+        if (!partitions.SetEquals(Target.Partitions))
+            Target = new TargetAssignment(partitions);
         RejoinIfReleased();
 
-        // A restarted static member gets its old assignment, even if its pattern now matches other topics. A sole member must detect that itself.
+        // A restarted static member gets its old assignment, even if its pattern now matches other topics. A sole
+        // member must detect that itself.
         if (settings is { Pattern: not null, InstanceId: not null } && !_assigns && _members.Count == 1)
-            _hasNewTopics |= !partitions.Select(static p => p.Topic).ToHashSet().SetEquals(_partitionCounts.Where(static s => s.Value > 0).Select(static s => s.Key));
+            _hasNewTopics |= !partitions
+                .Select(static p => p.Topic)
+                .ToHashSet()
+                .SetEquals(_partitionCounts.Where(static s => s.Value > 0).Select(static s => s.Key));
         return null;
     }
 
@@ -220,7 +265,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
             case ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration:
                 var isUnknownMember = code == ErrorCode.UnknownMemberId;
                 ResetMembership();
-                if (isUnknownMember) _memberId = "";
+                if (isUnknownMember)
+                    _memberId = "";
                 return null;
             case ErrorCode.FencedInstanceId:
                 // Another consumer has taken over this instance id and its partitions.
@@ -234,7 +280,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     private void Rebalance()
     {
-        if (_phase == Phase.Releasing) return;
+        if (_phase == Phase.Releasing)
+            return;
         if (_isCooperative || _ownership.With(Target).Count == 0)
         {
             _phase = Phase.Joining;
@@ -246,11 +293,13 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     }
 
     /// <summary>
-    /// Rejoins after releasing a partition claimed in JoinGroup, because the cooperative assignor withheld it from the other members.
+    /// Rejoins after releasing a partition claimed in JoinGroup, because the cooperative assignor withheld it from the
+    /// other members.
     /// </summary>
     private void RejoinIfReleased()
     {
-        if (_phase == Phase.Stable && _isCooperative && !_claimed.IsSubsetOf(_ownership.With(Target))) _phase = Phase.Joining;
+        if (_phase == Phase.Stable && _isCooperative && !_claimed.IsSubsetOf(_ownership.With(Target)))
+            _phase = Phase.Joining;
     }
 
     private void CompleteLeave()
@@ -268,11 +317,15 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         Target = TargetAssignment.Lost();
     }
 
-    /// <summary>Returns the partition count of each subscribed topic. The leader triggers a rebalance when a count changes.</summary>
+    /// <summary>
+    /// Returns the partition count of each subscribed topic. The leader triggers a rebalance when a count changes.
+    /// </summary>
     private Dictionary<string, int> PartitionCounts()
     {
         var topics = view().Topics;
-        return _members.SelectMany(static m => m.Topics).Distinct(StringComparer.Ordinal)
+        return _members
+            .SelectMany(static m => m.Topics)
+            .Distinct(StringComparer.Ordinal)
             .ToDictionary(static t => t, t => topics.TryGetValue(t, out var known) ? known.Partitions.Length : 0);
     }
 }

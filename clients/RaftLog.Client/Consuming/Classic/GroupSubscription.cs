@@ -7,9 +7,16 @@ namespace RaftLog.Client.Consuming.Classic;
 /// <param name="Owned">The partitions that the member claims to own.</param>
 /// <param name="Generation">The generation of that claim; -1 if not reported.</param>
 internal sealed record GroupSubscription(
-    string MemberId, string? InstanceId, IReadOnlyList<string> Topics, IReadOnlyList<TopicPartition> Owned, int Generation)
+    string MemberId,
+    string? InstanceId,
+    IReadOnlyList<string> Topics,
+    IReadOnlyList<TopicPartition> Owned,
+    int Generation
+)
 {
-    /// <summary>A version that includes the generation (added in Kafka 3.2). Older readers ignore unknown fields.</summary>
+    /// <summary>
+    /// A version that includes the generation (added in Kafka 3.2). Older readers ignore unknown fields.
+    /// </summary>
     private const short Version = 3;
 
     /// <summary>Encodes a subscription in the standard consumer protocol format.</summary>
@@ -21,8 +28,13 @@ internal sealed record GroupSubscription(
             GenerationId = generation,
             OwnedPartitions =
             [
-                .. owned.GroupBy(static p => p.Topic, static p => p.Partition)
-                    .Select(static t => new ConsumerProtocolSubscription.TopicPartition { Topic = t.Key, Partitions = [.. t] }),
+                .. owned
+                    .GroupBy(static p => p.Topic, static p => p.Partition)
+                    .Select(static t => new ConsumerProtocolSubscription.TopicPartition
+                    {
+                        Topic = t.Key,
+                        Partitions = [.. t],
+                    }),
             ],
         };
         return WireFormat.EncodePrefixed(Version, subscription, Version);
@@ -31,13 +43,20 @@ internal sealed record GroupSubscription(
     /// <summary>Decodes a member's metadata. Returns an empty subscription if the version prefix is invalid.</summary>
     internal static GroupSubscription Decode(JoinGroupResponse.Member member)
     {
-        if (!WireFormat.TryReadPrefix(member.Metadata, out var version, out var bytes) || version < 0) return new(member.MemberId, member.GroupInstanceId, [], [], -1);
+        if (!WireFormat.TryReadPrefix(member.Metadata, out var version, out var bytes) || version < 0)
+            return new(member.MemberId, member.GroupInstanceId, [], [], -1);
         var subscription = WireFormat.Decode<ConsumerProtocolSubscription>(bytes, Math.Min(version, Version));
         return new GroupSubscription(
             member.MemberId,
             member.GroupInstanceId,
             subscription.Topics,
-            [.. subscription.OwnedPartitions.SelectMany(static t => t.Partitions, static (t, p) => new TopicPartition(t.Topic, p))],
-            subscription.GenerationId);
+            [
+                .. subscription.OwnedPartitions.SelectMany(
+                    static t => t.Partitions,
+                    static (t, p) => new TopicPartition(t.Topic, p)
+                ),
+            ],
+            subscription.GenerationId
+        );
     }
 }

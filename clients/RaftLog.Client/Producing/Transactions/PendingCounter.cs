@@ -11,14 +11,16 @@ internal sealed class PendingCounter
 
     internal void Add()
     {
-        lock (_gate) _count++;
+        lock (_gate)
+            _count++;
     }
 
     internal void Remove()
     {
         lock (_gate)
         {
-            if (--_count > 0) return;
+            if (--_count > 0)
+                return;
             _none?.SetResult();
             _none = null;
         }
@@ -26,6 +28,9 @@ internal sealed class PendingCounter
 
     internal Task WhenEmptyAsync(CancellationToken ct)
     {
-        lock (_gate) return _count == 0 ? Task.CompletedTask : (_none ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task.WaitAsync(ct);
+        lock (_gate)
+            return _count == 0
+                ? Task.CompletedTask
+                : (_none ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task.WaitAsync(ct);
     }
 }

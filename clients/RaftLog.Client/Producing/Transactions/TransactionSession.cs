@@ -3,19 +3,24 @@ using RaftLog.Client.Connections;
 namespace RaftLog.Client.Producing.Transactions;
 
 /// <summary>
-/// Runs one producer's transactions in sequence. A commit or abort runs in the background and callers only wait for it, so cancellation or a timeout
-/// never leaves a transaction half finished. Thread-safe.
+/// Runs one producer's transactions in sequence. A commit or abort runs in the background and callers only wait for it,
+/// so cancellation or a timeout never leaves a transaction half finished. Thread-safe.
 /// </summary>
 internal sealed class TransactionSession : IAsyncDisposable
 {
-    private const string FencedDetail = "The producer was fenced: another producer uses the same TransactionalId, or a transaction took longer than TransactionTimeout.";
-    private const string FencedRemedy = "Dispose this producer. Create a new one, unless another producer is meant to own the TransactionalId.";
+    private const string FencedDetail =
+        "The producer was fenced: another producer uses the same TransactionalId, or a transaction took longer than TransactionTimeout.";
+    private const string FencedRemedy =
+        "Dispose this producer. Create a new one, unless another producer is meant to own the TransactionalId.";
 
     private readonly RaftLogClient _client;
     private readonly ProducerSettings _settings;
     private readonly TransactionCalls _calls;
 
-    /// <summary>Not shared: a request may wait at a broker for the previous transaction's markers, which would block other producers.</summary>
+    /// <summary>
+    /// Not shared: a request may wait at a broker for the previous transaction's markers, which would block other
+    /// producers.
+    /// </summary>
     private readonly ConnectionSet _connections;
     private readonly CancellationTokenSource _shutdown = new();
     private readonly Lazy<Task> _disposal;
@@ -50,10 +55,13 @@ internal sealed class TransactionSession : IAsyncDisposable
         {
             Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
 
-            // Reuse an InitProducerId call that is still running. Of two concurrent calls, the later would fence the earlier.
-            if (_starting is null or { IsCompleted: true }) _starting = BumpEpochAsync();
+            // Reuse an InitProducerId call that is still running. Of two concurrent calls, the later would fence the
+            // earlier.
+            if (_starting is null or { IsCompleted: true })
+                _starting = BumpEpochAsync();
             await _starting.WaitAsync(ct).ConfigureAwait(false);
-            if (_fenced is { } fenced) throw fenced.Copy();
+            if (_fenced is { } fenced)
+                throw fenced.Copy();
             lock (_gate)
             {
                 Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
@@ -74,31 +82,41 @@ internal sealed class TransactionSession : IAsyncDisposable
     /// <summary>Sends the open transaction's records and waits for their results.</summary>
     internal async Task FlushAsync(CancellationToken ct)
     {
-        if (_current is not { Outcome: TransactionOutcome.Open } work) return;
+        if (_current is not { Outcome: TransactionOutcome.Open } work)
+            return;
         await work.Records.WaitForResultsAsync(ct).ConfigureAwait(false);
-        if (work.Failure is { } failure) throw failure.Copy();
+        if (work.Failure is { } failure)
+            throw failure.Copy();
     }
 
     internal async Task CommitAsync(TransactionWork work, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
         End(work, commits: true);
-        if (work.IsAbandoned) throw new InvalidOperationException("This transaction was aborted or disposed, or its producer was disposed. It cannot be committed.");
+        if (work.IsAbandoned)
+            throw new InvalidOperationException(
+                "This transaction was aborted or disposed, or its producer was disposed. It cannot be committed."
+            );
         await WaitAsync(work, _client.Options.CallTimeout, ct).ConfigureAwait(false);
         var outcome = work.Outcome;
-        if (outcome == TransactionOutcome.Committed) return;
+        if (outcome == TransactionOutcome.Committed)
+            return;
         ct.ThrowIfCancellationRequested();
-        throw (_fenced ?? work.Failure ?? TimedOut("Committing")).WithDetail(outcome == TransactionOutcome.Aborted
-            ? "The transaction is aborted."
-            : "It is not known whether the transaction is committed.");
+        throw (_fenced ?? work.Failure ?? TimedOut("Committing")).WithDetail(
+            outcome == TransactionOutcome.Aborted
+                ? "The transaction is aborted."
+                : "It is not known whether the transaction is committed."
+        );
     }
 
     internal async Task AbortAsync(TransactionWork work, CancellationToken ct)
     {
         End(work, commits: false);
-        if (work.Outcome != TransactionOutcome.Aborted) throw new InvalidOperationException("This transaction is or may be committed. It cannot be aborted.");
+        if (work.Outcome != TransactionOutcome.Aborted)
+            throw new InvalidOperationException("This transaction is or may be committed. It cannot be aborted.");
         await WaitAsync(work, _client.Options.CallTimeout, ct).ConfigureAwait(false);
-        if (work.Ended.IsCompleted) return;
+        if (work.Ended.IsCompleted)
+            return;
         ct.ThrowIfCancellationRequested();
         throw TimedOut("Aborting");
     }
@@ -110,19 +128,24 @@ internal sealed class TransactionSession : IAsyncDisposable
         return WaitAsync(work, _settings.DisposeTimeout, ct);
     }
 
-    /// <summary>Ends the current transaction within the shutdown timeout. If that expires, the later disposal does not wait.</summary>
+    /// <summary>
+    /// Ends the current transaction within the shutdown timeout. If that expires, the later disposal does not wait.
+    /// </summary>
     internal async Task DrainAsync(CancellationToken ct)
     {
-        if (_current is not { } work) return;
+        if (_current is not { } work)
+            return;
         await AbortIfOpenAsync(work, ct).ConfigureAwait(false);
-        if (!work.Ended.IsCompleted) await _shutdown.CancelAsync().ConfigureAwait(false);
+        if (!work.Ended.IsCompleted)
+            await _shutdown.CancelAsync().ConfigureAwait(false);
     }
 
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
     private async ValueTask AcquireLockAsync(CancellationToken ct)
     {
-        if (await _transactionLock.WaitAsync(0, ct).ConfigureAwait(false)) return;
+        if (await _transactionLock.WaitAsync(0, ct).ConfigureAwait(false))
+            return;
         using var limit = new CancellationTokenSource(_client.Options.CallTimeout, Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
         try
@@ -132,9 +155,16 @@ internal sealed class TransactionSession : IAsyncDisposable
         catch (OperationCanceledException)
         {
             ct.ThrowIfCancellationRequested();
-            throw TimedOut("Beginning", _current?.Outcome == TransactionOutcome.Open
-                ? new Problem(ErrorCode.ConcurrentTransactions, Detail: "The previous transaction is still open.", Remedy: "A producer runs one transaction at a time: commit or dispose it first.")
-                : null);
+            throw TimedOut(
+                "Beginning",
+                _current?.Outcome == TransactionOutcome.Open
+                    ? new Problem(
+                        ErrorCode.ConcurrentTransactions,
+                        Detail: "The previous transaction is still open.",
+                        Remedy: "A producer runs one transaction at a time: commit or dispose it first."
+                    )
+                    : null
+            );
         }
     }
 
@@ -142,11 +172,16 @@ internal sealed class TransactionSession : IAsyncDisposable
         await work.Ended.WaitAsync(limit, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private RaftLogException TimedOut(string verb, Problem? problem = null) =>
-        new($"{verb} a transaction of {_calls.Id}", problem ?? _calls.LastProblem ?? new Problem(ErrorCode.RequestTimedOut), _client.Options.CallTimeout);
+        new(
+            $"{verb} a transaction of {_calls.Id}",
+            problem ?? _calls.LastProblem ?? new Problem(ErrorCode.RequestTimedOut),
+            _client.Options.CallTimeout
+        );
 
     private void End(TransactionWork work, bool commits)
     {
-        if (work.TryClose(commits)) _ = EndAsync(work, commits);
+        if (work.TryClose(commits))
+            _ = EndAsync(work, commits);
     }
 
     private async Task EndAsync(TransactionWork work, bool commits)
@@ -154,16 +189,18 @@ internal sealed class TransactionSession : IAsyncDisposable
         try
         {
             work.SetOutcome(commits ? await TryCommitAsync(work).ConfigureAwait(false) : TransactionOutcome.Aborted);
-            if (work.Outcome != TransactionOutcome.Committed) await RollBackAsync(work).ConfigureAwait(false);
+            if (work.Outcome != TransactionOutcome.Committed)
+                await RollBackAsync(work).ConfigureAwait(false);
 
             // V1 transactions share an epoch, so a delayed request could join or end the next transaction.
             _needsEpoch |= !_identity.IsV2 && _calls.HasUnconfirmedRequests;
-            if (!_isDisposed) await BumpEpochAsync().ConfigureAwait(false);
+            if (!_isDisposed)
+                await BumpEpochAsync().ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            // Error boundary: this task is not awaited. The next BeginAsync bumps the epoch, which ends any leftover transaction, and reports any
-            // error.
+            // Error boundary: this task is not awaited. The next BeginAsync bumps the epoch, which ends any leftover
+            // transaction, and reports any error.
             work.Fail(e);
             _needsEpoch = true;
             await DropRecordsAsync().ConfigureAwait(false);
@@ -184,16 +221,22 @@ internal sealed class TransactionSession : IAsyncDisposable
             await work.Admissions.WhenEmptyAsync(_shutdown.Token).ConfigureAwait(false);
             await work.Records.WaitForResultsAsync(_shutdown.Token).ConfigureAwait(false);
             await work.Requests.WhenEmptyAsync(_shutdown.Token).ConfigureAwait(false);
-            if (work.Failure is not null) return TransactionOutcome.Aborted;
-            if (work.HasSent) _identity = await _calls.EndAsync(work.Identity, commits: true, onUnknownOutcome: () => mayBeCommitted = true).ConfigureAwait(false);
+            if (work.Failure is not null)
+                return TransactionOutcome.Aborted;
+            if (work.HasSent)
+                _identity = await _calls
+                    .EndAsync(work.Identity, commits: true, onUnknownOutcome: () => mayBeCommitted = true)
+                    .ConfigureAwait(false);
             return TransactionOutcome.Committed;
         }
         catch (RaftLogException e)
         {
             work.Fail(e);
 
-            // Only these errors prove an abort. Other errors concern the producer and do not reveal an earlier attempt's outcome.
-            if (e.ErrorCode is ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable) return TransactionOutcome.Aborted;
+            // Only these errors prove an abort. Other errors concern the producer and do not reveal an earlier
+            // attempt's outcome.
+            if (e.ErrorCode is ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable)
+                return TransactionOutcome.Aborted;
         }
         catch (OperationCanceledException)
         {
@@ -206,14 +249,17 @@ internal sealed class TransactionSession : IAsyncDisposable
     /// <summary>Aborts at the coordinator, whose response determines whether the producer can continue.</summary>
     private async Task RollBackAsync(TransactionWork work)
     {
-        var isDrained = work.Admissions.IsEmpty && work.Records.IsEmpty && work.Requests.IsEmpty && work.Failure is null;
-        if (isDrained && !work.HasSent) return;
+        var isDrained =
+            work.Admissions.IsEmpty && work.Records.IsEmpty && work.Requests.IsEmpty && work.Failure is null;
+        if (isDrained && !work.HasSent)
+            return;
         if (!isDrained)
         {
             work.Fail(new OperationCanceledException("The application aborted the transaction."));
             await DropRecordsAsync().ConfigureAwait(false);
 
-            // A write that arrives after the abort marker would leave a hanging transaction on brokers without verification (KIP-890).
+            // A write that arrives after the abort marker would leave a hanging transaction on brokers without
+            // verification (KIP-890).
             await work.Requests.WhenEmptyAsync(_shutdown.Token).ConfigureAwait(false);
         }
 
@@ -226,24 +272,34 @@ internal sealed class TransactionSession : IAsyncDisposable
         {
             Fence(e);
         }
-        catch (RaftLogException e) when (e.ErrorCode is ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidProducerIdMapping)
+        catch (RaftLogException e)
+            when (e.ErrorCode
+                    is ErrorCode.InvalidTxnState
+                        or ErrorCode.InvalidProducerEpoch
+                        or ErrorCode.InvalidProducerIdMapping
+            )
         {
             // The coordinator never saw the transaction, has already aborted it, or has expired the idle producer.
             _needsEpoch = true;
         }
     }
 
-    /// <summary>Discards the accumulator, because the partitions' sequence numbers are unknown. Sequences restart at 0 in the next epoch.</summary>
+    /// <summary>
+    /// Discards the accumulator, because the partitions' sequence numbers are unknown. Sequences restart at 0 in the
+    /// next epoch.
+    /// </summary>
     private async Task DropRecordsAsync()
     {
-        if (_records is not { } records) return;
+        if (_records is not { } records)
+            return;
         _records = null;
         await records.DisposeAsync().ConfigureAwait(false);
     }
 
     private async Task BumpEpochAsync()
     {
-        if (!_needsEpoch || _fenced is not null) return;
+        if (!_needsEpoch || _fenced is not null)
+            return;
         try
         {
             _identity = await _calls.InitAsync(_identity).ConfigureAwait(false);
@@ -256,15 +312,23 @@ internal sealed class TransactionSession : IAsyncDisposable
     }
 
     private void Fence(RaftLogException rejection) =>
-        _fenced = new RaftLogException($"Writing as {_calls.Id}", new Problem(ErrorCode.ProducerFenced, rejection.Where, FencedDetail, Remedy: FencedRemedy), TimeSpan.Zero)
-        { IsFatal = true };
+        _fenced = new RaftLogException(
+            $"Writing as {_calls.Id}",
+            new Problem(ErrorCode.ProducerFenced, rejection.Where, FencedDetail, Remedy: FencedRemedy),
+            TimeSpan.Zero
+        )
+        {
+            IsFatal = true,
+        };
 
     private async Task DisposeOnceAsync()
     {
-        lock (_gate) _isDisposed = true;
+        lock (_gate)
+            _isDisposed = true;
         await DrainAsync(CancellationToken.None).ConfigureAwait(false);
         await _shutdown.CancelAsync().ConfigureAwait(false);
-        if (_current is { } work) await work.Ended.ConfigureAwait(false);
+        if (_current is { } work)
+            await work.Ended.ConfigureAwait(false);
         await DropRecordsAsync().ConfigureAwait(false);
         _connections.Dispose();
         _client.Unregister(this);

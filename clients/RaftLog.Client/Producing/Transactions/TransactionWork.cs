@@ -4,11 +4,15 @@ using RaftLog.Client.Serialization;
 namespace RaftLog.Client.Producing.Transactions;
 
 /// <summary>
-/// Tracks one transaction's records, offsets and pending requests. <see cref="TransactionSession"/> commits or aborts it. Thread-safe.
+/// Tracks one transaction's records, offsets and pending requests. <see cref="TransactionSession"/> commits or aborts
+/// it. Thread-safe.
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>Each application call is either rejected or awaited before the transaction ends, so nothing leaks into the next transaction.</item>
+/// <item>
+/// Each application call is either rejected or awaited before the transaction ends, so nothing leaks into the next
+/// transaction.
+/// </item>
 /// <item>A failure is recorded before any caller sees it, so a commit that finds no failure has all the records.</item>
 /// <item>After a failure nothing more is sent.</item>
 /// </list>
@@ -48,14 +52,21 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     /// <summary>The partitions added to the transaction at the coordinator. Accessed only by the sender.</summary>
     internal HashSet<TopicPartition> AddedPartitions { get; } = [];
 
-    /// <summary>Completes when <see cref="Outcome"/> is final and the coordinator requests have finished. Never fails.</summary>
+    /// <summary>
+    /// Completes when <see cref="Outcome"/> is final and the coordinator requests have finished. Never fails.
+    /// </summary>
     internal Task Ended => _ended.Task;
 
     /// <summary>Marks the transaction as failed. Only the first failure is kept.</summary>
     internal void Fail(Exception reason)
     {
-        var failure = reason as RaftLogException
-            ?? new RaftLogException($"A transaction of {Id}", new Problem(ErrorCode.TransactionAbortable, null, reason.Message, reason), TimeSpan.Zero);
+        var failure =
+            reason as RaftLogException
+            ?? new RaftLogException(
+                $"A transaction of {Id}",
+                new Problem(ErrorCode.TransactionAbortable, null, reason.Message, reason),
+                TimeSpan.Zero
+            );
         Interlocked.CompareExchange(ref _failure, failure, null);
     }
 
@@ -63,12 +74,20 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     /// <exception cref="RaftLogException">The transaction has failed.</exception>
     internal void ThrowUnlessOpen()
     {
-        if (_outcome != TransactionOutcome.Open) throw new InvalidOperationException("This transaction has ended. Begin another one.");
-        if (Failure is { } failure) throw failure.Copy();
+        if (_outcome != TransactionOutcome.Open)
+            throw new InvalidOperationException("This transaction has ended. Begin another one.");
+        if (Failure is { } failure)
+            throw failure.Copy();
     }
 
     /// <inheritdoc cref="RecordAccumulator.AddAsync"/>
-    internal async ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, RecordOptions options, PendingSend? send, CancellationToken ct)
+    internal async ValueTask<Delivery> AddAsync(
+        string topic,
+        SerializedRecord record,
+        RecordOptions options,
+        PendingSend? send,
+        CancellationToken ct
+    )
     {
         Enter(Admissions);
         try
@@ -98,11 +117,15 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         Requests.Add();
     }
 
-    /// <summary>Sends AddPartitionsToTxn before the first write to these partitions. Sets <see cref="Failure"/> instead of throwing.</summary>
+    /// <summary>
+    /// Sends AddPartitionsToTxn before the first write to these partitions. Sets <see cref="Failure"/> instead of
+    /// throwing.
+    /// </summary>
     internal async Task AddPartitionsAsync(IReadOnlyCollection<TopicPartition> partitions)
     {
         BeginRequest();
-        await RequestAsync(() => calls.AddPartitionsAsync(this, partitions)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await RequestAsync(() => calls.AddPartitionsAsync(this, partitions))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Adds a batch's end offset, and registers its consumer to be notified of the outcome.</summary>
@@ -110,22 +133,30 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     {
         Enter(Requests);
         await RequestAsync(async () =>
-        {
-            if (!batch.Flow.Offsets.IsTransactional)
-                throw new InvalidOperationException("This consumer would commit a batch's offsets even if its transaction fails. Set its AckMode to Transactional.");
-            lock (_gate)
             {
-                batch.Claims.Claim(this, batch);
-                _claims.Add(batch.Claims);
-            }
+                if (!batch.Flow.Offsets.IsTransactional)
+                    throw new InvalidOperationException(
+                        "This consumer would commit a batch's offsets even if its transaction fails. Set its AckMode to Transactional."
+                    );
+                lock (_gate)
+                {
+                    batch.Claims.Claim(this, batch);
+                    _claims.Add(batch.Claims);
+                }
 
-            await batch.Flow.CommitStartsAsync(ct).ConfigureAwait(false);
-            await CommitOffsetsAsync(batch.Flow.Offsets, [(batch.Claims.Partition, batch.End)], ct).ConfigureAwait(false);
-        }).ConfigureAwait(false);
+                await batch.Flow.CommitStartsAsync(ct).ConfigureAwait(false);
+                await CommitOffsetsAsync(batch.Flow.Offsets, [(batch.Claims.Partition, batch.End)], ct)
+                    .ConfigureAwait(false);
+            })
+            .ConfigureAwait(false);
     }
 
     /// <summary>Adds offsets that the caller tracks itself.</summary>
-    internal async Task SendOffsetsAsync(GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
+    internal async Task SendOffsetsAsync(
+        GroupOffsets group,
+        IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets,
+        CancellationToken ct
+    )
     {
         Enter(Requests);
         await RequestAsync(() => CommitOffsetsAsync(group, offsets, ct)).ConfigureAwait(false);
@@ -136,7 +167,8 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     {
         lock (_gate)
         {
-            if (_outcome != TransactionOutcome.Open) return false;
+            if (_outcome != TransactionOutcome.Open)
+                return false;
             IsAbandoned = !commits;
             _outcome = commits ? TransactionOutcome.Unknown : TransactionOutcome.Aborted;
             return true;
@@ -148,7 +180,8 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     {
         lock (_gate)
         {
-            foreach (var claims in _claims) claims.Release(this, outcome);
+            foreach (var claims in _claims)
+                claims.Release(this, outcome);
             _claims.Clear();
             _outcome = outcome;
         }
@@ -166,7 +199,11 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         }
     }
 
-    private Task CommitOffsetsAsync(GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
+    private Task CommitOffsetsAsync(
+        GroupOffsets group,
+        IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets,
+        CancellationToken ct
+    )
     {
         // A commit usually follows, so flush the records in parallel.
         _ = records.WaitForResultsAsync(CancellationToken.None);

@@ -7,8 +7,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
 /// <summary>
-/// A classic group's persisted and in-memory state. A new coordinator rebuilds the in-memory state from the last persisted record; members that
-/// joined after that record must rejoin.
+/// A classic group's persisted and in-memory state. A new coordinator rebuilds the in-memory state from the last
+/// persisted record; members that joined after that record must rejoin.
 /// </summary>
 internal sealed class ClassicGroup(string id) : Group(id)
 {
@@ -47,13 +47,17 @@ internal sealed class ClassicGroup(string id) : Group(id)
     /// <summary>The members, in join order.</summary>
     internal IReadOnlyList<ClassicMember> Members => _members.Values;
 
-    /// <summary>Member ids that were issued but not yet used to join (KIP-394). A rebalance waits for these members.</summary>
+    /// <summary>
+    /// Member ids that were issued but not yet used to join (KIP-394). A rebalance waits for these members.
+    /// </summary>
     internal HashSet<string> PendingMembers { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Members of this generation that have not sent SyncGroup.</summary>
     internal HashSet<string> PendingSync { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The remaining time by which the initial rebalance delay may be extended while new members keep joining.</summary>
+    /// <summary>
+    /// The remaining time by which the initial rebalance delay may be extended while new members keep joining.
+    /// </summary>
     internal int InitialDelayLeftMs { get; set; }
 
     /// <summary>True if a member has joined since the initial rebalance delay was last started or extended.</summary>
@@ -64,16 +68,19 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal override bool IsEmpty => State == ClassicGroupState.Empty && PendingMembers.Count == 0;
 
-    internal override bool IsRebalancing => State is ClassicGroupState.PreparingRebalance or ClassicGroupState.CompletingRebalance;
+    internal override bool IsRebalancing =>
+        State is ClassicGroupState.PreparingRebalance or ClassicGroupState.CompletingRebalance;
 
     internal bool IsConsumerGroup => MemberType == EmbeddedConsumerProtocol.ProtocolType;
 
     internal int MembersAwaitingJoin => _members.Values.Count(static member => member.AwaitingJoin is not null);
 
-    internal bool HasAllMembersJoined => PendingMembers.Count == 0 && _members.Values.All(static member => member.AwaitingJoin is not null);
+    internal bool HasAllMembersJoined =>
+        PendingMembers.Count == 0 && _members.Values.All(static member => member.AwaitingJoin is not null);
 
     /// <summary>The largest rebalance timeout of any member.</summary>
-    internal int RebalanceTimeoutMs => _members.Count == 0 ? 0 : _members.Values.Max(static member => member.RebalanceTimeoutMs);
+    internal int RebalanceTimeoutMs =>
+        _members.Count == 0 ? 0 : _members.Values.Max(static member => member.RebalanceTimeoutMs);
 
     /// <summary>Replays a record of this group without changing the in-memory state.</summary>
     internal void Replay(StoredClassicGroup stored) => _stored = stored;
@@ -81,7 +88,8 @@ internal sealed class ClassicGroup(string id) : Group(id)
     /// <summary>Rebuilds the in-memory state from the persisted record, when the coordinator becomes leader.</summary>
     internal void Restore()
     {
-        if (_stored is not { } stored) return;
+        if (_stored is not { } stored)
+            return;
         MemberType = stored.ProtocolType.Length == 0 ? null : stored.ProtocolType;
         Generation = stored.Generation;
         ProtocolName = stored.ProtocolName;
@@ -90,17 +98,19 @@ internal sealed class ClassicGroup(string id) : Group(id)
         State = stored.Members.IsEmpty ? ClassicGroupState.Empty : ClassicGroupState.Stable;
         foreach (var member in stored.Members)
         {
-            Put(new ClassicMember
-            {
-                Id = member.MemberId,
-                InstanceId = member.InstanceId,
-                ClientId = member.ClientId,
-                ClientHost = member.ClientHost,
-                RebalanceTimeoutMs = member.RebalanceTimeoutMs,
-                SessionTimeoutMs = member.SessionTimeoutMs,
-                Protocols = [new MemberProtocol(stored.ProtocolName ?? "", member.Subscription)],
-                Assignment = member.Assignment,
-            });
+            Put(
+                new ClassicMember
+                {
+                    Id = member.MemberId,
+                    InstanceId = member.InstanceId,
+                    ClientId = member.ClientId,
+                    ClientHost = member.ClientHost,
+                    RebalanceTimeoutMs = member.RebalanceTimeoutMs,
+                    SessionTimeoutMs = member.SessionTimeoutMs,
+                    Protocols = [new MemberProtocol(stored.ProtocolName ?? "", member.Subscription)],
+                    Assignment = member.Assignment,
+                }
+            );
         }
 
         _subscribedTopics = ReadSubscriptions();
@@ -117,8 +127,10 @@ internal sealed class ClassicGroup(string id) : Group(id)
     {
         if (instanceId is not null)
         {
-            if (FindStatic(instanceId) is not { } present) return ErrorCode.UnknownMemberId;
-            if (present != memberId) return ErrorCode.FencedInstanceId;
+            if (FindStatic(instanceId) is not { } present)
+                return ErrorCode.UnknownMemberId;
+            if (present != memberId)
+                return ErrorCode.FencedInstanceId;
         }
 
         return _members.ContainsKey(memberId) ? ErrorCode.None : ErrorCode.UnknownMemberId;
@@ -127,22 +139,34 @@ internal sealed class ClassicGroup(string id) : Group(id)
     /// <summary>True if the protocol type and protocols are compatible with the current members.</summary>
     internal bool Supports(string memberType, ImmutableArray<MemberProtocol> protocols)
     {
-        if (State == ClassicGroupState.Empty) return memberType.Length > 0 && !protocols.IsEmpty;
-        return memberType == MemberType && protocols.Any(offered => _supportedProtocols.GetValueOrDefault(offered.Name) == _members.Count);
+        if (State == ClassicGroupState.Empty)
+            return memberType.Length > 0 && !protocols.IsEmpty;
+        return memberType == MemberType
+            && protocols.Any(offered => _supportedProtocols.GetValueOrDefault(offered.Name) == _members.Count);
     }
 
     internal void Add(ClassicMember member, string memberType)
     {
-        if (_members.Count == 0) MemberType = memberType;
+        if (_members.Count == 0)
+            MemberType = memberType;
         LeaderId ??= member.Id;
         PendingMembers.Remove(member.Id);
         Put(member);
     }
 
-    internal void Update(ClassicMember member, ImmutableArray<MemberProtocol> protocols, int rebalanceTimeoutMs, int sessionTimeoutMs)
+    internal void Update(
+        ClassicMember member,
+        ImmutableArray<MemberProtocol> protocols,
+        int rebalanceTimeoutMs,
+        int sessionTimeoutMs
+    )
     {
         CountSupportedProtocols(member, -1);
-        (member.Protocols, member.RebalanceTimeoutMs, member.SessionTimeoutMs) = (protocols, rebalanceTimeoutMs, sessionTimeoutMs);
+        (member.Protocols, member.RebalanceTimeoutMs, member.SessionTimeoutMs) = (
+            protocols,
+            rebalanceTimeoutMs,
+            sessionTimeoutMs
+        );
         CountSupportedProtocols(member, +1);
     }
 
@@ -150,14 +174,19 @@ internal sealed class ClassicGroup(string id) : Group(id)
     {
         PendingMembers.Remove(memberId);
         PendingSync.Remove(memberId);
-        if (!_members.Remove(memberId, out var member)) return null;
+        if (!_members.Remove(memberId, out var member))
+            return null;
         CountSupportedProtocols(member, -1);
-        if (member.InstanceId is { } instanceId) _staticMembers.Remove(instanceId);
-        if (IsLeader(memberId)) LeaderId = _members.Count == 0 ? null : _members.GetAt(0).Key;
+        if (member.InstanceId is { } instanceId)
+            _staticMembers.Remove(instanceId);
+        if (IsLeader(memberId))
+            LeaderId = _members.Count == 0 ? null : _members.GetAt(0).Key;
         return member;
     }
 
-    /// <summary>Replaces a static member's old id with a new id, keeping its assignment and its role in the group.</summary>
+    /// <summary>
+    /// Replaces a static member's old id with a new id, keeping its assignment and its role in the group.
+    /// </summary>
     internal ClassicMember ReplaceStatic(ClassicMember old, string newId, string clientId, string clientHost)
     {
         var member = new ClassicMember
@@ -176,40 +205,49 @@ internal sealed class ClassicGroup(string id) : Group(id)
         _members.Insert(place, newId, member);
         _staticMembers[old.InstanceId!] = newId; // non-null for static members
         PendingSync.Remove(old.Id);
-        if (IsLeader(old.Id)) LeaderId = newId;
+        if (IsLeader(old.Id))
+            LeaderId = newId;
         return member;
     }
 
     /// <summary>
-    /// Keeps the group leader if it has rejoined, or else elects the first member that has. Returns false if no member has rejoined.
+    /// Keeps the group leader if it has rejoined, or else elects the first member that has. Returns false if no member
+    /// has rejoined.
     /// </summary>
     internal bool ElectLeader()
     {
-        if (LeaderId is { } leader && _members.TryGetValue(leader, out var present) && present.AwaitingJoin is not null) return true;
-        if (_members.Values.FirstOrDefault(static member => member.AwaitingJoin is not null) is not { } joined) return false;
+        if (LeaderId is { } leader && _members.TryGetValue(leader, out var present) && present.AwaitingJoin is not null)
+            return true;
+        if (_members.Values.FirstOrDefault(static member => member.AwaitingJoin is not null) is not { } joined)
+            return false;
         LeaderId = joined.Id;
         return true;
     }
 
     /// <summary>
-    /// Selects the protocol with the most votes among those that all members support. The first member's preference breaks ties (KP-60).
+    /// Selects the protocol with the most votes among those that all members support. The first member's preference
+    /// breaks ties (KP-60).
     /// </summary>
     internal string SelectProtocol()
     {
         var votes = new OrderedDictionary<string, int>(StringComparer.Ordinal);
         foreach (var offered in _members.GetAt(0).Value.Protocols)
         {
-            if (_supportedProtocols[offered.Name] == _members.Count) votes.TryAdd(offered.Name, 0);
+            if (_supportedProtocols[offered.Name] == _members.Count)
+                votes.TryAdd(offered.Name, 0);
         }
 
-        foreach (var member in _members.Values) votes[member.Protocols.First(offered => votes.ContainsKey(offered.Name)).Name]++;
+        foreach (var member in _members.Values)
+            votes[member.Protocols.First(offered => votes.ContainsKey(offered.Name)).Name]++;
         return votes.MaxBy(static vote => vote.Value).Key;
     }
 
-    internal void TransitionTo(ClassicGroupState state, long nowUnixMs) => (PreviousState, State, SinceMs) = (State, state, nowUnixMs);
+    internal void TransitionTo(ClassicGroupState state, long nowUnixMs) =>
+        (PreviousState, State, SinceMs) = (State, state, nowUnixMs);
 
     /// <summary>Undoes <see cref="TransitionTo"/>.</summary>
-    internal void RevertTransition(ClassicGroupState state, ClassicGroupState previous, long sinceMs) => (State, PreviousState, SinceMs) = (state, previous, sinceMs);
+    internal void RevertTransition(ClassicGroupState state, ClassicGroupState previous, long sinceMs) =>
+        (State, PreviousState, SinceMs) = (state, previous, sinceMs);
 
     /// <summary>Starts the next generation with the current members.</summary>
     internal void BeginGeneration(long nowUnixMs)
@@ -222,39 +260,56 @@ internal sealed class ClassicGroup(string id) : Group(id)
     }
 
     /// <summary>The group's record, with the assignments its members hold.</summary>
-    internal ClassicGroupRecord ToRecord() => new(Id, new StoredClassicGroup(
-        ProtocolType,
-        Generation,
-        ProtocolName,
-        _members.Count == 0 ? null : LeaderId,
-        SinceMs,
-        [.. _members.Values.Select(member => new StoredClassicMember(
-            member.Id,
-            member.InstanceId,
-            member.ClientId,
-            member.ClientHost,
-            member.RebalanceTimeoutMs,
-            member.SessionTimeoutMs,
-            member.MetadataFor(ProtocolName),
-            member.Assignment))]));
+    internal ClassicGroupRecord ToRecord() =>
+        new(
+            Id,
+            new StoredClassicGroup(
+                ProtocolType,
+                Generation,
+                ProtocolName,
+                _members.Count == 0 ? null : LeaderId,
+                SinceMs,
+                [
+                    .. _members.Values.Select(member => new StoredClassicMember(
+                        member.Id,
+                        member.InstanceId,
+                        member.ClientId,
+                        member.ClientHost,
+                        member.RebalanceTimeoutMs,
+                        member.SessionTimeoutMs,
+                        member.MetadataFor(ProtocolName),
+                        member.Assignment
+                    )),
+                ]
+            )
+        );
 
-    internal override ErrorCode CheckOffsetCommit(in OffsetCommitter committer, IReadOnlyList<OffsetCommitRequest.Topic> topics)
+    internal override ErrorCode CheckOffsetCommit(
+        in OffsetCommitter committer,
+        IReadOnlyList<OffsetCommitRequest.Topic> topics
+    )
     {
         // A client with manually assigned partitions, or an admin client, may commit only while the group is empty.
-        if (committer.GenerationOrEpoch < 0 && State == ClassicGroupState.Empty) return ErrorCode.None;
+        if (committer.GenerationOrEpoch < 0 && State == ClassicGroupState.Empty)
+            return ErrorCode.None;
         if (committer.GenerationOrEpoch >= 0 || committer.MemberId.Length > 0 || committer.InstanceId is not null)
         {
             var member = CheckMember(committer.MemberId, committer.InstanceId);
-            if (member != ErrorCode.None) return member;
-            if (committer.GenerationOrEpoch != Generation) return ErrorCode.IllegalGeneration;
+            if (member != ErrorCode.None)
+                return member;
+            if (committer.GenerationOrEpoch != Generation)
+                return ErrorCode.IllegalGeneration;
         }
         else if (!committer.IsTransactional && State != ClassicGroupState.Empty)
         {
             return ErrorCode.UnknownMemberId;
         }
 
-        // The member has the new generation but no assignment yet, so it cannot have consumed anything in this generation (KP-65).
-        return !committer.IsTransactional && State == ClassicGroupState.CompletingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
+        // The member has the new generation but no assignment yet, so it cannot have consumed anything in this
+        // generation (KP-65).
+        return !committer.IsTransactional && State == ClassicGroupState.CompletingRebalance
+            ? ErrorCode.RebalanceInProgress
+            : ErrorCode.None;
     }
 
     internal override ErrorCode CheckOffsetFetch(string? memberId, int memberEpoch) => ErrorCode.None;
@@ -262,33 +317,42 @@ internal sealed class ClassicGroup(string id) : Group(id)
     internal override ErrorCode CheckOffsetDelete() =>
         State != ClassicGroupState.Empty && !IsConsumerGroup ? ErrorCode.NonEmptyGroup : ErrorCode.None;
 
-    internal override ErrorCode CheckDelete() => State == ClassicGroupState.Empty ? ErrorCode.None : ErrorCode.NonEmptyGroup;
+    internal override ErrorCode CheckDelete() =>
+        State == ClassicGroupState.Empty ? ErrorCode.None : ErrorCode.NonEmptyGroup;
 
-    /// <summary>If the consumers' subscriptions cannot be parsed, the group counts as subscribed to every topic.</summary>
+    /// <summary>
+    /// If the consumers' subscriptions cannot be parsed, the group counts as subscribed to every topic.
+    /// </summary>
     internal override bool IsSubscribedTo(string topic) => _subscribedTopics?.Contains(topic) ?? IsConsumerGroup;
 
     internal override long? RetentionStartMs(CommittedOffset committed)
     {
-        // KIP-211: for an empty group, retention starts when the last member left. For a group with members it starts at the commit, and applies only
-        // to topics that are no longer subscribed.
-        if (MemberType is null) return Math.Max(committed.CommittedAtMs, SinceMs);
-        if (State == ClassicGroupState.Empty) return SinceMs >= 0 ? SinceMs : committed.CommittedAtMs;
+        // KIP-211: for an empty group, retention starts when the last member left. For a group with members it starts
+        // at the commit, and applies only to topics that are no longer subscribed.
+        if (MemberType is null)
+            return Math.Max(committed.CommittedAtMs, SinceMs);
+        if (State == ClassicGroupState.Empty)
+            return SinceMs >= 0 ? SinceMs : committed.CommittedAtMs;
         return State == ClassicGroupState.Stable && _subscribedTopics is not null ? committed.CommittedAtMs : null;
     }
 
-    internal override void AppendTombstones(GroupDecision decision) => decision.Append(new ClassicGroupRecord(Id, null));
+    internal override void AppendTombstones(GroupDecision decision) =>
+        decision.Append(new ClassicGroupRecord(Id, null));
 
     internal override IEnumerable<GroupRecord> Stored()
     {
-        if (_stored is not null) yield return new ClassicGroupRecord(Id, _stored);
+        if (_stored is not null)
+            yield return new ClassicGroupRecord(Id, _stored);
     }
 
     internal override IEnumerable<IRequestHandle> DrainPendingRequests()
     {
         foreach (var member in _members.Values)
         {
-            if (member.AwaitingJoin is { } join) yield return join;
-            if (member.AwaitingSync is { } sync) yield return sync;
+            if (member.AwaitingJoin is { } join)
+                yield return join;
+            if (member.AwaitingSync is { } sync)
+                yield return sync;
             (member.AwaitingJoin, member.AwaitingSync) = (null, null);
         }
     }
@@ -296,7 +360,8 @@ internal sealed class ClassicGroup(string id) : Group(id)
     private void Put(ClassicMember member)
     {
         _members.Add(member.Id, member);
-        if (member.InstanceId is { } instanceId) _staticMembers[instanceId] = member.Id;
+        if (member.InstanceId is { } instanceId)
+            _staticMembers[instanceId] = member.Id;
         CountSupportedProtocols(member, +1);
     }
 
@@ -306,15 +371,19 @@ internal sealed class ClassicGroup(string id) : Group(id)
         foreach (var name in member.Protocols.Select(static offered => offered.Name).Distinct(StringComparer.Ordinal))
         {
             var count = _supportedProtocols.GetValueOrDefault(name) + change;
-            if (count == 0) _supportedProtocols.Remove(name);
-            else _supportedProtocols[name] = count;
+            if (count == 0)
+                _supportedProtocols.Remove(name);
+            else
+                _supportedProtocols[name] = count;
         }
     }
 
     private HashSet<string>? ReadSubscriptions()
     {
-        if (!IsConsumerGroup) return null;
-        if (_members.Count == 0) return [];
+        if (!IsConsumerGroup)
+            return null;
+        if (_members.Count == 0)
+            return [];
         return ProtocolName is null ? null : EmbeddedConsumerProtocol.TopicsOf(_members.Values, ProtocolName);
     }
 }

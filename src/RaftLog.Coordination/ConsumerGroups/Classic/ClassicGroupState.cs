@@ -7,7 +7,9 @@ namespace RaftLog.Coordination.ConsumerGroups.Classic;
 /// <item>PreparingRebalance → CompletingRebalance: all members have joined, or the join phase times out.</item>
 /// <item>PreparingRebalance → Empty: the join phase ends with no members.</item>
 /// <item>CompletingRebalance → Stable: the leader's assignment is stored.</item>
-/// <item>CompletingRebalance, Stable → PreparingRebalance: a member joins, leaves, expires, or changes its subscription.</item>
+/// <item>
+/// CompletingRebalance, Stable → PreparingRebalance: a member joins, leaves, expires, or changes its subscription.
+/// </item>
 /// </list>
 /// A deleted group has no state, and is reported as Kafka's Dead.
 /// </summary>

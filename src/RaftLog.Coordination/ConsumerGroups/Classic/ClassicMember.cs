@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
-/// <summary>The in-memory state of a classic group member. Only the fields in the group's record are persisted.</summary>
+/// <summary>
+/// The in-memory state of a classic group member. Only the fields in the group's record are persisted.
+/// </summary>
 internal sealed class ClassicMember
 {
     public required string Id { get; init; }
@@ -24,7 +26,10 @@ internal sealed class ClassicMember
     /// <summary>The opaque assignment from the group leader.</summary>
     public ReadOnlyMemory<byte> Assignment { get; set; }
 
-    /// <summary>True until the member's first JoinGroup completes. Until then it may not know its id, and cannot send heartbeats.</summary>
+    /// <summary>
+    /// True until the member's first JoinGroup completes. Until then it may not know its id, and cannot send
+    /// heartbeats.
+    /// </summary>
     public bool IsNew { get; set; }
 
     /// <summary>The pending JoinGroup request.</summary>
@@ -36,10 +41,15 @@ internal sealed class ClassicMember
     /// <summary>True if the member has exactly these protocols, with the same metadata.</summary>
     internal bool SupportsProtocol(ImmutableArray<MemberProtocol> protocols)
     {
-        if (Protocols.Length != protocols.Length) return false;
+        if (Protocols.Length != protocols.Length)
+            return false;
         for (var i = 0; i < protocols.Length; i++)
         {
-            if (Protocols[i].Name != protocols[i].Name || !Protocols[i].Metadata.Span.SequenceEqual(protocols[i].Metadata.Span)) return false;
+            if (
+                Protocols[i].Name != protocols[i].Name
+                || !Protocols[i].Metadata.Span.SequenceEqual(protocols[i].Metadata.Span)
+            )
+                return false;
         }
 
         return true;
@@ -50,7 +60,8 @@ internal sealed class ClassicMember
     {
         foreach (var offered in Protocols)
         {
-            if (offered.Name == protocol) return offered.Metadata;
+            if (offered.Name == protocol)
+                return offered.Metadata;
         }
 
         return default;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Primitives;
-using RaftLog.Protocol.Messages;
 using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
@@ -36,7 +36,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
                 return;
             }
 
-            // Persist the new group so that it survives a failover. It replaces any empty consumer group with the same id.
+            // Persist the new group so that it survives a failover. It replaces any empty consumer group with the same
+            // id.
             context.FindConsumer(group.Id)?.AppendTombstones(context.Decision);
             group.TransitionTo(ClassicGroupState.Empty, now.UnixMs);
             context.Groups[group.Id] = group;
@@ -84,15 +85,18 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
 
     private ErrorCode Check(JoinGroupRequest request)
     {
-        if (request.GroupId.Length == 0) return ErrorCode.InvalidGroupId;
-        return request.SessionTimeoutMs < context.Settings.SessionTimeoutMsMin || request.SessionTimeoutMs > context.Settings.SessionTimeoutMsMax
+        if (request.GroupId.Length == 0)
+            return ErrorCode.InvalidGroupId;
+        return
+            request.SessionTimeoutMs < context.Settings.SessionTimeoutMsMin
+            || request.SessionTimeoutMs > context.Settings.SessionTimeoutMsMax
             ? ErrorCode.InvalidSessionTimeout
             : ErrorCode.None;
     }
 
     /// <summary>
-    /// Enforces <c>group.max.size</c>. Outside the join phase, existing members are always accepted. During it only members that have rejoined count,
-    /// so an oversized group shrinks to the limit.
+    /// Enforces <c>group.max.size</c>. Outside the join phase, existing members are always accepted. During it only
+    /// members that have rejoined count, so an oversized group shrinks to the limit.
     /// </summary>
     private bool HasCapacity(ClassicGroup group, string memberId)
     {
@@ -100,9 +104,10 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         return group.State switch
         {
             ClassicGroupState.Empty => true,
-            ClassicGroupState.PreparingRebalance => group.Find(memberId)?.AwaitingJoin is not null || group.MembersAwaitingJoin < membersMax,
-            ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable =>
-                group.Find(memberId) is not null || group.Members.Count < membersMax,
+            ClassicGroupState.PreparingRebalance => group.Find(memberId)?.AwaitingJoin is not null
+                || group.MembersAwaitingJoin < membersMax,
+            ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable => group.Find(memberId) is not null
+                || group.Members.Count < membersMax,
             _ => throw new InvariantBrokenException($"Unknown group state {group.State}."),
         };
     }
@@ -112,8 +117,10 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         if (join.Request.GroupInstanceId is { } instanceId)
         {
             var newId = context.NewMemberId(instanceId);
-            if (join.Group.FindStatic(instanceId) is { } oldId) Replace(join, oldId, newId, now);
-            else Add(join, newId, now);
+            if (join.Group.FindStatic(instanceId) is { } oldId)
+                Replace(join, oldId, newId, now);
+            else
+                Add(join, newId, now);
             return;
         }
 
@@ -143,7 +150,10 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
             IsNew = true,
             AwaitingJoin = join.Caller.Handle,
         };
-        if (join.Group.State == ClassicGroupState.PreparingRebalance && join.Group.PreviousState == ClassicGroupState.Empty)
+        if (
+            join.Group.State == ClassicGroupState.PreparingRebalance
+            && join.Group.PreviousState == ClassicGroupState.Empty
+        )
             join.Group.NewMemberAdded = true;
         join.Group.Add(member, join.Request.ProtocolType);
         context.Observer.MemberJoined(MemberIdentity.Of(join.Group, member), join.Group.MembersCount);
@@ -166,7 +176,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         rebalances.RestartSessionTimer(group, member, now);
         if (group.State != ClassicGroupState.Stable || group.SelectProtocol() != group.ProtocolName)
         {
-            // Rebalance: either the leader may be computing an assignment for the old member id (KAFKA-9801), or the selected protocol changes.
+            // Rebalance: either the leader may be computing an assignment for the old member id (KAFKA-9801), or the
+            // selected protocol changes.
             member.AwaitingJoin = join.Caller.Handle;
             rebalances.PrepareOrComplete(group, GroupRebalanceReason.StaticMemberReplaced, now);
             return;
@@ -178,8 +189,10 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         var response = JoinGroupResponses.Generation(group, newId, withMembers: isLeader && supportsSkipAssignment);
         response.SkipAssignment = isLeader && supportsSkipAssignment;
 
-        // Hide the leadership from an older client: it would compute a new assignment, which a stable group ignores (KIP-814).
-        if (!supportsSkipAssignment) response.Leader = leaderBefore;
+        // Hide the leadership from an older client: it would compute a new assignment, which a stable group ignores
+        // (KIP-814).
+        if (!supportsSkipAssignment)
+            response.Leader = leaderBefore;
         context.Decision.Respond(join.Caller.Handle, response);
     }
 
@@ -240,5 +253,9 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(memberId, error));
 
     private readonly record struct Join(
-        ClassicGroup Group, GroupCaller Caller, JoinGroupRequest Request, ImmutableArray<MemberProtocol> Protocols);
+        ClassicGroup Group,
+        GroupCaller Caller,
+        JoinGroupRequest Request,
+        ImmutableArray<MemberProtocol> Protocols
+    );
 }

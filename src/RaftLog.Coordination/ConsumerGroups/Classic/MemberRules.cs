@@ -31,7 +31,8 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         // A retry supersedes the earlier SyncGroup.
         rebalances.RespondToSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
         member.AwaitingSync = caller.Handle;
-        if (group.IsLeader(member.Id)) Assign(group, request, now);
+        if (group.IsLeader(member.Id))
+            Assign(group, request, now);
     }
 
     internal void DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in DecisionTime now)
@@ -42,10 +43,14 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
 
     internal void DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in DecisionTime now)
     {
-        var leaving = caller.Version < 3 ? [new LeaveGroupRequest.MemberIdentity { MemberId = request.MemberId }] : request.Members;
+        var leaving =
+            caller.Version < 3
+                ? [new LeaveGroupRequest.MemberIdentity { MemberId = request.MemberId }]
+                : request.Members;
         var response = new LeaveGroupResponse();
         var group = request.GroupId.Length == 0 ? null : context.FindClassic(request.GroupId);
-        if (request.GroupId.Length == 0) response.ErrorCode = ErrorCode.InvalidGroupId;
+        if (request.GroupId.Length == 0)
+            response.ErrorCode = ErrorCode.InvalidGroupId;
         var hasLeft = false;
         var hasGivenUp = false;
         foreach (var identity in leaving)
@@ -54,58 +59,74 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             var error = group is null ? ErrorCode.UnknownMemberId : Leave(group, identity);
             hasLeft |= error == ErrorCode.None && !isPending;
             hasGivenUp |= isPending;
-            response.Members.Add(new LeaveGroupResponse.MemberResponse
-            {
-                MemberId = identity.MemberId,
-                GroupInstanceId = identity.GroupInstanceId,
-                ErrorCode = error,
-            });
+            response.Members.Add(
+                new LeaveGroupResponse.MemberResponse
+                {
+                    MemberId = identity.MemberId,
+                    GroupInstanceId = identity.GroupInstanceId,
+                    ErrorCode = error,
+                }
+            );
         }
 
         // A pending member owned no partitions, but a rebalance may have been waiting for it.
-        if (hasLeft) rebalances.OnMemberRemoved(group!, GroupRebalanceReason.MemberLeft, now); // a member left, so the group exists
-        else if (hasGivenUp) rebalances.CompleteIfAllJoined(group!, now); // a pending member left, so the group exists
+        // a member left, so the group exists
+        if (hasLeft)
+            rebalances.OnMemberRemoved(group!, GroupRebalanceReason.MemberLeft, now);
+        else if (hasGivenUp)
+            rebalances.CompleteIfAllJoined(group!, now); // a pending member left, so the group exists
         if (caller.Version < 3)
         {
             // Before version 3 there is one member, and its error code is the top-level error code.
-            if (response.ErrorCode == ErrorCode.None) response.ErrorCode = response.Members[0].ErrorCode;
+            if (response.ErrorCode == ErrorCode.None)
+                response.ErrorCode = response.Members[0].ErrorCode;
             response.Members = [];
         }
 
         context.Decision.Respond(caller.Handle, response);
     }
 
-    private static SyncGroupResponse AssignmentOf(ClassicGroup group, ClassicMember member) => new()
-    {
-        ProtocolType = group.MemberType,
-        ProtocolName = group.ProtocolName,
-        Assignment = member.Assignment,
-    };
+    private static SyncGroupResponse AssignmentOf(ClassicGroup group, ClassicMember member) =>
+        new()
+        {
+            ProtocolType = group.MemberType,
+            ProtocolName = group.ProtocolName,
+            Assignment = member.Assignment,
+        };
 
     private static ErrorCode Check(ClassicGroup? group, short version, SyncGroupRequest request)
     {
-        if (request.GroupId.Length == 0) return ErrorCode.InvalidGroupId;
+        if (request.GroupId.Length == 0)
+            return ErrorCode.InvalidGroupId;
 
         // KIP-559: starting at version 5, the protocol type and name are required.
         if (version >= MandatoryProtocolFromVersion && (request.ProtocolType is null || request.ProtocolName is null))
             return ErrorCode.InconsistentGroupProtocol;
-        if (group is null) return ErrorCode.UnknownMemberId;
+        if (group is null)
+            return ErrorCode.UnknownMemberId;
         var member = group.CheckMember(request.MemberId, request.GroupInstanceId);
-        if (member != ErrorCode.None) return member;
-        if (request.GenerationId != group.Generation) return ErrorCode.IllegalGeneration;
-        if (request.ProtocolType is not null && request.ProtocolType != group.MemberType) return ErrorCode.InconsistentGroupProtocol;
-        if (request.ProtocolName is not null && request.ProtocolName != group.ProtocolName) return ErrorCode.InconsistentGroupProtocol;
+        if (member != ErrorCode.None)
+            return member;
+        if (request.GenerationId != group.Generation)
+            return ErrorCode.IllegalGeneration;
+        if (request.ProtocolType is not null && request.ProtocolType != group.MemberType)
+            return ErrorCode.InconsistentGroupProtocol;
+        if (request.ProtocolName is not null && request.ProtocolName != group.ProtocolName)
+            return ErrorCode.InconsistentGroupProtocol;
         return group.State == ClassicGroupState.PreparingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
     /// <summary>
-    /// Persists the leader's assignment before any member receives it (KP-62). Members that the leader omitted get an empty assignment.
+    /// Persists the leader's assignment before any member receives it (KP-62). Members that the leader omitted get an
+    /// empty assignment.
     /// </summary>
     private void Assign(ClassicGroup group, SyncGroupRequest request, in DecisionTime now)
     {
         var assignments = new Dictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
-        foreach (var row in request.Assignments) assignments[row.MemberId] = row.Assignment;
-        foreach (var member in group.Members) member.Assignment = assignments.GetValueOrDefault(member.Id);
+        foreach (var row in request.Assignments)
+            assignments[row.MemberId] = row.Assignment;
+        foreach (var member in group.Members)
+            member.Assignment = assignments.GetValueOrDefault(member.Id);
         var (state, previous, since) = (group.State, group.PreviousState, group.SinceMs);
         group.TransitionTo(ClassicGroupState.Stable, now.UnixMs);
         var record = group.ToRecord();
@@ -120,7 +141,8 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Append(record);
         foreach (var member in group.Members)
         {
-            if (rebalances.RespondToSync(member, AssignmentOf(group, member))) rebalances.RestartSessionTimer(group, member, now);
+            if (rebalances.RespondToSync(member, AssignmentOf(group, member)))
+                rebalances.RestartSessionTimer(group, member, now);
         }
 
         context.Observer.RebalanceCompleted(group.Id, group.Generation, group.MembersCount);
@@ -128,11 +150,15 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
 
     private ErrorCode Heartbeat(HeartbeatRequest request, in DecisionTime now)
     {
-        if (request.GroupId.Length == 0) return ErrorCode.InvalidGroupId;
-        if (context.FindClassic(request.GroupId) is not { } group) return ErrorCode.UnknownMemberId;
+        if (request.GroupId.Length == 0)
+            return ErrorCode.InvalidGroupId;
+        if (context.FindClassic(request.GroupId) is not { } group)
+            return ErrorCode.UnknownMemberId;
         var error = group.CheckMember(request.MemberId, request.GroupInstanceId);
-        if (error != ErrorCode.None) return error;
-        if (request.GenerationId != group.Generation) return ErrorCode.IllegalGeneration;
+        if (error != ErrorCode.None)
+            return error;
+        if (request.GenerationId != group.Generation)
+            return ErrorCode.IllegalGeneration;
         rebalances.RestartSessionTimer(group, group.Find(request.MemberId)!, now); // validated earlier
         return group.State == ClassicGroupState.PreparingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
@@ -143,16 +169,22 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         if (memberId.Length == 0)
         {
             // An admin client identifies a static member by instance id alone.
-            if (identity.GroupInstanceId is null || group.FindStatic(identity.GroupInstanceId) is not { } present) return ErrorCode.UnknownMemberId;
+            if (identity.GroupInstanceId is null || group.FindStatic(identity.GroupInstanceId) is not { } present)
+                return ErrorCode.UnknownMemberId;
             memberId = present;
         }
         else if (!group.PendingMembers.Contains(memberId))
         {
             var error = group.CheckMember(memberId, identity.GroupInstanceId);
-            if (error != ErrorCode.None) return error;
+            if (error != ErrorCode.None)
+                return error;
         }
 
-        rebalances.RemoveMember(group, memberId, new MemberDeparture(GroupRebalanceReason.MemberLeft, ClientReason: identity.Reason));
+        rebalances.RemoveMember(
+            group,
+            memberId,
+            new MemberDeparture(GroupRebalanceReason.MemberLeft, ClientReason: identity.Reason)
+        );
         return ErrorCode.None;
     }
 }

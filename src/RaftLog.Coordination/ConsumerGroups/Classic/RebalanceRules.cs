@@ -4,22 +4,26 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
 /// <summary>
-/// Runs classic group rebalances and their timers: waits for joins, removes members that do not rejoin, and starts the next generation.
+/// Runs classic group rebalances and their timers: waits for joins, removes members that do not rejoin, and starts the
+/// next generation.
 /// </summary>
 internal sealed class RebalanceRules(GroupContext context)
 {
     /// <summary>Starts a rebalance, or tries to complete the join phase if it is already in progress.</summary>
     internal void PrepareOrComplete(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {
-        if (group.State == ClassicGroupState.PreparingRebalance) CompleteIfAllJoined(group, now);
-        else Prepare(group, reason, now);
+        if (group.State == ClassicGroupState.PreparingRebalance)
+            CompleteIfAllJoined(group, now);
+        else
+            Prepare(group, reason, now);
     }
 
     /// <summary>Enters PreparingRebalance, so that every member must rejoin.</summary>
     internal void Prepare(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {
         // Members that are waiting for an assignment of the old generation must rejoin.
-        if (group.State == ClassicGroupState.CompletingRebalance) FailSyncs(group, ErrorCode.RebalanceInProgress, now);
+        if (group.State == ClassicGroupState.CompletingRebalance)
+            FailSyncs(group, ErrorCode.RebalanceInProgress, now);
         context.Timers.Cancel(SyncTimer(group));
         context.RebalanceStarted(group.Id, reason);
         var isFirst = group.State == ClassicGroupState.Empty;
@@ -40,21 +44,30 @@ internal sealed class RebalanceRules(GroupContext context)
             return;
         }
 
-        if (group.HasAllMembersJoined) CompleteJoin(group, now);
-        else context.Timers.Set(JoinTimer(group), now.UptimeMs + group.RebalanceTimeoutMs);
+        if (group.HasAllMembersJoined)
+            CompleteJoin(group, now);
+        else
+            context.Timers.Set(JoinTimer(group), now.UptimeMs + group.RebalanceTimeoutMs);
     }
 
-    /// <summary>Ends the join phase if all members have joined. An initial rebalance always waits out its delay.</summary>
+    /// <summary>
+    /// Ends the join phase if all members have joined. An initial rebalance always waits out its delay.
+    /// </summary>
     internal void CompleteIfAllJoined(ClassicGroup group, in DecisionTime now)
     {
-        if (group.State == ClassicGroupState.PreparingRebalance && group.PreviousState != ClassicGroupState.Empty && group.HasAllMembersJoined)
+        if (
+            group.State == ClassicGroupState.PreparingRebalance
+            && group.PreviousState != ClassicGroupState.Empty
+            && group.HasAllMembersJoined
+        )
             CompleteJoin(group, now);
     }
 
     /// <summary>Handles the join timeout: extends the initial delay or ends the join phase.</summary>
     internal void JoinTimedOut(ClassicGroup group, in DecisionTime now)
     {
-        if (group.State != ClassicGroupState.PreparingRebalance) return;
+        if (group.State != ClassicGroupState.PreparingRebalance)
+            return;
         if (group.PreviousState == ClassicGroupState.Empty && group.NewMemberAdded && group.InitialDelayLeftMs > 0)
         {
             group.NewMemberAdded = false;
@@ -70,9 +83,14 @@ internal sealed class RebalanceRules(GroupContext context)
     /// <summary>Handles the sync timeout: removes members that have not sent SyncGroup.</summary>
     internal void SyncTimedOut(ClassicGroup group, in DecisionTime now)
     {
-        if (group.State is not (ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable) || group.PendingSync.Count == 0) return;
+        if (
+            group.State is not (ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable)
+            || group.PendingSync.Count == 0
+        )
+            return;
         var late = new MemberDeparture(GroupRebalanceReason.SyncTimedOut, group.RebalanceTimeoutMs);
-        foreach (var memberId in group.PendingSync.ToArray()) RemoveMember(group, memberId, late);
+        foreach (var memberId in group.PendingSync.ToArray())
+            RemoveMember(group, memberId, late);
         Prepare(group, GroupRebalanceReason.SyncTimedOut, now);
     }
 
@@ -86,10 +104,12 @@ internal sealed class RebalanceRules(GroupContext context)
             return;
         }
 
-        // A member with a pending JoinGroup or SyncGroup counts as alive, unless it is new: a new member's client may have abandoned the join
-        // (KP-59).
-        if (group.Find(memberId) is not { } member) return;
-        if (!member.IsNew && (member.AwaitingJoin is not null || member.AwaitingSync is not null)) return;
+        // A member with a pending JoinGroup or SyncGroup counts as alive, unless it is new: a new member's client may
+        // have abandoned the join (KP-59).
+        if (group.Find(memberId) is not { } member)
+            return;
+        if (!member.IsNew && (member.AwaitingJoin is not null || member.AwaitingSync is not null))
+            return;
         var waitedMs = member.IsNew ? context.Settings.NewMemberJoinTimeoutMs : member.SessionTimeoutMs;
         RemoveMember(group, memberId, new MemberDeparture(GroupRebalanceReason.MemberExpired, waitedMs));
         OnMemberRemoved(group, GroupRebalanceReason.MemberExpired, now);
@@ -98,29 +118,36 @@ internal sealed class RebalanceRules(GroupContext context)
     /// <summary>Starts or advances a rebalance after a member was removed.</summary>
     internal void OnMemberRemoved(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {
-        if (group.State is ClassicGroupState.Stable or ClassicGroupState.CompletingRebalance) Prepare(group, reason, now);
-        else CompleteIfAllJoined(group, now);
+        if (group.State is ClassicGroupState.Stable or ClassicGroupState.CompletingRebalance)
+            Prepare(group, reason, now);
+        else
+            CompleteIfAllJoined(group, now);
     }
 
-    /// <summary>Removes a member. Its pending requests fail with UNKNOWN_MEMBER_ID, so that it rejoins as a new member.</summary>
+    /// <summary>
+    /// Removes a member. Its pending requests fail with UNKNOWN_MEMBER_ID, so that it rejoins as a new member.
+    /// </summary>
     internal void RemoveMember(ClassicGroup group, string memberId, in MemberDeparture departure)
     {
         context.Timers.Cancel(SessionTimer(group, memberId));
-        if (group.Remove(memberId) is not { } member) return;
+        if (group.Remove(memberId) is not { } member)
+            return;
         RespondToJoin(member, JoinGroupResponses.Failed("", ErrorCode.UnknownMemberId));
         RespondToSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.UnknownMemberId });
         context.Observer.MemberLeft(MemberIdentity.Of(group, member), departure, group.MembersCount);
     }
 
     /// <summary>Restarts the member's session timer.</summary>
-    internal void RestartSessionTimer(ClassicGroup group, ClassicMember member, in DecisionTime now) => RestartSessionTimer(group, member, member.SessionTimeoutMs, now);
+    internal void RestartSessionTimer(ClassicGroup group, ClassicMember member, in DecisionTime now) =>
+        RestartSessionTimer(group, member, member.SessionTimeoutMs, now);
 
     /// <summary>Restarts the member's session timer with the given timeout.</summary>
     internal void RestartSessionTimer(ClassicGroup group, ClassicMember member, int timeoutMs, in DecisionTime now) =>
         context.Timers.Set(SessionTimer(group, member.Id), now.UptimeMs + timeoutMs);
 
     /// <summary>Cancels the session timer of a member id that is no longer in use.</summary>
-    internal void CancelSessionTimer(ClassicGroup group, string memberId) => context.Timers.Cancel(SessionTimer(group, memberId));
+    internal void CancelSessionTimer(ClassicGroup group, string memberId) =>
+        context.Timers.Cancel(SessionTimer(group, memberId));
 
     /// <summary>Registers a pending member, which must rejoin with its new id within the session timeout.</summary>
     internal void AwaitPending(ClassicGroup group, string memberId, int sessionTimeoutMs, in DecisionTime now)
@@ -133,13 +160,15 @@ internal sealed class RebalanceRules(GroupContext context)
     internal void SyncArrived(ClassicGroup group, string memberId)
     {
         group.PendingSync.Remove(memberId);
-        if (group.PendingSync.Count == 0) context.Timers.Cancel(SyncTimer(group));
+        if (group.PendingSync.Count == 0)
+            context.Timers.Cancel(SyncTimer(group));
     }
 
     /// <summary>Completes the member's pending JoinGroup, if any.</summary>
     internal void RespondToJoin(ClassicMember member, JoinGroupResponse response)
     {
-        if (member.AwaitingJoin is not { } handle) return;
+        if (member.AwaitingJoin is not { } handle)
+            return;
         member.AwaitingJoin = null;
         context.Decision.Respond(handle, response);
     }
@@ -147,7 +176,8 @@ internal sealed class RebalanceRules(GroupContext context)
     /// <summary>Completes the member's pending SyncGroup. Returns false if there was none.</summary>
     internal bool RespondToSync(ClassicMember member, SyncGroupResponse response)
     {
-        if (member.AwaitingSync is not { } handle) return false;
+        if (member.AwaitingSync is not { } handle)
+            return false;
         member.AwaitingSync = null;
         context.Decision.Respond(handle, response);
         return true;
@@ -159,7 +189,8 @@ internal sealed class RebalanceRules(GroupContext context)
         foreach (var member in group.Members)
         {
             member.Assignment = default;
-            if (RespondToSync(member, new SyncGroupResponse { ErrorCode = error })) RestartSessionTimer(group, member, now);
+            if (RespondToSync(member, new SyncGroupResponse { ErrorCode = error }))
+                RestartSessionTimer(group, member, now);
         }
     }
 
@@ -167,15 +198,18 @@ internal sealed class RebalanceRules(GroupContext context)
     {
         context.Timers.Cancel(JoinTimer(group));
         context.Timers.Cancel(SyncTimer(group));
-        foreach (var memberId in group.PendingMembers) context.Timers.Cancel(SessionTimer(group, memberId));
-        foreach (var member in group.Members) context.Timers.Cancel(SessionTimer(group, member.Id));
+        foreach (var memberId in group.PendingMembers)
+            context.Timers.Cancel(SessionTimer(group, memberId));
+        foreach (var member in group.Members)
+            context.Timers.Cancel(SessionTimer(group, member.Id));
     }
 
     private static GroupTimer JoinTimer(ClassicGroup group) => new(group.Id, GroupTimerKind.ClassicJoin);
 
     private static GroupTimer SyncTimer(ClassicGroup group) => new(group.Id, GroupTimerKind.ClassicSync);
 
-    private static GroupTimer SessionTimer(ClassicGroup group, string memberId) => new(group.Id, GroupTimerKind.ClassicSession, memberId);
+    private static GroupTimer SessionTimer(ClassicGroup group, string memberId) =>
+        new(group.Id, GroupTimerKind.ClassicSession, memberId);
 
     private void CompleteJoin(ClassicGroup group, in DecisionTime now)
     {
@@ -183,7 +217,11 @@ internal sealed class RebalanceRules(GroupContext context)
 
         // Static members keep their place until their session ends: they may be restarting (KIP-345).
         var late = new MemberDeparture(GroupRebalanceReason.RejoinTimedOut, group.RebalanceTimeoutMs);
-        foreach (var missing in group.Members.Where(static member => member.AwaitingJoin is null && member.InstanceId is null).ToArray())
+        foreach (
+            var missing in group
+                .Members.Where(static member => member.AwaitingJoin is null && member.InstanceId is null)
+                .ToArray()
+        )
             RemoveMember(group, missing.Id, late);
         if (group.Members.Count > 0 && !group.ElectLeader())
         {

@@ -7,12 +7,19 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// Handles classic members of a consumer group (KIP-848, "migration"). There is no group leader. JoinGroup returns immediately with the member epoch
-/// as the generation, and SyncGroup returns the coordinator's assignment. When a member needs another reconciliation step, it gets
-/// REBALANCE_IN_PROGRESS and rejoins, reporting its owned partitions in its subscription.
+/// Handles classic members of a consumer group (KIP-848, "migration"). There is no group leader. JoinGroup returns
+/// immediately with the member epoch as the generation, and SyncGroup returns the coordinator's assignment. When a
+/// member needs another reconciliation step, it gets REBALANCE_IN_PROGRESS and rejoins, reporting its owned partitions
+/// in its subscription.
 /// </summary>
 internal sealed class ClassicMemberRules(
-    GroupContext context, GroupEpochRules progress, DepartureRules departures, MigrationRules migrations, ConsumerTimers timers, JoinRules joins)
+    GroupContext context,
+    GroupEpochRules progress,
+    DepartureRules departures,
+    MigrationRules migrations,
+    ConsumerTimers timers,
+    JoinRules joins
+)
 {
     private const short MemberIdRequiredFromVersion = 4;
 
@@ -28,12 +35,16 @@ internal sealed class ClassicMemberRules(
         if (isUnknown && request.GroupInstanceId is null && caller.Version >= MemberIdRequiredFromVersion)
         {
             // KIP-394. No rebalance waits for pending members here, so the id need not be tracked.
-            context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired));
+            context.Decision.Respond(
+                caller.Handle,
+                JoinGroupResponses.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired)
+            );
             return;
         }
 
         var memberId = isUnknown ? context.NewMemberId(request.GroupInstanceId ?? caller.ClientId) : request.MemberId;
-        if (isUnknown && request.GroupInstanceId is { } instanceId && group.FindStatic(instanceId) is { } former) progress.Replace(group, former, memberId);
+        if (isUnknown && request.GroupInstanceId is { } instanceId && group.FindStatic(instanceId) is { } former)
+            progress.Replace(group, former, memberId);
         var reason = Put(group, memberId, caller, request, subscription!); // non-null on success
         if (migrations.CanDowngrade(group))
         {
@@ -54,20 +65,24 @@ internal sealed class ClassicMemberRules(
         var member = group.Find(memberId)!; // stored by Put
         timers.RestartSessionTimer(group, member, now);
         timers.AwaitSync(group, member, now);
-        context.Decision.Respond(caller.Handle, new JoinGroupResponse
-        {
-            GenerationId = member.Current.Epoch,
-            ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
-            ProtocolName = request.Protocols[0].Name,
-            Leader = "",
-            MemberId = memberId,
-        });
+        context.Decision.Respond(
+            caller.Handle,
+            new JoinGroupResponse
+            {
+                GenerationId = member.Current.Epoch,
+                ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
+                ProtocolName = request.Protocols[0].Name,
+                Leader = "",
+                MemberId = memberId,
+            }
+        );
     }
 
     internal void DecideSync(in GroupCaller caller, ConsumerGroup group, SyncGroupRequest request, in DecisionTime now)
     {
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
-        if (error == ErrorCode.None) error = CheckSync(group, member!, request, now); // non-null on success
+        if (error == ErrorCode.None)
+            error = CheckSync(group, member!, request, now); // non-null on success
         if (error != ErrorCode.None)
         {
             context.Decision.Respond(caller.Handle, new SyncGroupResponse { ErrorCode = error });
@@ -76,15 +91,23 @@ internal sealed class ClassicMemberRules(
 
         timers.SyncArrived(group, member!);
         timers.RestartSessionTimer(group, member!, now);
-        context.Decision.Respond(caller.Handle, new SyncGroupResponse
-        {
-            ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
-            ProtocolName = member!.Metadata.Classic!.Protocols[0].Name, // validated earlier
-            Assignment = migrations.EmbeddedAssignment(member),
-        });
+        context.Decision.Respond(
+            caller.Handle,
+            new SyncGroupResponse
+            {
+                ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
+                ProtocolName = member!.Metadata.Classic!.Protocols[0].Name, // validated earlier
+                Assignment = migrations.EmbeddedAssignment(member),
+            }
+        );
     }
 
-    internal void DecideHeartbeat(in GroupCaller caller, ConsumerGroup group, HeartbeatRequest request, in DecisionTime now)
+    internal void DecideHeartbeat(
+        in GroupCaller caller,
+        ConsumerGroup group,
+        HeartbeatRequest request,
+        in DecisionTime now
+    )
     {
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
         if (error == ErrorCode.None)
@@ -101,18 +124,35 @@ internal sealed class ClassicMemberRules(
         context.Decision.Respond(caller.Handle, new HeartbeatResponse { ErrorCode = error });
     }
 
-    internal void DecideLeave(in GroupCaller caller, ConsumerGroup group, LeaveGroupRequest request, in DecisionTime now)
+    internal void DecideLeave(
+        in GroupCaller caller,
+        ConsumerGroup group,
+        LeaveGroupRequest request,
+        in DecisionTime now
+    )
     {
         var isSingle = caller.Version < 3;
-        var leaving = isSingle ? [new LeaveGroupRequest.MemberIdentity { MemberId = request.MemberId }] : request.Members;
+        var leaving = isSingle
+            ? [new LeaveGroupRequest.MemberIdentity { MemberId = request.MemberId }]
+            : request.Members;
         var response = new LeaveGroupResponse();
         var gone = new List<ConsumerMember>();
         foreach (var identity in leaving)
         {
             var error = CheckLeaving(group, identity, gone, out var member);
-            if (error == ErrorCode.None) gone.Add(member!); // non-null on success
-            if (isSingle) response.ErrorCode = error;
-            else response.Members.Add(new LeaveGroupResponse.MemberResponse { MemberId = identity.MemberId, GroupInstanceId = identity.GroupInstanceId, ErrorCode = error });
+            if (error == ErrorCode.None)
+                gone.Add(member!); // non-null on success
+            if (isSingle)
+                response.ErrorCode = error;
+            else
+                response.Members.Add(
+                    new LeaveGroupResponse.MemberResponse
+                    {
+                        MemberId = identity.MemberId,
+                        GroupInstanceId = identity.GroupInstanceId,
+                        ErrorCode = error,
+                    }
+                );
         }
 
         departures.Remove(group, gone, GroupRebalanceReason.MemberLeft, now);
@@ -120,28 +160,51 @@ internal sealed class ClassicMemberRules(
     }
 
     private static ErrorCode CheckLeaving(
-        ConsumerGroup group, LeaveGroupRequest.MemberIdentity identity, List<ConsumerMember> gone, out ConsumerMember? member)
+        ConsumerGroup group,
+        LeaveGroupRequest.MemberIdentity identity,
+        List<ConsumerMember> gone,
+        out ConsumerMember? member
+    )
     {
         // An admin client identifies a static member of either protocol by instance id alone.
-        member = identity.MemberId.Length == 0 && identity.GroupInstanceId is { } instanceId ? group.FindStatic(instanceId) : group.Find(identity.MemberId);
-        if (member is null || gone.Contains(member)) return ErrorCode.UnknownMemberId;
-        if (identity.MemberId.Length == 0) return ErrorCode.None;
-        if (!member.IsClassic) return ErrorCode.UnknownMemberId;
+        member =
+            identity.MemberId.Length == 0 && identity.GroupInstanceId is { } instanceId
+                ? group.FindStatic(instanceId)
+                : group.Find(identity.MemberId);
+        if (member is null || gone.Contains(member))
+            return ErrorCode.UnknownMemberId;
+        if (identity.MemberId.Length == 0)
+            return ErrorCode.None;
+        if (!member.IsClassic)
+            return ErrorCode.UnknownMemberId;
         return identity.GroupInstanceId is not null && identity.GroupInstanceId != member.Metadata.InstanceId
             ? ErrorCode.FencedInstanceId
             : ErrorCode.None;
     }
 
-    private ErrorCode Check(ConsumerGroup group, JoinGroupRequest request, out ConsumerProtocolSubscription? subscription)
+    private ErrorCode Check(
+        ConsumerGroup group,
+        JoinGroupRequest request,
+        out ConsumerProtocolSubscription? subscription
+    )
     {
         subscription = null;
-        if (request.GroupId.Length == 0) return ErrorCode.InvalidGroupId;
-        if (request.SessionTimeoutMs < context.Settings.SessionTimeoutMsMin || request.SessionTimeoutMs > context.Settings.SessionTimeoutMsMax)
+        if (request.GroupId.Length == 0)
+            return ErrorCode.InvalidGroupId;
+        if (
+            request.SessionTimeoutMs < context.Settings.SessionTimeoutMsMin
+            || request.SessionTimeoutMs > context.Settings.SessionTimeoutMsMax
+        )
             return ErrorCode.InvalidSessionTimeout;
-        if (request.ProtocolType != EmbeddedConsumerProtocol.ProtocolType || request.Protocols.Count == 0 || !HasProtocolInCommon(group, request))
+        if (
+            request.ProtocolType != EmbeddedConsumerProtocol.ProtocolType
+            || request.Protocols.Count == 0
+            || !HasProtocolInCommon(group, request)
+        )
             return ErrorCode.InconsistentGroupProtocol;
         subscription = EmbeddedConsumerProtocol.ReadSubscription(request.Protocols[0].Metadata);
-        if (subscription is null) return ErrorCode.InconsistentGroupProtocol;
+        if (subscription is null)
+            return ErrorCode.InconsistentGroupProtocol;
         return CheckIdentity(group, request);
     }
 
@@ -151,26 +214,42 @@ internal sealed class ClassicMemberRules(
         var present = request.GroupInstanceId is { } instanceId ? group.FindStatic(instanceId) : null;
         if (!isUnknown && request.GroupInstanceId is not null)
         {
-            if (present is null) return ErrorCode.UnknownMemberId;
-            if (present.Id != request.MemberId) return ErrorCode.FencedInstanceId;
+            if (present is null)
+                return ErrorCode.UnknownMemberId;
+            if (present.Id != request.MemberId)
+                return ErrorCode.FencedInstanceId;
         }
 
         var isNew = present is null && (isUnknown || group.Find(request.MemberId) is null);
-        return isNew && group.MembersCount >= context.Settings.Consumer.MembersMax ? ErrorCode.GroupMaxSizeReached : ErrorCode.None;
+        return isNew && group.MembersCount >= context.Settings.Consumer.MembersMax
+            ? ErrorCode.GroupMaxSizeReached
+            : ErrorCode.None;
     }
 
-    /// <summary>Classic members need an assignor in common, because the group may be downgraded to the classic protocol.</summary>
+    /// <summary>
+    /// Classic members need an assignor in common, because the group may be downgraded to the classic protocol.
+    /// </summary>
     private static bool HasProtocolInCommon(ConsumerGroup group, JoinGroupRequest request)
     {
         var others = group.Members.Where(member => member.IsClassic && member.Id != request.MemberId).ToList();
-        return request.Protocols.Exists(offered => others.TrueForAll(other => other.Metadata.Classic!.Protocols.Any(has => has.Name == offered.Name)));
+        return request.Protocols.Exists(offered =>
+            others.TrueForAll(other => other.Metadata.Classic!.Protocols.Any(has => has.Name == offered.Name))
+        );
     }
 
     private GroupRebalanceReason? Put(
-        ConsumerGroup group, string memberId, in GroupCaller caller, JoinGroupRequest request, ConsumerProtocolSubscription subscription)
+        ConsumerGroup group,
+        string memberId,
+        in GroupCaller caller,
+        JoinGroupRequest request,
+        ConsumerProtocolSubscription subscription
+    )
     {
         var before = group.Find(memberId);
-        ImmutableArray<MemberProtocol> protocols = [.. request.Protocols.Select(static protocol => new MemberProtocol(protocol.Name, protocol.Metadata))];
+        ImmutableArray<MemberProtocol> protocols =
+        [
+            .. request.Protocols.Select(static protocol => new MemberProtocol(protocol.Name, protocol.Metadata)),
+        ];
         var metadata = new ConsumerMemberMetadata
         {
             InstanceId = request.GroupInstanceId ?? before?.Metadata.InstanceId,
@@ -181,41 +260,61 @@ internal sealed class ClassicMemberRules(
             RebalanceTimeoutMs = request.RebalanceTimeoutMs < 0 ? request.SessionTimeoutMs : request.RebalanceTimeoutMs,
             Classic = new ClassicMembership(request.SessionTimeoutMs, protocols),
         };
-        if (before is not null && before.Metadata == metadata) return null;
+        if (before is not null && before.Metadata == metadata)
+            return null;
         progress.Decide(group, new ConsumerMemberRecord(group.Id, memberId, metadata));
-        if (before is null) return progress.Joined(group, memberId);
+        if (before is null)
+            return progress.Joined(group, memberId);
         return before.Metadata.HasSubscriptionOf(metadata) ? null : GroupRebalanceReason.SubscriptionChanged;
     }
 
-    private static ErrorCode CheckMember(ConsumerGroup group, string memberId, string? instanceId, int generation, out ConsumerMember? member)
+    private static ErrorCode CheckMember(
+        ConsumerGroup group,
+        string memberId,
+        string? instanceId,
+        int generation,
+        out ConsumerMember? member
+    )
     {
         member = group.Find(memberId);
         if (instanceId is not null)
         {
-            if (group.FindStatic(instanceId) is not { } present) return ErrorCode.UnknownMemberId;
-            if (present.Id != memberId) return ErrorCode.FencedInstanceId;
+            if (group.FindStatic(instanceId) is not { } present)
+                return ErrorCode.UnknownMemberId;
+            if (present.Id != memberId)
+                return ErrorCode.FencedInstanceId;
         }
 
-        if (member is not { IsClassic: true }) return ErrorCode.UnknownMemberId;
+        if (member is not { IsClassic: true })
+            return ErrorCode.UnknownMemberId;
         return generation == member.Current.Epoch ? ErrorCode.None : ErrorCode.IllegalGeneration;
     }
 
-    private ErrorCode CheckSync(ConsumerGroup group, ConsumerMember member, SyncGroupRequest request, in DecisionTime now)
+    private ErrorCode CheckSync(
+        ConsumerGroup group,
+        ConsumerMember member,
+        SyncGroupRequest request,
+        in DecisionTime now
+    )
     {
-        if (request.ProtocolType is not null && request.ProtocolType != EmbeddedConsumerProtocol.ProtocolType) return ErrorCode.InconsistentGroupProtocol;
-        if (request.ProtocolName is not null && request.ProtocolName != member.Metadata.Classic!.Protocols[0].Name) // validated earlier
+        if (request.ProtocolType is not null && request.ProtocolType != EmbeddedConsumerProtocol.ProtocolType)
+            return ErrorCode.InconsistentGroupProtocol;
+        // validated earlier
+        if (request.ProtocolName is not null && request.ProtocolName != member.Metadata.Classic!.Protocols[0].Name)
             return ErrorCode.InconsistentGroupProtocol;
 
         // A member with unrevoked partitions needs this assignment first, so that it revokes them before it rejoins.
-        if (group.Epoch <= member.Current.Epoch || member.Current.State == MemberState.UnrevokedPartitions) return ErrorCode.None;
+        if (group.Epoch <= member.Current.Epoch || member.Current.State == MemberState.UnrevokedPartitions)
+            return ErrorCode.None;
         timers.AwaitRejoin(group, member, now);
         return ErrorCode.RebalanceInProgress;
     }
 
-    private static bool HasToRejoin(ConsumerGroup group, ConsumerMember member) => member.Current.State switch
-    {
-        MemberState.UnrevokedPartitions => true,
-        MemberState.UnreleasedPartitions when !Reconciliation.HasUnreleasedPartitions(group, member) => true,
-        _ => member.Current.Epoch < group.Epoch,
-    };
+    private static bool HasToRejoin(ConsumerGroup group, ConsumerMember member) =>
+        member.Current.State switch
+        {
+            MemberState.UnrevokedPartitions => true,
+            MemberState.UnreleasedPartitions when !Reconciliation.HasUnreleasedPartitions(group, member) => true,
+            _ => member.Current.Epoch < group.Epoch,
+        };
 }

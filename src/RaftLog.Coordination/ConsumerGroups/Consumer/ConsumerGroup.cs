@@ -7,12 +7,14 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// A group whose partitions the coordinator assigns (KIP-848). Except for <see cref="SeenTopics"/>, <see cref="MatchedTopics"/> and
-/// <c>EmptySinceMs</c>, its state is durable and built by <see cref="Replay"/>. The coordinator owns the timers.
+/// A group whose partitions the coordinator assigns (KIP-848). Except for <see cref="SeenTopics"/>,
+/// <see cref="MatchedTopics"/> and <c>EmptySinceMs</c>, its state is durable and built by <see cref="Replay"/>. The
+/// coordinator owns the timers.
 /// </summary>
 /// <remarks>
-/// The group epoch is bumped whenever members, subscriptions or subscribed topics change. The target epoch is the group epoch for which the target
-/// assignment was computed. A member's epoch reaches the target epoch once the member has revoked the partitions outside its target. Invariants:
+/// The group epoch is bumped whenever members, subscriptions or subscribed topics change. The target epoch is the group
+/// epoch for which the target assignment was computed. A member's epoch reaches the target epoch once the member has
+/// revoked the partitions outside its target. Invariants:
 /// <list type="number">
 /// <item>A partition has at most one owner: the member that is assigned it or has yet to revoke it.</item>
 /// <item>The target epoch is at most the group epoch.</item>
@@ -62,9 +64,13 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     {
         get
         {
-            if (_members.Count == 0) return ConsumerGroupState.Empty;
-            if (Epoch > TargetEpoch) return ConsumerGroupState.Assigning;
-            return _members.Values.All(member => member.IsReconciledTo(TargetEpoch)) ? ConsumerGroupState.Stable : ConsumerGroupState.Reconciling;
+            if (_members.Count == 0)
+                return ConsumerGroupState.Empty;
+            if (Epoch > TargetEpoch)
+                return ConsumerGroupState.Assigning;
+            return _members.Values.All(member => member.IsReconciledTo(TargetEpoch))
+                ? ConsumerGroupState.Stable
+                : ConsumerGroupState.Reconciling;
         }
     }
 
@@ -110,7 +116,8 @@ internal sealed class ConsumerGroup(string id) : Group(id)
                 Put(MemberOf(target.MemberId) with { Target = partitions, HasTarget = true });
                 break;
             case TargetAssignmentRecord target:
-                if (Find(target.MemberId) is { } untargeted) Put(untargeted with { Target = PartitionSet.Empty, HasTarget = false });
+                if (Find(target.MemberId) is { } untargeted)
+                    Put(untargeted with { Target = PartitionSet.Empty, HasTarget = false });
                 break;
             case CurrentAssignmentRecord current:
                 ReplayCurrent(current);
@@ -126,24 +133,34 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         }
     }
 
-    internal override ErrorCode CheckOffsetCommit(in OffsetCommitter committer, IReadOnlyList<OffsetCommitRequest.Topic> topics)
+    internal override ErrorCode CheckOffsetCommit(
+        in OffsetCommitter committer,
+        IReadOnlyList<OffsetCommitRequest.Topic> topics
+    )
     {
         // An admin client may commit while the group is empty.
-        if (committer.GenerationOrEpoch < 0 && _members.Count == 0) return ErrorCode.None;
+        if (committer.GenerationOrEpoch < 0 && _members.Count == 0)
+            return ErrorCode.None;
 
         // A producer that sends no consumer group metadata (before KIP-447) is fenced by its transactional id alone.
-        if (committer is { IsTransactional: true, GenerationOrEpoch: < 0, MemberId: "", InstanceId: null }) return ErrorCode.None;
-        if (Find(committer.MemberId) is not { } member) return ErrorCode.UnknownMemberId;
+        if (committer is { IsTransactional: true, GenerationOrEpoch: < 0, MemberId: "", InstanceId: null })
+            return ErrorCode.None;
+        if (Find(committer.MemberId) is not { } member)
+            return ErrorCode.UnknownMemberId;
 
         // Earlier versions treat the epoch as a generation, and their clients would not understand member epoch errors.
-        if (!committer.IsTransactional && !member.IsClassic && committer.Version < EpochFromVersion) return ErrorCode.UnsupportedVersion;
+        if (!committer.IsTransactional && !member.IsClassic && committer.Version < EpochFromVersion)
+            return ErrorCode.UnsupportedVersion;
         var error = CheckEpoch(member, committer.GenerationOrEpoch);
-        return error != ErrorCode.None && OwnedPartitionsSince(member, committer.GenerationOrEpoch, topics) ? ErrorCode.None : error;
+        return error != ErrorCode.None && OwnedPartitionsSince(member, committer.GenerationOrEpoch, topics)
+            ? ErrorCode.None
+            : error;
     }
 
     internal override ErrorCode CheckOffsetFetch(string? memberId, int memberEpoch)
     {
-        if (string.IsNullOrEmpty(memberId) && memberEpoch < 0) return ErrorCode.None;
+        if (string.IsNullOrEmpty(memberId) && memberEpoch < 0)
+            return ErrorCode.None;
         return Find(memberId ?? "") is { } member ? CheckEpoch(member, memberEpoch) : ErrorCode.UnknownMemberId;
     }
 
@@ -151,10 +168,12 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal override ErrorCode CheckDelete() => _members.Count == 0 ? ErrorCode.None : ErrorCode.NonEmptyGroup;
 
-    internal override bool IsSubscribedTo(string topic) => _members.Values.Any(member => TopicsOf(member).Contains(topic, StringComparer.Ordinal));
+    internal override bool IsSubscribedTo(string topic) =>
+        _members.Values.Any(member => TopicsOf(member).Contains(topic, StringComparer.Ordinal));
 
     /// <summary>
-    /// The time the group became empty, or was loaded empty, in Unix ms. Not persisted, because Kafka's records have no such field.
+    /// The time the group became empty, or was loaded empty, in Unix ms. Not persisted, because Kafka's records have no
+    /// such field.
     /// </summary>
     internal long EmptySinceMs { get; set; }
 
@@ -165,32 +184,44 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     {
         foreach (var member in _members.Values)
         {
-            foreach (var record in TombstonesFor(member)) decision.Append(record);
+            foreach (var record in TombstonesFor(member))
+                decision.Append(record);
         }
 
-        foreach (var pattern in _patterns.Keys) decision.Append(new ResolvedPatternRecord(Id, pattern, null));
-        if (_target is not null) decision.Append(new TargetEpochRecord(Id, null));
+        foreach (var pattern in _patterns.Keys)
+            decision.Append(new ResolvedPatternRecord(Id, pattern, null));
+        if (_target is not null)
+            decision.Append(new TargetEpochRecord(Id, null));
         decision.Append(new ConsumerGroupRecord(Id, null));
     }
 
     /// <summary>The tombstones that delete a member, in Kafka's order.</summary>
     internal IEnumerable<GroupRecord> TombstonesFor(ConsumerMember member)
     {
-        if (member.HasCurrent) yield return new CurrentAssignmentRecord(Id, member.Id, null);
-        if (member.HasTarget) yield return new TargetAssignmentRecord(Id, member.Id, null);
-        if (member.HasMetadata) yield return new ConsumerMemberRecord(Id, member.Id, null);
+        if (member.HasCurrent)
+            yield return new CurrentAssignmentRecord(Id, member.Id, null);
+        if (member.HasTarget)
+            yield return new TargetAssignmentRecord(Id, member.Id, null);
+        if (member.HasMetadata)
+            yield return new ConsumerMemberRecord(Id, member.Id, null);
     }
 
     internal override IEnumerable<GroupRecord> Stored()
     {
-        if (_epoch is not null) yield return new ConsumerGroupRecord(Id, _epoch);
-        if (_target is not null) yield return new TargetEpochRecord(Id, _target);
-        foreach (var (pattern, resolved) in _patterns) yield return new ResolvedPatternRecord(Id, pattern, resolved);
+        if (_epoch is not null)
+            yield return new ConsumerGroupRecord(Id, _epoch);
+        if (_target is not null)
+            yield return new TargetEpochRecord(Id, _target);
+        foreach (var (pattern, resolved) in _patterns)
+            yield return new ResolvedPatternRecord(Id, pattern, resolved);
         foreach (var member in _members.Values)
         {
-            if (member.HasMetadata) yield return new ConsumerMemberRecord(Id, member.Id, member.Metadata);
-            if (member.HasTarget) yield return new TargetAssignmentRecord(Id, member.Id, member.Target);
-            if (member.HasCurrent) yield return new CurrentAssignmentRecord(Id, member.Id, member.Current);
+            if (member.HasMetadata)
+                yield return new ConsumerMemberRecord(Id, member.Id, member.Metadata);
+            if (member.HasTarget)
+                yield return new TargetAssignmentRecord(Id, member.Id, member.Target);
+            if (member.HasCurrent)
+                yield return new CurrentAssignmentRecord(Id, member.Id, member.Current);
         }
     }
 
@@ -199,20 +230,31 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     private static ErrorCode CheckEpoch(ConsumerMember member, int epoch)
     {
-        if (epoch == member.Current.Epoch) return ErrorCode.None;
+        if (epoch == member.Current.Epoch)
+            return ErrorCode.None;
         return member.IsClassic ? ErrorCode.IllegalGeneration : ErrorCode.StaleMemberEpoch;
     }
 
     /// <summary>
-    /// True if the member has owned all the partitions since the given older epoch (KIP-1251). An offset commit that races with an epoch bump is then
-    /// safe to accept, because no other member can have committed in between.
+    /// True if the member has owned all the partitions since the given older epoch (KIP-1251). An offset commit that
+    /// races with an epoch bump is then safe to accept, because no other member can have committed in between.
     /// </summary>
-    private static bool OwnedPartitionsSince(ConsumerMember member, int epoch, IReadOnlyList<OffsetCommitRequest.Topic> topics) =>
+    private static bool OwnedPartitionsSince(
+        ConsumerMember member,
+        int epoch,
+        IReadOnlyList<OffsetCommitRequest.Topic> topics
+    ) =>
         epoch < member.Current.Epoch
-        && topics.All(topic => topic.Partitions.TrueForAll(
-            row => member.Current.Since.Find(new TopicIdPartition(topic.TopicId, row.PartitionIndex)) <= epoch));
+        && topics.All(topic =>
+            topic.Partitions.TrueForAll(row =>
+                member.Current.Since.Find(new TopicIdPartition(topic.TopicId, row.PartitionIndex)) <= epoch
+            )
+        );
 
-    /// <summary>Finds or creates the member for a record. In a compacted log, the member's other records may come later or be missing.</summary>
+    /// <summary>
+    /// Finds or creates the member for a record. In a compacted log, the member's other records may come later or be
+    /// missing.
+    /// </summary>
     private ConsumerMember MemberOf(string memberId) => Find(memberId) ?? new ConsumerMember(memberId);
 
     private void ReplayMember(ConsumerMemberRecord record)
@@ -220,20 +262,24 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         if (record.Stored is { } metadata)
         {
             var member = MemberOf(record.MemberId);
-            if (member.Metadata.InstanceId is { } former && former != metadata.InstanceId) RemoveStaticMember(former, member.Id);
-            if (metadata.InstanceId is { } instanceId) _staticMembers[instanceId] = member.Id;
+            if (member.Metadata.InstanceId is { } former && former != metadata.InstanceId)
+                RemoveStaticMember(former, member.Id);
+            if (metadata.InstanceId is { } instanceId)
+                _staticMembers[instanceId] = member.Id;
             Put(member with { Metadata = metadata, HasMetadata = true });
         }
         else if (Find(record.MemberId) is { } gone)
         {
-            if (gone.Metadata.InstanceId is { } instanceId) RemoveStaticMember(instanceId, gone.Id);
+            if (gone.Metadata.InstanceId is { } instanceId)
+                RemoveStaticMember(instanceId, gone.Id);
             Put(gone with { Metadata = ConsumerMember.EmptyMetadata, HasMetadata = false });
         }
     }
 
     private void ReplayCurrent(CurrentAssignmentRecord record)
     {
-        if (record.Current is null && Find(record.MemberId) is null) return;
+        if (record.Current is null && Find(record.MemberId) is null)
+            return;
         var member = MemberOf(record.MemberId);
         RemoveOwnership(member.Id, member.Current.Assigned);
         RemoveOwnership(member.Id, member.Current.PendingRevocation);
@@ -250,26 +296,31 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     private void Put(ConsumerMember member)
     {
-        if (member.IsStored) _members[member.Id] = member;
-        else _members.Remove(member.Id);
+        if (member.IsStored)
+            _members[member.Id] = member;
+        else
+            _members.Remove(member.Id);
     }
 
     private void RemoveStaticMember(string instanceId, string memberId)
     {
         // Keep the mapping if another member has taken over the instance id.
-        if (_staticMembers.GetValueOrDefault(instanceId) == memberId) _staticMembers.Remove(instanceId);
+        if (_staticMembers.GetValueOrDefault(instanceId) == memberId)
+            _staticMembers.Remove(instanceId);
     }
 
     private void AddOwnership(string memberId, PartitionSet partitions)
     {
-        foreach (var partition in partitions.Partitions) _owners[partition] = memberId;
+        foreach (var partition in partitions.Partitions)
+            _owners[partition] = memberId;
     }
 
     private void RemoveOwnership(string memberId, PartitionSet partitions)
     {
         foreach (var partition in partitions.Partitions)
         {
-            if (_owners.GetValueOrDefault(partition) == memberId) _owners.Remove(partition);
+            if (_owners.GetValueOrDefault(partition) == memberId)
+                _owners.Remove(partition);
         }
     }
 }

@@ -35,7 +35,8 @@ internal sealed class ConsumerGroupRules
         foreach (var group in _context.Groups.Values.OfType<ConsumerGroup>())
         {
             // The time the group became empty is not stored. Counting from now expires offsets late rather than early.
-            if (group.MembersCount == 0) group.EmptySinceMs = now.UnixMs;
+            if (group.MembersCount == 0)
+                group.EmptySinceMs = now.UnixMs;
             foreach (var member in group.Members)
             {
                 _timers.RestartSessionTimer(group, member, now);
@@ -45,8 +46,9 @@ internal sealed class ConsumerGroupRules
     }
 
     /// <summary>
-    /// Returns the consumer group that a classic member joins. Returns null if the group is classic, empty or missing; the member then joins a
-    /// classic group.
+    /// Returns the consumer group that a classic member joins. Returns null if the group is classic, empty or missing;
+    /// the member then joins a classic group.
     /// </summary>
-    internal ConsumerGroup? FindJoinable(JoinGroupRequest request) => _context.FindConsumer(request.GroupId) is { MembersCount: > 0 } group ? group : null;
+    internal ConsumerGroup? FindJoinable(JoinGroupRequest request) =>
+        _context.FindConsumer(request.GroupId) is { MembersCount: > 0 } group ? group : null;
 }

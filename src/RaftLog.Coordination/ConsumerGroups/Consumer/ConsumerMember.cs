@@ -3,8 +3,8 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// A consumer group member: its metadata, target assignment and current assignment. Immutable. Each part is stored as a separate record, which may be
-/// absent.
+/// A consumer group member: its metadata, target assignment and current assignment. Immutable. Each part is stored as a
+/// separate record, which may be absent.
 /// </summary>
 /// <param name="Id">The member id.</param>
 internal sealed record ConsumerMember(string Id)
@@ -33,5 +33,6 @@ internal sealed record ConsumerMember(string Id)
     internal bool IsStored => HasMetadata || HasCurrent || HasTarget;
 
     /// <summary>True if the member has its full target assignment.</summary>
-    internal bool IsReconciledTo(int targetEpoch) => Current.State == MemberState.Stable && Current.Epoch == targetEpoch;
+    internal bool IsReconciledTo(int targetEpoch) =>
+        Current.State == MemberState.Stable && Current.Epoch == targetEpoch;
 }

@@ -9,13 +9,18 @@ internal sealed class ConsumerTimers(GroupContext context)
     internal void RestartSessionTimer(ConsumerGroup group, ConsumerMember member, in DecisionTime now) =>
         Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(member), now);
 
-    /// <summary>The timeout that expired for a member removed for this reason; 0 if the reason is not a timeout.</summary>
-    internal int WaitedMs(ConsumerMember member, GroupRebalanceReason reason) => reason switch
-    {
-        GroupRebalanceReason.MemberExpired => SessionTimeoutMs(member),
-        GroupRebalanceReason.RevocationTimedOut or GroupRebalanceReason.RejoinTimedOut or GroupRebalanceReason.SyncTimedOut => member.Metadata.RebalanceTimeoutMs,
-        _ => 0,
-    };
+    /// <summary>
+    /// The timeout that expired for a member removed for this reason; 0 if the reason is not a timeout.
+    /// </summary>
+    internal int WaitedMs(ConsumerMember member, GroupRebalanceReason reason) =>
+        reason switch
+        {
+            GroupRebalanceReason.MemberExpired => SessionTimeoutMs(member),
+            GroupRebalanceReason.RevocationTimedOut
+            or GroupRebalanceReason.RejoinTimedOut
+            or GroupRebalanceReason.SyncTimedOut => member.Metadata.RebalanceTimeoutMs,
+            _ => 0,
+        };
 
     /// <summary>Starts the revocation timer if the member has unrevoked partitions, and cancels it otherwise.</summary>
     internal void AwaitRevocation(ConsumerGroup group, ConsumerMember member, in DecisionTime now)
@@ -29,7 +34,8 @@ internal sealed class ConsumerTimers(GroupContext context)
     /// <summary>Starts a classic member's rejoin timer, unless it is already running.</summary>
     internal void AwaitRejoin(ConsumerGroup group, ConsumerMember member, in DecisionTime now)
     {
-        if (context.Timers.IsSet(new GroupTimer(group.Id, GroupTimerKind.ConsumerRejoin, member.Id))) return;
+        if (context.Timers.IsSet(new GroupTimer(group.Id, GroupTimerKind.ConsumerRejoin, member.Id)))
+            return;
         Set(group, member, GroupTimerKind.ConsumerRejoin, member.Metadata.RebalanceTimeoutMs, now);
     }
 
@@ -41,7 +47,8 @@ internal sealed class ConsumerTimers(GroupContext context)
     }
 
     /// <summary>Cancels the sync timer after a classic member's SyncGroup.</summary>
-    internal void SyncArrived(ConsumerGroup group, ConsumerMember member) => Cancel(group, member.Id, GroupTimerKind.ConsumerSync);
+    internal void SyncArrived(ConsumerGroup group, ConsumerMember member) =>
+        Cancel(group, member.Id, GroupTimerKind.ConsumerSync);
 
     /// <summary>Cancels all timers except the session timer, for a member that leaves temporarily or rejoins.</summary>
     internal void StopAllButSession(ConsumerGroup group, string memberId)
@@ -58,10 +65,17 @@ internal sealed class ConsumerTimers(GroupContext context)
         StopAllButSession(group, memberId);
     }
 
-    private int SessionTimeoutMs(ConsumerMember member) => member.Metadata.Classic?.SessionTimeoutMs ?? context.Settings.Consumer.SessionTimeoutMs;
+    private int SessionTimeoutMs(ConsumerMember member) =>
+        member.Metadata.Classic?.SessionTimeoutMs ?? context.Settings.Consumer.SessionTimeoutMs;
 
-    private void Set(ConsumerGroup group, ConsumerMember member, GroupTimerKind kind, int delayMs, in DecisionTime now) =>
-        context.Timers.Set(new GroupTimer(group.Id, kind, member.Id), now.UptimeMs + delayMs);
+    private void Set(
+        ConsumerGroup group,
+        ConsumerMember member,
+        GroupTimerKind kind,
+        int delayMs,
+        in DecisionTime now
+    ) => context.Timers.Set(new GroupTimer(group.Id, kind, member.Id), now.UptimeMs + delayMs);
 
-    private void Cancel(ConsumerGroup group, string memberId, GroupTimerKind kind) => context.Timers.Cancel(new GroupTimer(group.Id, kind, memberId));
+    private void Cancel(ConsumerGroup group, string memberId, GroupTimerKind kind) =>
+        context.Timers.Cancel(new GroupTimer(group.Id, kind, memberId));
 }

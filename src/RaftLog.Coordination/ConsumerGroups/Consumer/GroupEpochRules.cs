@@ -5,12 +5,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// Drives consumer group rebalances: a change bumps the group epoch, the new epoch triggers a target assignment, and each heartbeat reconciles its
-/// member one step towards the target.
+/// Drives consumer group rebalances: a change bumps the group epoch, the new epoch triggers a target assignment, and
+/// each heartbeat reconciles its member one step towards the target.
 /// </summary>
 /// <remarks>
-/// The steps of one decision build on each other, so each record is replayed as soon as it is generated. The host later replays it again, which
-/// changes nothing.
+/// The steps of one decision build on each other, so each record is replayed as soon as it is generated. The host later
+/// replays it again, which changes nothing.
 /// </remarks>
 internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timers)
 {
@@ -22,7 +22,8 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     }
 
     /// <summary>
-    /// Bumps the group epoch if the subscribed topics have changed or a reason is given. Then computes the target assignment if it is out of date.
+    /// Bumps the group epoch if the subscribed topics have changed or a reason is given. Then computes the target
+    /// assignment if it is out of date.
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="reason">A reason to bump the epoch unconditionally, or null.</param>
@@ -33,43 +34,67 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
         {
             DropUnusedPatterns(group);
             var hash = HashOf(group);
-            if (hash != group.MetadataHash) reason ??= GroupRebalanceReason.TopicsChanged;
-            if (reason is { } why) BumpEpoch(group, hash, why);
+            if (hash != group.MetadataHash)
+                reason ??= GroupRebalanceReason.TopicsChanged;
+            if (reason is { } why)
+                BumpEpoch(group, hash, why);
             group.SeenTopics = context.Topics;
         }
 
-        if (group.Epoch > group.TargetEpoch) ComputeTargetAssignment(group, now);
+        if (group.Epoch > group.TargetEpoch)
+            ComputeTargetAssignment(group, now);
     }
 
     /// <summary>Whether a regular expression has been matched against the current topics.</summary>
-    internal bool IsMatched(ConsumerGroup? group, string pattern) => ReferenceEquals(group?.MatchedTopics.GetValueOrDefault(pattern), context.Topics);
+    internal bool IsMatched(ConsumerGroup? group, string pattern) =>
+        ReferenceEquals(group?.MatchedTopics.GetValueOrDefault(pattern), context.Topics);
 
-    /// <summary>Stores the topics that a regular expression matches. If the topics changed during the lookup, the next heartbeat starts another.</summary>
+    /// <summary>
+    /// Stores the topics that a regular expression matches. If the topics changed during the lookup, the next heartbeat
+    /// starts another.
+    /// </summary>
     internal void StoreMatches(ConsumerGroup group, PatternLookup lookup, in DecisionTime now)
     {
-        if (lookup.Result is not { } result || IsMatched(group, lookup.Pattern)) return;
+        if (lookup.Result is not { } result || IsMatched(group, lookup.Pattern))
+            return;
         group.MatchedTopics[lookup.Pattern] = lookup.Topics;
 
         // A stored expression keeps its topics if it is now rejected, or matches more topics than fit into a record.
-        if (result.Problem is not null || (group.FindPattern(lookup.Pattern) is { } known && known.Topics.AsSpan().SequenceEqual(result.Names.AsSpan()))) return;
-        var record = new ResolvedPatternRecord(group.Id, lookup.Pattern, new ResolvedPattern(result.Names, 0, now.UnixMs));
-        if (GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax) return;
+        if (
+            result.Problem is not null
+            || (
+                group.FindPattern(lookup.Pattern) is { } known
+                && known.Topics.AsSpan().SequenceEqual(result.Names.AsSpan())
+            )
+        )
+            return;
+        var record = new ResolvedPatternRecord(
+            group.Id,
+            lookup.Pattern,
+            new ResolvedPattern(result.Names, 0, now.UnixMs)
+        );
+        if (GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax)
+            return;
         Decide(group, record);
         group.SeenTopics = null;
     }
 
-    /// <summary>Bumps the group epoch after members were removed. The next member's request computes the target assignment.</summary>
+    /// <summary>
+    /// Bumps the group epoch after members were removed. The next member's request computes the target assignment.
+    /// </summary>
     internal void OnMembersRemoved(ConsumerGroup group, GroupRebalanceReason reason)
     {
         DropUnusedPatterns(group);
         BumpEpoch(group, HashOf(group), reason);
-        if (group.MembersCount == 0) context.Observer.RebalanceCompleted(group.Id, group.Epoch, members: 0);
+        if (group.MembersCount == 0)
+            context.Observer.RebalanceCompleted(group.Id, group.Epoch, members: 0);
     }
 
     /// <summary>Reports a newly stored member to the observer.</summary>
     internal GroupRebalanceReason Joined(ConsumerGroup group, string memberId)
     {
-        context.Observer.MemberJoined(MemberIdentity.Of(group, group.Find(memberId)!), group.MembersCount); // stored by the caller
+        // stored by the caller
+        context.Observer.MemberJoined(MemberIdentity.Of(group, group.Find(memberId)!), group.MembersCount);
         return GroupRebalanceReason.MemberJoined;
     }
 
@@ -82,18 +107,24 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     internal bool TryReconcile(ConsumerGroup group, string memberId, PartitionSet? owned, in DecisionTime now)
     {
         var member = group.Find(memberId)!; // stored by the caller
-        if (Reconciliation.Next(group, member, owned) is not { } next) return false;
-        if (member.HasCurrent && next == member.Current) return true;
+        if (Reconciliation.Next(group, member, owned) is not { } next)
+            return false;
+        if (member.HasCurrent && next == member.Current)
+            return true;
         Decide(group, new CurrentAssignmentRecord(group.Id, memberId, next));
         timers.AwaitRevocation(group, group.Find(memberId)!, now);
-        if (group.State == ConsumerGroupState.Stable) context.Observer.RebalanceCompleted(group.Id, group.Epoch, group.MembersCount);
+        if (group.State == ConsumerGroupState.Stable)
+            context.Observer.RebalanceCompleted(group.Id, group.Epoch, group.MembersCount);
         return true;
     }
 
-    /// <summary>Replaces a restarted static member. The new member inherits the assignment, but has nothing to revoke.</summary>
+    /// <summary>
+    /// Replaces a restarted static member. The new member inherits the assignment, but has nothing to revoke.
+    /// </summary>
     internal void Replace(ConsumerGroup group, ConsumerMember former, string newId)
     {
-        foreach (var record in group.TombstonesFor(former)) Decide(group, record);
+        foreach (var record in group.TombstonesFor(former))
+            Decide(group, record);
         timers.Stop(group, former.Id);
         Decide(group, new ConsumerMemberRecord(group.Id, newId, former.Metadata));
         Decide(group, new TargetAssignmentRecord(group.Id, newId, former.Target));
@@ -101,16 +132,21 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
         context.Observer.MemberJoined(MemberIdentity.Of(group, former), group.MembersCount);
     }
 
-    /// <summary>Resets a rejoining member's epoch. The member keeps its assignment, but has nothing to revoke.</summary>
+    /// <summary>
+    /// Resets a rejoining member's epoch. The member keeps its assignment, but has nothing to revoke.
+    /// </summary>
     internal void ResetMemberEpoch(ConsumerGroup group, ConsumerMember member) =>
         Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, WithEpochReset(member.Current)));
 
-    /// <summary>Returns the configured assignor that most members request, or the first configured assignor if none is requested.</summary>
+    /// <summary>
+    /// Returns the configured assignor that most members request, or the first configured assignor if none is
+    /// requested.
+    /// </summary>
     internal string AssignorOf(ConsumerGroup group)
     {
         var offered = context.Settings.Consumer.Assignors;
-        var preferred = group.Members
-            .Select(static member => member.Metadata.ServerAssignor)
+        var preferred = group
+            .Members.Select(static member => member.Metadata.ServerAssignor)
             .OfType<string>()
             .Where(name => offered.Contains(name))
             .GroupBy(static name => name, StringComparer.Ordinal)
@@ -120,7 +156,11 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
         return preferred?.Key ?? offered.FirstOrDefault("uniform");
     }
 
-    private static MemberAssignment WithEpochReset(MemberAssignment current) => MemberAssignment.None with { Assigned = current.Assigned };
+    private static MemberAssignment WithEpochReset(MemberAssignment current) =>
+        MemberAssignment.None with
+        {
+            Assigned = current.Assigned,
+        };
 
     private void BumpEpoch(ConsumerGroup group, long hash, GroupRebalanceReason reason)
     {
@@ -131,29 +171,40 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     private void DropUnusedPatterns(ConsumerGroup group)
     {
         var used = group.Members.Select(static member => member.Metadata.Pattern).ToHashSet(StringComparer.Ordinal);
-        foreach (var pattern in group.MatchedTopics.Keys.Where(pattern => !used.Contains(pattern)).ToList()) group.MatchedTopics.Remove(pattern);
+        foreach (var pattern in group.MatchedTopics.Keys.Where(pattern => !used.Contains(pattern)).ToList())
+            group.MatchedTopics.Remove(pattern);
         foreach (var (pattern, _) in group.Patterns.ToList())
         {
-            if (!used.Contains(pattern)) Decide(group, new ResolvedPatternRecord(group.Id, pattern, null));
+            if (!used.Contains(pattern))
+                Decide(group, new ResolvedPatternRecord(group.Id, pattern, null));
         }
     }
 
     /// <summary>
-    /// A 64-bit FNV-1a hash of the names, ids and partition counts of the existing subscribed topics. Used only to detect changes. Zero for no
-    /// topics, as in Kafka.
+    /// A 64-bit FNV-1a hash of the names, ids and partition counts of the existing subscribed topics. Used only to
+    /// detect changes. Zero for no topics, as in Kafka.
     /// </summary>
     private long HashOf(ConsumerGroup group)
     {
         const ulong offsetBasis = 14_695_981_039_346_656_037;
         var hash = 0UL;
         Span<byte> id = stackalloc byte[16];
-        foreach (var name in group.Members.SelectMany(group.TopicsOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        foreach (
+            var name in group
+                .Members.SelectMany(group.TopicsOf)
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)
+        )
         {
-            if (!context.Topics.TryGet(name, out var topic)) continue;
-            if (hash == 0) hash = offsetBasis;
-            foreach (var unit in name) hash = Mix(hash, unit);
+            if (!context.Topics.TryGet(name, out var topic))
+                continue;
+            if (hash == 0)
+                hash = offsetBasis;
+            foreach (var unit in name)
+                hash = Mix(hash, unit);
             topic.Id.TryWriteBytes(id);
-            foreach (var part in id) hash = Mix(hash, part);
+            foreach (var part in id)
+                hash = Mix(hash, part);
             hash = Mix(hash, (uint)topic.Partitions.Length);
         }
 
@@ -175,7 +226,8 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
             var topics = new List<Guid>();
             foreach (var name in group.TopicsOf(member))
             {
-                if (!context.Topics.TryGet(name, out var topic)) continue;
+                if (!context.Topics.TryGet(name, out var topic))
+                    continue;
                 topics.Add(topic.Id);
                 counts[topic.Id] = topic.Partitions.Length;
             }
@@ -198,12 +250,17 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
         Decide(group, new TargetEpochRecord(group.Id, new StoredTargetEpoch(group.Epoch, now.UnixMs)));
     }
 
-    private static void CheckComplete(List<AssignorMember> members, Dictionary<Guid, int> counts, IReadOnlyList<PartitionSet> targets)
+    private static void CheckComplete(
+        List<AssignorMember> members,
+        Dictionary<Guid, int> counts,
+        IReadOnlyList<PartitionSet> targets
+    )
     {
         var given = new HashSet<TopicIdPartition>();
         for (var i = 0; i < members.Count; i++)
         {
-            foreach (var partition in targets[i].Partitions) Invariant.Check(given.Add(partition));
+            foreach (var partition in targets[i].Partitions)
+                Invariant.Check(given.Add(partition));
         }
 
         Invariant.Check(given.Count == counts.Values.Sum());

@@ -6,59 +6,78 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// Migrates groups online between the two protocols (KIP-848). A classic group is upgraded when the first consumer-protocol member joins, and
-/// downgraded when the last one leaves. In between, members of both protocols coexist.
+/// Migrates groups online between the two protocols (KIP-848). A classic group is upgraded when the first
+/// consumer-protocol member joins, and downgraded when the last one leaves. In between, members of both protocols
+/// coexist.
 /// </summary>
-internal sealed class MigrationRules(GroupContext context, GroupEpochRules progress, RebalanceRules rebalances, ConsumerTimers timers)
+internal sealed class MigrationRules(
+    GroupContext context,
+    GroupEpochRules progress,
+    RebalanceRules rebalances,
+    ConsumerTimers timers
+)
 {
     private static readonly string?[] StandardAssignors = ["range", "roundrobin", "sticky", "cooperative-sticky"];
 
-    /// <summary>Creates the group for a joining consumer-protocol member, or upgrades the existing classic group.</summary>
+    /// <summary>
+    /// Creates the group for a joining consumer-protocol member, or upgrades the existing classic group.
+    /// </summary>
     /// <returns>The error, or null on success.</returns>
     internal GroupRequestError? TryBegin(string groupId, in DecisionTime now, out ConsumerGroup? group)
     {
         group = null;
         if (context.FindClassic(groupId) is not { State: not ClassicGroupState.Empty } classic)
         {
-            // An empty classic group is replaced, not upgraded. This includes groups with only offsets or pending members.
+            // An empty classic group is replaced, not upgraded. This includes groups with only offsets or pending
+            // members.
             if (context.FindClassic(groupId) is { } empty)
             {
                 rebalances.StopTimers(empty);
-                if (empty.StoredGroup is not null) empty.AppendTombstones(context.Decision);
+                if (empty.StoredGroup is not null)
+                    empty.AppendTombstones(context.Decision);
             }
 
             context.Groups[groupId] = group = new ConsumerGroup(groupId);
             return null;
         }
 
-        if (CheckUpgrade(classic, out var migratingMembers) is { } rejection) return rejection;
+        if (CheckUpgrade(classic, out var migratingMembers) is { } rejection)
+            return rejection;
         group = Upgrade(classic, migratingMembers, now);
         return null;
     }
 
     /// <summary>True if only classic members remain and the settings allow a downgrade.</summary>
     internal bool CanDowngrade(ConsumerGroup group) =>
-        context.Settings.Consumer.IsDowngradeEnabled && group.IsAllClassic && group.MembersCount <= context.Settings.MembersMax;
+        context.Settings.Consumer.IsDowngradeEnabled
+        && group.IsAllClassic
+        && group.MembersCount <= context.Settings.MembersMax;
 
     /// <summary>
-    /// Converts a group with only classic members to a classic group, and starts a rebalance so that the members take over assignment.
+    /// Converts a group with only classic members to a classic group, and starts a rebalance so that the members take
+    /// over assignment.
     /// </summary>
     internal void Downgrade(ConsumerGroup group, in DecisionTime now)
     {
         var members = group.Members.ToList();
-        foreach (var member in members) timers.Stop(group, member.Id);
+        foreach (var member in members)
+            timers.Stop(group, member.Id);
         context.Decision.DiscardRecords(group.Id);
         group.AppendTombstones(context.Decision);
 
-        var protocol = members[0].Metadata.Classic!.Protocols // all members are classic
-            .First(offered => members.All(member => member.Metadata.Classic!.Protocols.Any(other => other.Name == offered.Name)));
+        var protocol = members[0]
+            .Metadata.Classic!.Protocols // all members are classic
+            .First(offered =>
+                members.All(member => member.Metadata.Classic!.Protocols.Any(other => other.Name == offered.Name))
+            );
         var stored = new StoredClassicGroup(
             EmbeddedConsumerProtocol.ProtocolType,
             group.Epoch,
             protocol.Name,
             members[0].Id,
             now.UnixMs,
-            [.. members.Select(member => StoredOf(member, protocol.Name))]);
+            [.. members.Select(member => StoredOf(member, protocol.Name))]
+        );
         var classic = new ClassicGroup(group.Id);
         classic.Replay(stored);
         classic.Restore();
@@ -67,7 +86,12 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
         foreach (var member in members)
         {
             var restored = classic.Find(member.Id)!; // just stored
-            classic.Update(restored, member.Metadata.Classic!.Protocols, restored.RebalanceTimeoutMs, restored.SessionTimeoutMs);
+            classic.Update(
+                restored,
+                member.Metadata.Classic!.Protocols,
+                restored.RebalanceTimeoutMs,
+                restored.SessionTimeoutMs
+            );
             rebalances.RestartSessionTimer(classic, restored, now);
         }
 
@@ -75,17 +99,24 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
     }
 
     /// <summary>Serializes a member's assignment for the classic protocol.</summary>
-    internal byte[] EmbeddedAssignment(ConsumerMember member) => EmbeddedConsumerProtocol.WriteAssignment(
-        new ConsumerProtocolAssignment
-        {
-            AssignedPartitions =
-            [
-                .. member.Current.Assigned.ByTopic()
-                    .Where(topic => context.Topics.TryGet(topic.TopicId, out _))
-                    .Select(topic => new ConsumerProtocolAssignment.TopicPartition { Topic = NameOf(topic.TopicId), Partitions = topic.Partitions }),
-            ],
-        },
-        member.Metadata.Classic!.Protocols[0].Metadata); // classic members only
+    internal byte[] EmbeddedAssignment(ConsumerMember member) =>
+        EmbeddedConsumerProtocol.WriteAssignment(
+            new ConsumerProtocolAssignment
+            {
+                AssignedPartitions =
+                [
+                    .. member
+                        .Current.Assigned.ByTopic()
+                        .Where(topic => context.Topics.TryGet(topic.TopicId, out _))
+                        .Select(topic => new ConsumerProtocolAssignment.TopicPartition
+                        {
+                            Topic = NameOf(topic.TopicId),
+                            Partitions = topic.Partitions,
+                        }),
+                ],
+            },
+            member.Metadata.Classic!.Protocols[0].Metadata
+        ); // classic members only
 
     /// <summary>Resolves partitions from topic names to topic ids. Unknown topics are omitted.</summary>
     internal PartitionSet SetOf(IEnumerable<(string Topic, List<int> Partitions)> rows)
@@ -93,7 +124,8 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
         var partitions = new List<TopicIdPartition>();
         foreach (var (name, numbers) in rows)
         {
-            if (context.Topics.TryGet(name, out var topic)) partitions.AddRange(numbers.Select(number => new TopicIdPartition(topic.Id, number)));
+            if (context.Topics.TryGet(name, out var topic))
+                partitions.AddRange(numbers.Select(number => new TopicIdPartition(topic.Id, number)));
         }
 
         return PartitionSet.Of(partitions);
@@ -112,28 +144,40 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
             member.Metadata.RebalanceTimeoutMs,
             classic.SessionTimeoutMs,
             classic.Protocols.First(offered => offered.Name == protocol).Metadata,
-            EmbeddedAssignment(member));
+            EmbeddedAssignment(member)
+        );
     }
 
     private GroupRequestError? CheckUpgrade(ClassicGroup classic, out List<MigratingMember> migratingMembers)
     {
         migratingMembers = [];
-        if (!context.Settings.Consumer.IsUpgradeEnabled) return NotConvertible(classic, "group.consumer.migration.policy does not allow upgrading classic groups");
-        if (!classic.IsConsumerGroup) return NotConvertible(classic, $"its protocol type is {classic.ProtocolType}");
-        if (classic.MembersCount >= context.Settings.Consumer.MembersMax) return HeartbeatChecks.IsFull(context.Settings.Consumer.MembersMax);
+        if (!context.Settings.Consumer.IsUpgradeEnabled)
+            return NotConvertible(classic, "group.consumer.migration.policy does not allow upgrading classic groups");
+        if (!classic.IsConsumerGroup)
+            return NotConvertible(classic, $"its protocol type is {classic.ProtocolType}");
+        if (classic.MembersCount >= context.Settings.Consumer.MembersMax)
+            return HeartbeatChecks.IsFull(context.Settings.Consumer.MembersMax);
 
         foreach (var member in classic.Members)
         {
             var metadata = member.MetadataFor(classic.ProtocolName);
-            if (metadata.IsEmpty) metadata = member.Protocols[0].Metadata;
-            if (EmbeddedConsumerProtocol.ReadSubscription(metadata) is not { } subscription
-                || EmbeddedConsumerProtocol.ReadAssignment(member.Assignment) is not { } assignment)
+            if (metadata.IsEmpty)
+                metadata = member.Protocols[0].Metadata;
+            if (
+                EmbeddedConsumerProtocol.ReadSubscription(metadata) is not { } subscription
+                || EmbeddedConsumerProtocol.ReadAssignment(member.Assignment) is not { } assignment
+            )
             {
-                return NotConvertible(classic, $"the subscription or assignment of member {member.Id} cannot be parsed");
+                return NotConvertible(
+                    classic,
+                    $"the subscription or assignment of member {member.Id} cannot be parsed"
+                );
             }
 
-            // A custom assignor's user data would be lost. The standard assignors' user data holds nothing that the coordinator does not know.
-            if (assignment.UserData is { IsEmpty: false } && !StandardAssignors.Contains(classic.ProtocolName)) return NotConvertible(classic, "its members use a custom assignor");
+            // A custom assignor's user data would be lost. The standard assignors' user data holds nothing that the
+            // coordinator does not know.
+            if (assignment.UserData is { IsEmpty: false } && !StandardAssignors.Contains(classic.ProtocolName))
+                return NotConvertible(classic, "its members use a custom assignor");
             migratingMembers.Add(new MigratingMember(member, subscription, assignment));
         }
 
@@ -152,7 +196,8 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
         }
 
         rebalances.StopTimers(classic);
-        if (classic.StoredGroup is not null) classic.AppendTombstones(context.Decision);
+        if (classic.StoredGroup is not null)
+            classic.AppendTombstones(context.Decision);
         var group = new ConsumerGroup(classic.Id);
         context.Groups[group.Id] = group;
         progress.Decide(group, new ConsumerGroupRecord(group.Id, new StoredConsumerGroup(classic.Generation, 0)));
@@ -161,7 +206,13 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
             var partitions = SetOf(assignment.AssignedPartitions.Select(static row => (row.Topic, row.Partitions)));
             progress.Decide(group, new ConsumerMemberRecord(group.Id, member.Id, MetadataOf(member, subscription)));
             progress.Decide(group, new TargetAssignmentRecord(group.Id, member.Id, partitions));
-            var current = new MemberAssignment(classic.Generation, classic.Generation, MemberState.Stable, partitions, PartitionSet.Empty)
+            var current = new MemberAssignment(
+                classic.Generation,
+                classic.Generation,
+                MemberState.Stable,
+                partitions,
+                PartitionSet.Empty
+            )
             {
                 Since = PartitionEpochs.Unknown.Next(PartitionSet.Empty, partitions, classic.Generation),
             };
@@ -173,17 +224,22 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
         return group;
     }
 
-    private static ConsumerMemberMetadata MetadataOf(ClassicMember member, ConsumerProtocolSubscription subscription) => new()
-    {
-        InstanceId = member.InstanceId,
-        RackId = subscription.RackId,
-        ClientId = member.ClientId,
-        ClientHost = member.ClientHost,
-        Topics = [.. subscription.Topics.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
-        RebalanceTimeoutMs = member.RebalanceTimeoutMs,
-        Classic = new ClassicMembership(member.SessionTimeoutMs, member.Protocols),
-    };
+    private static ConsumerMemberMetadata MetadataOf(ClassicMember member, ConsumerProtocolSubscription subscription) =>
+        new()
+        {
+            InstanceId = member.InstanceId,
+            RackId = subscription.RackId,
+            ClientId = member.ClientId,
+            ClientHost = member.ClientHost,
+            Topics = [.. subscription.Topics.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
+            RebalanceTimeoutMs = member.RebalanceTimeoutMs,
+            Classic = new ClassicMembership(member.SessionTimeoutMs, member.Protocols),
+        };
 
     /// <summary>A classic member with its parsed subscription and assignment.</summary>
-    private readonly record struct MigratingMember(ClassicMember Member, ConsumerProtocolSubscription Subscription, ConsumerProtocolAssignment Assignment);
+    private readonly record struct MigratingMember(
+        ClassicMember Member,
+        ConsumerProtocolSubscription Subscription,
+        ConsumerProtocolAssignment Assignment
+    );
 }

@@ -3,8 +3,8 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// Reconciles a member's current assignment with its target (KIP-848). The member first revokes the partitions outside its target. Once it has
-/// acknowledged that, it receives new partitions as other members release them.
+/// Reconciles a member's current assignment with its target (KIP-848). The member first revokes the partitions outside
+/// its target. Once it has acknowledged that, it receives new partitions as other members release them.
 /// </summary>
 internal static class Reconciliation
 {
@@ -12,7 +12,9 @@ internal static class Reconciliation
     /// <param name="group">The member's group, with the latest target assignment.</param>
     /// <param name="member">The member.</param>
     /// <param name="owned">The partitions the member reports as owned; null if not reported.</param>
-    /// <returns>The next state; the current state if no progress is possible yet; null if the member must rejoin.</returns>
+    /// <returns>
+    /// The next state; the current state if no progress is possible yet; null if the member must rejoin.
+    /// </returns>
     internal static MemberAssignment? Next(ConsumerGroup group, ConsumerMember member, PartitionSet? owned)
     {
         var current = member.Current;
@@ -21,7 +23,8 @@ internal static class Reconciliation
             case MemberState.Stable:
                 return current.Epoch == group.TargetEpoch ? current : Advance(group, member, current.Epoch, owned);
             case MemberState.UnrevokedPartitions:
-                if (owned is null || owned.Overlaps(current.PendingRevocation)) return current;
+                if (owned is null || owned.Overlaps(current.PendingRevocation))
+                    return current;
 
                 // Each revocation round gets a new epoch, so that stale offset commits are rejected.
                 return Advance(group, member, current.Epoch + 1, owned);
@@ -38,7 +41,8 @@ internal static class Reconciliation
     {
         foreach (var partition in member.Target.Except(member.Current.Assigned).Partitions)
         {
-            if (group.IsFreeFor(member, partition)) return false;
+            if (group.IsFreeFor(member, partition))
+                return false;
         }
 
         return true;
@@ -61,7 +65,8 @@ internal static class Reconciliation
         var free = new List<TopicIdPartition>();
         foreach (var partition in missing.Partitions)
         {
-            if (group.IsFreeFor(member, partition)) free.Add(partition);
+            if (group.IsFreeFor(member, partition))
+                free.Add(partition);
         }
 
         var state = free.Count < missing.Count ? MemberState.UnreleasedPartitions : MemberState.Stable;

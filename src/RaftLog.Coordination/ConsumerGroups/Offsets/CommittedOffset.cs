@@ -5,10 +5,18 @@ namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 /// <param name="LeaderEpoch">The leader epoch of the last consumed record; -1 if not provided (KP-21).</param>
 /// <param name="Metadata">The client-supplied metadata; never null.</param>
 /// <param name="CommittedAtMs">The commit time, in Unix ms by the coordinator's clock.</param>
-/// <param name="ExpiresAtMs">An explicit expiry time, from the retention time in OffsetCommit v2-4; -1 for none.</param>
+/// <param name="ExpiresAtMs">
+/// An explicit expiry time, from the retention time in OffsetCommit v2-4; -1 for none.
+/// </param>
 /// <param name="TopicId">
-/// The topic id, which distinguishes a deleted topic from a recreated one. Empty if unknown: records written by Kafka before 4.1, and records with an
-/// expiry time, have no such field.
+/// The topic id, which distinguishes a deleted topic from a recreated one. Empty if unknown: records written by Kafka
+/// before 4.1, and records with an expiry time, have no such field.
 /// </param>
 public sealed record CommittedOffset(
-    long Position, int LeaderEpoch, string Metadata, long CommittedAtMs, long ExpiresAtMs = -1, Guid TopicId = default);
+    long Position,
+    int LeaderEpoch,
+    string Metadata,
+    long CommittedAtMs,
+    long ExpiresAtMs = -1,
+    Guid TopicId = default
+);

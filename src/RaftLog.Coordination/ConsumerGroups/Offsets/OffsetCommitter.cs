@@ -7,4 +7,9 @@ namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 /// <param name="GenerationOrEpoch">The generation or member epoch; negative if the client is not a member.</param>
 /// <param name="IsTransactional">True for offsets that a transaction commits.</param>
 public readonly record struct OffsetCommitter(
-    short Version, string MemberId, string? InstanceId, int GenerationOrEpoch, bool IsTransactional = false);
+    short Version,
+    string MemberId,
+    string? InstanceId,
+    int GenerationOrEpoch,
+    bool IsTransactional = false
+);

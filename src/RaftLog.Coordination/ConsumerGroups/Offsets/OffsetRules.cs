@@ -10,14 +10,21 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 {
     private const long None = -1;
 
-    internal void DecideCommit(in GroupCaller caller, OffsetCommitRequest request, bool isTransactional, in DecisionTime now)
+    internal void DecideCommit(
+        in GroupCaller caller,
+        OffsetCommitRequest request,
+        bool isTransactional,
+        in DecisionTime now
+    )
     {
         var error = CheckCommit(caller.Version, request, isTransactional);
 
-        // Producers expect ILLEGAL_GENERATION for a stale consumer (KIP-447). A transactional commit does not prove that the consumer is alive, so it
-        // does not extend the session.
-        if (isTransactional && error is ErrorCode.StaleMemberEpoch or ErrorCode.GroupIdNotFound) error = ErrorCode.IllegalGeneration;
-        if (!isTransactional && error == ErrorCode.None) RestartSessionTimer(request, now);
+        // Producers expect ILLEGAL_GENERATION for a stale consumer (KIP-447). A transactional commit does not prove
+        // that the consumer is alive, so it does not extend the session.
+        if (isTransactional && error is ErrorCode.StaleMemberEpoch or ErrorCode.GroupIdNotFound)
+            error = ErrorCode.IllegalGeneration;
+        if (!isTransactional && error == ErrorCode.None)
+            RestartSessionTimer(request, now);
         var expiresAtMs = request.RetentionTimeMs < 0 ? None : now.UnixMs + request.RetentionTimeMs;
         var response = new OffsetCommitResponse();
         var committed = 0;
@@ -27,30 +34,50 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             foreach (var partition in topic.Partitions)
             {
                 var metadata = partition.CommittedMetadata ?? "";
-                var outcome = error == ErrorCode.None && metadata.Length > context.Settings.OffsetMetadataMax
-                    ? ErrorCode.OffsetMetadataTooLarge
-                    : error;
-                rows.Partitions.Add(new OffsetCommitResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcome });
-                if (outcome != ErrorCode.None) continue;
-                var offset = new CommittedOffset(partition.CommittedOffset, partition.CommittedLeaderEpoch, metadata, now.UnixMs, expiresAtMs, topic.TopicId);
-                context.Decision.Append(new OffsetRecord(request.GroupId, topic.Name, partition.PartitionIndex, offset));
+                var outcome =
+                    error == ErrorCode.None && metadata.Length > context.Settings.OffsetMetadataMax
+                        ? ErrorCode.OffsetMetadataTooLarge
+                        : error;
+                rows.Partitions.Add(
+                    new OffsetCommitResponse.Partition
+                    {
+                        PartitionIndex = partition.PartitionIndex,
+                        ErrorCode = outcome,
+                    }
+                );
+                if (outcome != ErrorCode.None)
+                    continue;
+                var offset = new CommittedOffset(
+                    partition.CommittedOffset,
+                    partition.CommittedLeaderEpoch,
+                    metadata,
+                    now.UnixMs,
+                    expiresAtMs,
+                    topic.TopicId
+                );
+                context.Decision.Append(
+                    new OffsetRecord(request.GroupId, topic.Name, partition.PartitionIndex, offset)
+                );
                 committed++;
             }
 
             response.Topics.Add(rows);
         }
 
-        if (committed > 0) context.Observer.OffsetsCommitted(request.GroupId, committed);
+        if (committed > 0)
+            context.Observer.OffsetsCommitted(request.GroupId, committed);
         context.Decision.Respond(caller.Handle, response);
     }
 
     /// <summary>
-    /// Fetches the requested offsets, or all offsets if the topic list is null. A partition with no committed offset gets -1 and no error (KP-66).
+    /// Fetches the requested offsets, or all offsets if the topic list is null. A partition with no committed offset
+    /// gets -1 and no error (KP-66).
     /// </summary>
     internal void DecideFetch(in GroupCaller caller, OffsetFetchRequest.Group request, bool requireStable)
     {
         var response = new OffsetFetchResponse.Group { GroupId = request.GroupId };
-        if (context.TryFind(request.GroupId, out var group)) response.ErrorCode = group.CheckOffsetFetch(request.MemberId, request.MemberEpoch);
+        if (context.TryFind(request.GroupId, out var group))
+            response.ErrorCode = group.CheckOffsetFetch(request.MemberId, request.MemberEpoch);
         if (response.ErrorCode != ErrorCode.None)
         {
             // A group-level error has no partition results.
@@ -59,23 +86,35 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         {
             foreach (var topic in topics)
             {
-                response.Topics.Add(new OffsetFetchResponse.TopicsRow
-                {
-                    Name = topic.Name,
-                    TopicId = topic.TopicId,
-                    Partitions = [.. topic.PartitionIndexes.Select(partition => Row(request.GroupId, topic.Name, partition, requireStable))],
-                });
+                response.Topics.Add(
+                    new OffsetFetchResponse.TopicsRow
+                    {
+                        Name = topic.Name,
+                        TopicId = topic.TopicId,
+                        Partitions =
+                        [
+                            .. topic.PartitionIndexes.Select(partition =>
+                                Row(request.GroupId, topic.Name, partition, requireStable)
+                            ),
+                        ],
+                    }
+                );
             }
         }
         else
         {
             foreach (var topic in Valid(request.GroupId).GroupBy(static row => row.Topic, StringComparer.Ordinal))
             {
-                response.Topics.Add(new OffsetFetchResponse.TopicsRow
-                {
-                    Name = topic.Key,
-                    Partitions = [.. topic.Select(row => Row(request.GroupId, row.Topic, row.Partition, requireStable))],
-                });
+                response.Topics.Add(
+                    new OffsetFetchResponse.TopicsRow
+                    {
+                        Name = topic.Key,
+                        Partitions =
+                        [
+                            .. topic.Select(row => Row(request.GroupId, row.Topic, row.Partition, requireStable)),
+                        ],
+                    }
+                );
             }
         }
 
@@ -86,18 +125,28 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var response = new OffsetDeleteResponse
         {
-            ErrorCode = context.TryFind(request.GroupId, out var group) ? group.CheckOffsetDelete() : ErrorCode.GroupIdNotFound,
+            ErrorCode = context.TryFind(request.GroupId, out var group)
+                ? group.CheckOffsetDelete()
+                : ErrorCode.GroupIdNotFound,
         };
         if (response.ErrorCode == ErrorCode.None)
         {
             foreach (var topic in request.Topics)
             {
-                var error = group!.IsSubscribedTo(topic.Name) ? ErrorCode.GroupSubscribedToTopic : ErrorCode.None; // non-null on success
+                // non-null on success
+                var error = group!.IsSubscribedTo(topic.Name) ? ErrorCode.GroupSubscribedToTopic : ErrorCode.None;
                 var rows = new OffsetDeleteResponse.Topic { Name = topic.Name };
                 foreach (var partition in topic.Partitions)
                 {
-                    rows.Partitions.Add(new OffsetDeleteResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = error });
-                    if (error == ErrorCode.None) DeleteOffset(request.GroupId, topic.Name, partition.PartitionIndex);
+                    rows.Partitions.Add(
+                        new OffsetDeleteResponse.Partition
+                        {
+                            PartitionIndex = partition.PartitionIndex,
+                            ErrorCode = error,
+                        }
+                    );
+                    if (error == ErrorCode.None)
+                        DeleteOffset(request.GroupId, topic.Name, partition.PartitionIndex);
                 }
 
                 response.Topics.Add(rows);
@@ -107,7 +156,9 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Respond(caller.Handle, response);
     }
 
-    /// <summary>Appends tombstones for all of a group's offsets, including those in open transactions. Returns their count.</summary>
+    /// <summary>
+    /// Appends tombstones for all of a group's offsets, including those in open transactions. Returns their count.
+    /// </summary>
     internal int DeleteAllOffsets(string groupId)
     {
         var forgotten = 0;
@@ -125,12 +176,14 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         foreach (var (topic, partition, stored) in context.Offsets.Of(groupId))
         {
-            if (!IsForDeletedTopic(topic, stored.Committed)) yield return (topic, partition, stored.Committed);
+            if (!IsForDeletedTopic(topic, stored.Committed))
+                yield return (topic, partition, stored.Committed);
         }
     }
 
     /// <summary>
-    /// Returns the same offsets as <see cref="Valid"/>, in the same order. Called for all groups at once, so it minimizes allocations.
+    /// Returns the same offsets as <see cref="Valid"/>, in the same order. Called for all groups at once, so it
+    /// minimizes allocations.
     /// </summary>
     internal List<OffsetSample> Sample(string groupId)
     {
@@ -138,26 +191,40 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         List<OffsetSample> samples = new(rows.Length);
         foreach (var (topic, partition, committed) in rows)
         {
-            if (!IsForDeletedTopic(topic, committed)) samples.Add(new OffsetSample(topic, partition, committed.Position));
+            if (!IsForDeletedTopic(topic, committed))
+                samples.Add(new OffsetSample(topic, partition, committed.Position));
         }
 
-        samples.Sort(static (a, b) => a.Topic == b.Topic ? a.Partition.CompareTo(b.Partition) : string.CompareOrdinal(a.Topic, b.Topic));
+        samples.Sort(
+            static (a, b) =>
+                a.Topic == b.Topic ? a.Partition.CompareTo(b.Partition) : string.CompareOrdinal(a.Topic, b.Topic)
+        );
         return samples;
     }
 
-    /// <summary>Appends tombstones for the offsets of deleted topics. Offsets of a recreated topic with the same name are kept.</summary>
+    /// <summary>
+    /// Appends tombstones for the offsets of deleted topics. Offsets of a recreated topic with the same name are kept.
+    /// </summary>
     /// <param name="topics">The deleted topics' names, by id.</param>
     internal void DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
     {
         var names = topics.Values.ToHashSet(StringComparer.Ordinal);
-        foreach (var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf).Where(key => names.Contains(key.Topic)))
+        foreach (
+            var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf).Where(key => names.Contains(key.Topic))
+        )
         {
-            if (context.Offsets.AllOf(key).All(offset => offset.TopicId == Guid.Empty || topics.ContainsKey(offset.TopicId)))
+            if (
+                context
+                    .Offsets.AllOf(key)
+                    .All(offset => offset.TopicId == Guid.Empty || topics.ContainsKey(offset.TopicId))
+            )
                 context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));
         }
     }
 
-    /// <summary>Deletes a group's expired offsets, and the group itself if it has no offsets or members left (KIP-211).</summary>
+    /// <summary>
+    /// Deletes a group's expired offsets, and the group itself if it has no offsets or members left (KIP-211).
+    /// </summary>
     internal void DecideExpiry(Group group, in DecisionTime now)
     {
         var hasRemainingOffsets = context.Offsets.HasUnstable(group.Id);
@@ -174,32 +241,50 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             expired++;
         }
 
-        if (expired > 0) context.Observer.OffsetsRemoved(group.Id, expired);
-        if (!hasRemainingOffsets && group.IsEmpty) group.AppendTombstones(context.Decision);
+        if (expired > 0)
+            context.Observer.OffsetsRemoved(group.Id, expired);
+        if (!hasRemainingOffsets && group.IsEmpty)
+            group.AppendTombstones(context.Decision);
     }
 
     private bool IsExpired(Group group, string topic, int partition, CommittedOffset committed, in DecisionTime now)
     {
-        if (context.Offsets.IsUnstable(group.Id, topic, partition)) return false;
-        if (IsForDeletedTopic(topic, committed)) return true;
-        if (group.RetentionStartMs(committed) is not { } fromMs) return false;
-        if (group.IsSubscribedTo(topic)) return false;
-        return committed.ExpiresAtMs >= 0 ? now.UnixMs >= committed.ExpiresAtMs : now.UnixMs - fromMs >= context.Settings.OffsetsRetentionMs;
+        if (context.Offsets.IsUnstable(group.Id, topic, partition))
+            return false;
+        if (IsForDeletedTopic(topic, committed))
+            return true;
+        if (group.RetentionStartMs(committed) is not { } fromMs)
+            return false;
+        if (group.IsSubscribedTo(topic))
+            return false;
+        return committed.ExpiresAtMs >= 0
+            ? now.UnixMs >= committed.ExpiresAtMs
+            : now.UnixMs - fromMs >= context.Settings.OffsetsRetentionMs;
     }
 
     /// <summary>
-    /// True if the topic was deleted and recreated after the commit. Resuming from the offset would skip records of the new topic. An unknown name
-    /// does not count, because the metadata may be stale.
+    /// True if the topic was deleted and recreated after the commit. Resuming from the offset would skip records of the
+    /// new topic. An unknown name does not count, because the metadata may be stale.
     /// </summary>
     private bool IsForDeletedTopic(string name, CommittedOffset committed) =>
-        committed.TopicId != Guid.Empty && context.Topics.TryGet(name, out var present) && present.Id != committed.TopicId;
+        committed.TopicId != Guid.Empty
+        && context.Topics.TryGet(name, out var present)
+        && present.Id != committed.TopicId;
 
     private ErrorCode CheckCommit(short version, OffsetCommitRequest request, bool isTransactional)
     {
         if (context.TryFind(request.GroupId, out var group))
         {
             return group.CheckOffsetCommit(
-                new OffsetCommitter(version, request.MemberId, request.GroupInstanceId, request.GenerationIdOrMemberEpoch, isTransactional), request.Topics);
+                new OffsetCommitter(
+                    version,
+                    request.MemberId,
+                    request.GroupInstanceId,
+                    request.GenerationIdOrMemberEpoch,
+                    isTransactional
+                ),
+                request.Topics
+            );
         }
 
         // A non-member may commit to a group that does not exist, which creates the group.
@@ -209,8 +294,11 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     /// <summary>In a classic group, an offset commit counts as a heartbeat.</summary>
     private void RestartSessionTimer(OffsetCommitRequest request, in DecisionTime now)
     {
-        if (context.FindClassic(request.GroupId) is { State: ClassicGroupState.Stable or ClassicGroupState.PreparingRebalance } group
-            && group.Find(request.MemberId) is { } member)
+        if (
+            context.FindClassic(request.GroupId)
+                is { State: ClassicGroupState.Stable or ClassicGroupState.PreparingRebalance } group
+            && group.Find(request.MemberId) is { } member
+        )
         {
             rebalances.RestartSessionTimer(group, member, now);
         }
@@ -220,7 +308,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var isUnstable = requireStable && context.Offsets.IsUnstable(groupId, topic, partition);
         var committed = isUnstable ? null : context.Offsets.Find(groupId, topic, partition);
-        if (committed is not null && IsForDeletedTopic(topic, committed)) committed = null;
+        if (committed is not null && IsForDeletedTopic(topic, committed))
+            committed = null;
         return new OffsetFetchResponse.Partitions
         {
             PartitionIndex = partition,
@@ -233,7 +322,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 
     private void DeleteOffset(string groupId, string topic, int partition)
     {
-        if (!context.Offsets.AllOf(new OffsetKey(groupId, topic, partition)).Any()) return;
+        if (!context.Offsets.AllOf(new OffsetKey(groupId, topic, partition)).Any())
+            return;
         context.Decision.Append(new OffsetRecord(groupId, topic, partition, null));
         context.Observer.OffsetsRemoved(groupId, 1);
     }

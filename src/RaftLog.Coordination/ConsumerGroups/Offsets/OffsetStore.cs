@@ -3,14 +3,18 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 
 /// <summary>
-/// The committed offsets of one coordinator's groups, and the pending offsets of open transactions. Durable state, changed only by replaying records.
+/// The committed offsets of one coordinator's groups, and the pending offsets of open transactions. Durable state,
+/// changed only by replaying records.
 /// </summary>
 /// <remarks>
-/// For each key the last non-aborted record wins, regardless of the position of its commit marker. Compaction keeps the same record.
+/// For each key the last non-aborted record wins, regardless of the position of its commit marker. Compaction keeps the
+/// same record.
 /// </remarks>
 internal sealed class OffsetStore
 {
-    private readonly Dictionary<string, Dictionary<string, Dictionary<int, StoredOffset>>> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Dictionary<string, Dictionary<int, StoredOffset>>> _groups = new(
+        StringComparer.Ordinal
+    );
     private readonly PendingOffsets _pending = new();
     private long _replayed;
 
@@ -19,12 +23,15 @@ internal sealed class OffsetStore
 
     /// <summary>A committed offset; null when there is none.</summary>
     internal CommittedOffset? Find(string groupId, string topic, int partition) =>
-        _groups.TryGetValue(groupId, out var topics) && topics.TryGetValue(topic, out var rows) && rows.TryGetValue(partition, out var stored)
+        _groups.TryGetValue(groupId, out var topics)
+        && topics.TryGetValue(topic, out var rows)
+        && rows.TryGetValue(partition, out var stored)
             ? stored.Committed
             : null;
 
     /// <summary>True if an open transaction has a pending offset for this partition.</summary>
-    internal bool IsUnstable(string groupId, string topic, int partition) => _pending.Has(new OffsetKey(groupId, topic, partition));
+    internal bool IsUnstable(string groupId, string topic, int partition) =>
+        _pending.Has(new OffsetKey(groupId, topic, partition));
 
     /// <summary>True if the group has any committed or pending offset.</summary>
     internal bool Has(string groupId) => _groups.ContainsKey(groupId) || _pending.Has(groupId);
@@ -35,24 +42,29 @@ internal sealed class OffsetStore
     /// <summary>A group's committed offsets, sorted by topic (ordinal) and partition.</summary>
     internal IEnumerable<(string Topic, int Partition, StoredOffset Stored)> Of(string groupId)
     {
-        if (!_groups.TryGetValue(groupId, out var topics)) yield break;
+        if (!_groups.TryGetValue(groupId, out var topics))
+            yield break;
         foreach (var (topic, rows) in topics.OrderBy(static row => row.Key, StringComparer.Ordinal))
         {
-            foreach (var (partition, stored) in rows.OrderBy(static row => row.Key)) yield return (topic, partition, stored);
+            foreach (var (partition, stored) in rows.OrderBy(static row => row.Key))
+                yield return (topic, partition, stored);
         }
     }
 
     /// <summary>The same offsets as <see cref="Of"/>, unsorted.</summary>
     internal (string Topic, int Partition, CommittedOffset Committed)[] Unsorted(string groupId)
     {
-        if (!_groups.TryGetValue(groupId, out var topics)) return [];
+        if (!_groups.TryGetValue(groupId, out var topics))
+            return [];
         var count = 0;
-        foreach (var (_, rows) in topics) count += rows.Count;
+        foreach (var (_, rows) in topics)
+            count += rows.Count;
         var all = new (string, int, CommittedOffset)[count];
         var next = 0;
         foreach (var (topic, rows) in topics)
         {
-            foreach (var (partition, stored) in rows) all[next++] = (topic, partition, stored.Committed);
+            foreach (var (partition, stored) in rows)
+                all[next++] = (topic, partition, stored.Committed);
         }
 
         return all;
@@ -65,11 +77,15 @@ internal sealed class OffsetStore
     internal IEnumerable<OffsetKey> KeysOf(string groupId) =>
         Of(groupId).Select(row => new OffsetKey(groupId, row.Topic, row.Partition)).Union(_pending.KeysOf(groupId));
 
-    /// <summary>The offsets that a tombstone for the key would delete: the committed offset and any pending offsets.</summary>
+    /// <summary>
+    /// The offsets that a tombstone for the key would delete: the committed offset and any pending offsets.
+    /// </summary>
     internal IEnumerable<CommittedOffset> AllOf(OffsetKey key)
     {
-        if (TryGet(key, out var stored)) yield return stored.Committed;
-        foreach (var pending in _pending.Of(key)) yield return pending.Committed;
+        if (TryGet(key, out var stored))
+            yield return stored.Committed;
+        foreach (var pending in _pending.Of(key))
+            yield return pending.Committed;
     }
 
     /// <summary>Replays a non-transactional record.</summary>
@@ -89,16 +105,24 @@ internal sealed class OffsetStore
     /// <summary>Replays a transactional record, which stays pending until the transaction commits.</summary>
     internal void ReplayInTransaction(OffsetRecord record, long producerId)
     {
-        if (record.Committed is not { } committed) return;
-        _pending.Put(producerId, new OffsetKey(record.GroupId, record.Topic, record.Partition), new StoredOffset(committed, ++_replayed));
+        if (record.Committed is not { } committed)
+            return;
+        _pending.Put(
+            producerId,
+            new OffsetKey(record.GroupId, record.Topic, record.Partition),
+            new StoredOffset(committed, ++_replayed)
+        );
     }
 
-    /// <summary>Applies a transaction's pending offsets on commit, unless later records superseded them. Discards them on abort.</summary>
+    /// <summary>
+    /// Applies a transaction's pending offsets on commit, unless later records superseded them. Discards them on abort.
+    /// </summary>
     internal void ReplayTransactionEnd(long producerId, bool isCommitted)
     {
         foreach (var (key, stored) in _pending.Take(producerId))
         {
-            if (isCommitted && (!TryGet(key, out var present) || present.Place < stored.Place)) Put(key, stored);
+            if (isCommitted && (!TryGet(key, out var present) || present.Place < stored.Place))
+                Put(key, stored);
         }
     }
 
@@ -112,19 +136,29 @@ internal sealed class OffsetStore
 
     private void Put(in OffsetKey key, in StoredOffset stored)
     {
-        if (!_groups.TryGetValue(key.GroupId, out var topics)) _groups.Add(key.GroupId, topics = new(StringComparer.Ordinal));
-        if (!topics.TryGetValue(key.Topic, out var rows)) topics.Add(key.Topic, rows = []);
-        if (!rows.ContainsKey(key.Partition)) Count++;
+        if (!_groups.TryGetValue(key.GroupId, out var topics))
+            _groups.Add(key.GroupId, topics = new(StringComparer.Ordinal));
+        if (!topics.TryGetValue(key.Topic, out var rows))
+            topics.Add(key.Topic, rows = []);
+        if (!rows.ContainsKey(key.Partition))
+            Count++;
         rows[key.Partition] = stored;
     }
 
     private void Remove(string groupId, string topic, int partition)
     {
-        if (!_groups.TryGetValue(groupId, out var topics) || !topics.TryGetValue(topic, out var rows) || !rows.Remove(partition)) return;
+        if (
+            !_groups.TryGetValue(groupId, out var topics)
+            || !topics.TryGetValue(topic, out var rows)
+            || !rows.Remove(partition)
+        )
+            return;
         Count--;
-        if (rows.Count > 0) return;
+        if (rows.Count > 0)
+            return;
         topics.Remove(topic);
-        if (topics.Count == 0) _groups.Remove(groupId);
+        if (topics.Count == 0)
+            _groups.Remove(groupId);
     }
 }
 

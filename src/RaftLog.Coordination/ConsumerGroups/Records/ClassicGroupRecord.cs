@@ -12,14 +12,24 @@ public sealed record ClassicGroupRecord(string GroupId, StoredClassicGroup? Stor
 }
 
 /// <summary>The persisted state of a classic group: the last generation whose assignment was stored.</summary>
-/// <param name="ProtocolType">The protocol type, such as <c>consumer</c> or <c>connect</c>; empty if no member has ever joined.</param>
+/// <param name="ProtocolType">
+/// The protocol type, such as <c>consumer</c> or <c>connect</c>; empty if no member has ever joined.
+/// </param>
 /// <param name="Generation">The generation.</param>
 /// <param name="ProtocolName">The selected assignor; null in an empty group.</param>
 /// <param name="LeaderId">The group leader's member id; null in an empty group.</param>
-/// <param name="SinceMs">The time the group entered this state, in Unix ms; -1 in records written by Kafka before 2.1.</param>
+/// <param name="SinceMs">
+/// The time the group entered this state, in Unix ms; -1 in records written by Kafka before 2.1.
+/// </param>
 /// <param name="Members">The members; none in an empty group.</param>
 public sealed record StoredClassicGroup(
-    string ProtocolType, int Generation, string? ProtocolName, string? LeaderId, long SinceMs, ImmutableArray<StoredClassicMember> Members);
+    string ProtocolType,
+    int Generation,
+    string? ProtocolName,
+    string? LeaderId,
+    long SinceMs,
+    ImmutableArray<StoredClassicMember> Members
+);
 
 /// <summary>A member of a stored classic group.</summary>
 /// <param name="MemberId">The member id.</param>
@@ -38,4 +48,5 @@ public sealed record StoredClassicMember(
     int RebalanceTimeoutMs,
     int SessionTimeoutMs,
     ReadOnlyMemory<byte> Subscription,
-    ReadOnlyMemory<byte> Assignment);
+    ReadOnlyMemory<byte> Assignment
+);

@@ -20,7 +20,8 @@ public sealed record StoredConsumerGroup(int Epoch, long MetadataHash);
 /// <param name="GroupId">The group.</param>
 /// <param name="MemberId">The member.</param>
 /// <param name="Stored">The member's metadata; null for a tombstone.</param>
-public sealed record ConsumerMemberRecord(string GroupId, string MemberId, ConsumerMemberMetadata? Stored) : GroupRecord(GroupId)
+public sealed record ConsumerMemberRecord(string GroupId, string MemberId, ConsumerMemberMetadata? Stored)
+    : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsTombstone => Stored is null;
@@ -44,7 +45,8 @@ public sealed record StoredTargetEpoch(int Epoch, long MadeAtMs);
 /// <param name="GroupId">The group.</param>
 /// <param name="MemberId">The member.</param>
 /// <param name="Target">The partitions; null for a tombstone.</param>
-public sealed record TargetAssignmentRecord(string GroupId, string MemberId, PartitionSet? Target) : GroupRecord(GroupId)
+public sealed record TargetAssignmentRecord(string GroupId, string MemberId, PartitionSet? Target)
+    : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsTombstone => Target is null;
@@ -54,7 +56,8 @@ public sealed record TargetAssignmentRecord(string GroupId, string MemberId, Par
 /// <param name="GroupId">The group.</param>
 /// <param name="MemberId">The member.</param>
 /// <param name="Current">The member's epoch and partitions; null for a tombstone.</param>
-public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, MemberAssignment? Current) : GroupRecord(GroupId)
+public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, MemberAssignment? Current)
+    : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsTombstone => Current is null;
@@ -64,7 +67,8 @@ public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, Me
 /// <param name="GroupId">The group.</param>
 /// <param name="Pattern">The expression, as its subscribers wrote it.</param>
 /// <param name="Resolved">The topics; null once the last member stops using the expression.</param>
-public sealed record ResolvedPatternRecord(string GroupId, string Pattern, ResolvedPattern? Resolved) : GroupRecord(GroupId)
+public sealed record ResolvedPatternRecord(string GroupId, string Pattern, ResolvedPattern? Resolved)
+    : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsTombstone => Resolved is null;
@@ -115,7 +119,14 @@ public sealed record ConsumerMemberMetadata
         other is not null
         && HasSubscriptionOf(other)
         && (InstanceId, RackId, ClientId, ClientHost, RebalanceTimeoutMs, ServerAssignor)
-            == (other.InstanceId, other.RackId, other.ClientId, other.ClientHost, other.RebalanceTimeoutMs, other.ServerAssignor)
+            == (
+                other.InstanceId,
+                other.RackId,
+                other.ClientId,
+                other.ClientHost,
+                other.RebalanceTimeoutMs,
+                other.ServerAssignor
+            )
         && Equals(Classic, other.Classic);
 
     /// <inheritdoc/>
@@ -130,11 +141,14 @@ public sealed record ClassicMembership(int SessionTimeoutMs, ImmutableArray<Memb
     /// <inheritdoc/>
     public bool Equals(ClassicMembership? other)
     {
-        if (other is null || SessionTimeoutMs != other.SessionTimeoutMs || Protocols.Length != other.Protocols.Length) return false;
+        if (other is null || SessionTimeoutMs != other.SessionTimeoutMs || Protocols.Length != other.Protocols.Length)
+            return false;
         for (var i = 0; i < Protocols.Length; i++)
         {
-            if (Protocols[i].Name != other.Protocols[i].Name) return false;
-            if (!Protocols[i].Metadata.Span.SequenceEqual(other.Protocols[i].Metadata.Span)) return false;
+            if (Protocols[i].Name != other.Protocols[i].Name)
+                return false;
+            if (!Protocols[i].Metadata.Span.SequenceEqual(other.Protocols[i].Metadata.Span))
+                return false;
         }
 
         return true;
@@ -162,16 +176,26 @@ public enum MemberState : byte
 
 /// <summary>The current assignment of a consumer group member. Compared by content.</summary>
 /// <param name="Epoch">
-/// The member epoch expected in requests; 0 before the first assignment, -2 for a static member that has left temporarily.
+/// The member epoch expected in requests; 0 before the first assignment, -2 for a static member that has left
+/// temporarily.
 /// </param>
-/// <param name="PreviousEpoch">The previous epoch, which the member still sends if the response with the new epoch was lost.</param>
+/// <param name="PreviousEpoch">
+/// The previous epoch, which the member still sends if the response with the new epoch was lost.
+/// </param>
 /// <param name="State">The reconciliation state.</param>
 /// <param name="Assigned">The assigned partitions.</param>
 /// <param name="PendingRevocation">The partitions that the member must revoke and may still own.</param>
-public sealed record MemberAssignment(int Epoch, int PreviousEpoch, MemberState State, PartitionSet Assigned, PartitionSet PendingRevocation)
+public sealed record MemberAssignment(
+    int Epoch,
+    int PreviousEpoch,
+    MemberState State,
+    PartitionSet Assigned,
+    PartitionSet PendingRevocation
+)
 {
     /// <summary>The state before the first assignment.</summary>
-    public static MemberAssignment None { get; } = new(0, 0, MemberState.Stable, PartitionSet.Empty, PartitionSet.Empty);
+    public static MemberAssignment None { get; } =
+        new(0, 0, MemberState.Stable, PartitionSet.Empty, PartitionSet.Empty);
 
     /// <summary>The epoch at which each partition was assigned, including partitions pending revocation.</summary>
     public PartitionEpochs Since { get; init; } = PartitionEpochs.Unknown;

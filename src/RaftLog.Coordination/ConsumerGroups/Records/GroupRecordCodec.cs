@@ -1,17 +1,17 @@
 using System.Buffers.Binary;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Primitives;
-using RaftLog.Protocol.Messages;
 using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 using static RaftLog.Coordination.StoredMessages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>
-/// Serializes <c>__consumer_offsets</c> records in Kafka's format (<see cref="StoredMessages"/>), so that existing tools can read the topic. Offsets
-/// are written in version 4, which includes the topic id (version 3 if the id is unknown, version 1 with an explicit expiry time). Classic groups are
-/// written in version 3, and consumer groups (KIP-848) in version 0. All of Kafka's versions are read; unknown types and versions are skipped, as in
-/// Kafka.
+/// Serializes <c>__consumer_offsets</c> records in Kafka's format (<see cref="StoredMessages"/>), so that existing
+/// tools can read the topic. Offsets are written in version 4, which includes the topic id (version 3 if the id is
+/// unknown, version 1 with an explicit expiry time). Classic groups are written in version 3, and consumer groups
+/// (KIP-848) in version 0. All of Kafka's versions are read; unknown types and versions are skipped, as in Kafka.
 /// </summary>
 public static class GroupRecordCodec
 {
@@ -33,36 +33,50 @@ public static class GroupRecordCodec
     private const short ConsumerVersion = 0;
 
     /// <summary>Serializes the key and value. A null value is a tombstone.</summary>
-    public static (byte[] Key, byte[]? Value) Write(GroupRecord record) => record switch
-    {
-        OffsetRecord offset => (KeyOf(offset), ValueOf(offset.Committed)),
-        ClassicGroupRecord group => (
-            Bytes(ClassicGroupType, new GroupMetadataKey { Group = group.GroupId }, KeyVersion),
-            group.Stored is null ? null : Bytes(ClassicGroupVersion, WireOf(group.Stored), ClassicGroupVersion)),
-        ConsumerGroupRecord group => Pair(
-            ConsumerGroupType, new ConsumerGroupMetadataKey { GroupId = group.GroupId }, Wire(group.Stored, ConsumerGroupRecordCodec.WireOf)),
-        ConsumerMemberRecord member => Pair(
-            ConsumerMemberType,
-            new ConsumerGroupMemberMetadataKey { GroupId = member.GroupId, MemberId = member.MemberId },
-            Wire(member.Stored, ConsumerGroupRecordCodec.WireOf)),
-        TargetEpochRecord target => Pair(
-            TargetEpochType,
-            new ConsumerGroupTargetAssignmentMetadataKey { GroupId = target.GroupId },
-            Wire(target.Stored, ConsumerGroupRecordCodec.WireOf)),
-        TargetAssignmentRecord target => Pair(
-            TargetAssignmentType,
-            new ConsumerGroupTargetAssignmentMemberKey { GroupId = target.GroupId, MemberId = target.MemberId },
-            Wire(target.Target, ConsumerGroupRecordCodec.WireOf)),
-        CurrentAssignmentRecord current => Pair(
-            CurrentAssignmentType,
-            new ConsumerGroupCurrentMemberAssignmentKey { GroupId = current.GroupId, MemberId = current.MemberId },
-            Wire(current.Current, ConsumerGroupRecordCodec.WireOf)),
-        ResolvedPatternRecord pattern => Pair(
-            ResolvedPatternType,
-            new ConsumerGroupRegularExpressionKey { GroupId = pattern.GroupId, RegularExpression = pattern.Pattern },
-            Wire(pattern.Resolved, ConsumerGroupRecordCodec.WireOf)),
-        _ => throw new InvariantBrokenException($"Cannot serialize a record of type {record?.GetType().Name}."),
-    };
+    public static (byte[] Key, byte[]? Value) Write(GroupRecord record) =>
+        record switch
+        {
+            OffsetRecord offset => (KeyOf(offset), ValueOf(offset.Committed)),
+            ClassicGroupRecord group => (
+                Bytes(ClassicGroupType, new GroupMetadataKey { Group = group.GroupId }, KeyVersion),
+                group.Stored is null ? null : Bytes(ClassicGroupVersion, WireOf(group.Stored), ClassicGroupVersion)
+            ),
+            ConsumerGroupRecord group => Pair(
+                ConsumerGroupType,
+                new ConsumerGroupMetadataKey { GroupId = group.GroupId },
+                Wire(group.Stored, ConsumerGroupRecordCodec.WireOf)
+            ),
+            ConsumerMemberRecord member => Pair(
+                ConsumerMemberType,
+                new ConsumerGroupMemberMetadataKey { GroupId = member.GroupId, MemberId = member.MemberId },
+                Wire(member.Stored, ConsumerGroupRecordCodec.WireOf)
+            ),
+            TargetEpochRecord target => Pair(
+                TargetEpochType,
+                new ConsumerGroupTargetAssignmentMetadataKey { GroupId = target.GroupId },
+                Wire(target.Stored, ConsumerGroupRecordCodec.WireOf)
+            ),
+            TargetAssignmentRecord target => Pair(
+                TargetAssignmentType,
+                new ConsumerGroupTargetAssignmentMemberKey { GroupId = target.GroupId, MemberId = target.MemberId },
+                Wire(target.Target, ConsumerGroupRecordCodec.WireOf)
+            ),
+            CurrentAssignmentRecord current => Pair(
+                CurrentAssignmentType,
+                new ConsumerGroupCurrentMemberAssignmentKey { GroupId = current.GroupId, MemberId = current.MemberId },
+                Wire(current.Current, ConsumerGroupRecordCodec.WireOf)
+            ),
+            ResolvedPatternRecord pattern => Pair(
+                ResolvedPatternType,
+                new ConsumerGroupRegularExpressionKey
+                {
+                    GroupId = pattern.GroupId,
+                    RegularExpression = pattern.Pattern,
+                },
+                Wire(pattern.Resolved, ConsumerGroupRecordCodec.WireOf)
+            ),
+            _ => throw new InvariantBrokenException($"Cannot serialize a record of type {record?.GetType().Name}."),
+        };
 
     /// <summary>The combined size of the key and value, in bytes.</summary>
     public static int SizeOf(GroupRecord record)
@@ -71,12 +85,15 @@ public static class GroupRecordCodec
         return key.Length + (value?.Length ?? 0);
     }
 
-    /// <summary>Parses a record. Returns null for an unknown type or version. The result does not reference the input buffers.</summary>
+    /// <summary>
+    /// Parses a record. Returns null for an unknown type or version. The result does not reference the input buffers.
+    /// </summary>
     /// <exception cref="MalformedMessageException">The bytes do not match the record's type and version.</exception>
     public static GroupRecord? Read(byte[] key, byte[]? value)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (key.Length < sizeof(short)) return null;
+        if (key.Length < sizeof(short))
+            return null;
         var body = key.AsMemory(sizeof(short));
         return BinaryPrimitives.ReadInt16BigEndian(key) switch
         {
@@ -84,29 +101,60 @@ public static class GroupRecordCodec
             OffsetType => ReadOffset(body, value),
             ClassicGroupType => ReadClassicGroup(body, value),
             ConsumerGroupType => ReadConsumer<ConsumerGroupMetadataKey, ConsumerGroupMetadataValue>(
-                body, value, static (key, stored) => new ConsumerGroupRecord(key.GroupId, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))),
+                body,
+                value,
+                static (key, stored) =>
+                    new ConsumerGroupRecord(
+                        key.GroupId,
+                        stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
+                    )
+            ),
             ConsumerMemberType => ReadConsumer<ConsumerGroupMemberMetadataKey, ConsumerGroupMemberMetadataValue>(
                 body,
                 value,
-                static (key, stored) => new ConsumerMemberRecord(
-                    key.GroupId, key.MemberId, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))),
-            TargetEpochType => ReadConsumer<ConsumerGroupTargetAssignmentMetadataKey, ConsumerGroupTargetAssignmentMetadataValue>(
-                body, value, static (key, stored) => new TargetEpochRecord(key.GroupId, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))),
-            TargetAssignmentType => ReadConsumer<ConsumerGroupTargetAssignmentMemberKey, ConsumerGroupTargetAssignmentMemberValue>(
-                body,
-                value,
-                static (key, stored) => new TargetAssignmentRecord(
-                    key.GroupId, key.MemberId, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))),
-            CurrentAssignmentType => ReadConsumer<ConsumerGroupCurrentMemberAssignmentKey, ConsumerGroupCurrentMemberAssignmentValue>(
-                body,
-                value,
-                static (key, stored) => new CurrentAssignmentRecord(
-                    key.GroupId, key.MemberId, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))),
+                static (key, stored) =>
+                    new ConsumerMemberRecord(
+                        key.GroupId,
+                        key.MemberId,
+                        stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
+                    )
+            ),
+            TargetEpochType => ReadConsumer<
+                ConsumerGroupTargetAssignmentMetadataKey,
+                ConsumerGroupTargetAssignmentMetadataValue
+            >(body, value, static (key, stored) =>
+                new TargetEpochRecord(key.GroupId, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))
+            ),
+            TargetAssignmentType => ReadConsumer<
+                ConsumerGroupTargetAssignmentMemberKey,
+                ConsumerGroupTargetAssignmentMemberValue
+            >(body, value, static (key, stored) =>
+                new TargetAssignmentRecord(
+                    key.GroupId,
+                    key.MemberId,
+                    stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
+                )
+            ),
+            CurrentAssignmentType => ReadConsumer<
+                ConsumerGroupCurrentMemberAssignmentKey,
+                ConsumerGroupCurrentMemberAssignmentValue
+            >(body, value, static (key, stored) =>
+                new CurrentAssignmentRecord(
+                    key.GroupId,
+                    key.MemberId,
+                    stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
+                )
+            ),
             ResolvedPatternType => ReadConsumer<ConsumerGroupRegularExpressionKey, ConsumerGroupRegularExpressionValue>(
                 body,
                 value,
-                static (key, stored) => new ResolvedPatternRecord(
-                    key.GroupId, key.RegularExpression, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))),
+                static (key, stored) =>
+                    new ResolvedPatternRecord(
+                        key.GroupId,
+                        key.RegularExpression,
+                        stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
+                    )
+            ),
             _ => null,
         };
     }
@@ -114,17 +162,29 @@ public static class GroupRecordCodec
     private static (byte[] Key, byte[]? Value) Pair(short type, IWireMessage key, IWireMessage? value) =>
         (Bytes(type, key, KeyVersion), value is null ? null : Bytes(ConsumerVersion, value, ConsumerVersion));
 
-    private static IWireMessage? Wire<T>(T? stored, Func<T, IWireMessage> wireOf) where T : class => stored is null ? null : wireOf(stored);
+    private static IWireMessage? Wire<T>(T? stored, Func<T, IWireMessage> wireOf)
+        where T : class => stored is null ? null : wireOf(stored);
 
-    private static byte[] KeyOf(OffsetRecord record) => Bytes(
-        OffsetType,
-        new OffsetCommitKey { Group = record.GroupId, Topic = record.Topic, Partition = record.Partition },
-        KeyVersion);
+    private static byte[] KeyOf(OffsetRecord record) =>
+        Bytes(
+            OffsetType,
+            new OffsetCommitKey
+            {
+                Group = record.GroupId,
+                Topic = record.Topic,
+                Partition = record.Partition,
+            },
+            KeyVersion
+        );
 
     private static byte[]? ValueOf(CommittedOffset? committed)
     {
-        if (committed is null) return null;
-        var version = committed.ExpiresAtMs >= 0 ? OffsetWithExpiryVersion : committed.TopicId == Guid.Empty ? OffsetWithoutTopicVersion : OffsetVersion;
+        if (committed is null)
+            return null;
+        var version =
+            committed.ExpiresAtMs >= 0 ? OffsetWithExpiryVersion
+            : committed.TopicId == Guid.Empty ? OffsetWithoutTopicVersion
+            : OffsetVersion;
         var value = new OffsetCommitValue
         {
             Offset = committed.Position,
@@ -137,80 +197,112 @@ public static class GroupRecordCodec
         return Bytes(version, value, version);
     }
 
-    private static GroupMetadataValue WireOf(StoredClassicGroup group) => new()
-    {
-        ProtocolType = group.ProtocolType,
-        Generation = group.Generation,
-        Protocol = group.ProtocolName,
-        Leader = group.LeaderId,
-        CurrentStateTimestamp = group.SinceMs,
-        Members = [.. group.Members.Select(static member => new GroupMetadataValue.MemberMetadata
+    private static GroupMetadataValue WireOf(StoredClassicGroup group) =>
+        new()
         {
-            MemberId = member.MemberId,
-            GroupInstanceId = member.InstanceId,
-            ClientId = member.ClientId,
-            ClientHost = member.ClientHost,
-            RebalanceTimeout = member.RebalanceTimeoutMs,
-            SessionTimeout = member.SessionTimeoutMs,
-            Subscription = member.Subscription,
-            Assignment = member.Assignment,
-        })],
-    };
+            ProtocolType = group.ProtocolType,
+            Generation = group.Generation,
+            Protocol = group.ProtocolName,
+            Leader = group.LeaderId,
+            CurrentStateTimestamp = group.SinceMs,
+            Members =
+            [
+                .. group.Members.Select(static member => new GroupMetadataValue.MemberMetadata
+                {
+                    MemberId = member.MemberId,
+                    GroupInstanceId = member.InstanceId,
+                    ClientId = member.ClientId,
+                    ClientHost = member.ClientHost,
+                    RebalanceTimeout = member.RebalanceTimeoutMs,
+                    SessionTimeout = member.SessionTimeoutMs,
+                    Subscription = member.Subscription,
+                    Assignment = member.Assignment,
+                }),
+            ],
+        };
 
     private static OffsetRecord? ReadLegacyOffset(ReadOnlyMemory<byte> keyBytes, byte[]? value)
     {
         var key = Parse<LegacyOffsetCommitKey>(keyBytes, KeyVersion);
-        if (value is null) return new OffsetRecord(key.Group, key.Topic, key.Partition, null);
+        if (value is null)
+            return new OffsetRecord(key.Group, key.Topic, key.Partition, null);
         return ReadVersioned<LegacyOffsetCommitValue>(value) is { } stored
             ? new OffsetRecord(
-                key.Group, key.Topic, key.Partition, new CommittedOffset(stored.Offset, -1, stored.Metadata, stored.CommitTimestamp))
+                key.Group,
+                key.Topic,
+                key.Partition,
+                new CommittedOffset(stored.Offset, -1, stored.Metadata, stored.CommitTimestamp)
+            )
             : null;
     }
 
     private static OffsetRecord? ReadOffset(ReadOnlyMemory<byte> keyBytes, byte[]? value)
     {
         var key = Parse<OffsetCommitKey>(keyBytes, KeyVersion);
-        if (value is null) return new OffsetRecord(key.Group, key.Topic, key.Partition, null);
+        if (value is null)
+            return new OffsetRecord(key.Group, key.Topic, key.Partition, null);
         return ReadVersioned<OffsetCommitValue>(value) is { } stored
             ? new OffsetRecord(
                 key.Group,
                 key.Topic,
                 key.Partition,
                 new CommittedOffset(
-                    stored.Offset, stored.LeaderEpoch, stored.Metadata, stored.CommitTimestamp, stored.ExpireTimestamp, stored.TopicId))
+                    stored.Offset,
+                    stored.LeaderEpoch,
+                    stored.Metadata,
+                    stored.CommitTimestamp,
+                    stored.ExpireTimestamp,
+                    stored.TopicId
+                )
+            )
             : null;
     }
 
     private static ClassicGroupRecord? ReadClassicGroup(ReadOnlyMemory<byte> keyBytes, byte[]? value)
     {
         var key = Parse<GroupMetadataKey>(keyBytes, KeyVersion);
-        if (value is null) return new ClassicGroupRecord(key.Group, null);
-        return ReadVersioned<GroupMetadataValue>(value) is { } stored ? new ClassicGroupRecord(key.Group, StoredOf(stored)) : null;
+        if (value is null)
+            return new ClassicGroupRecord(key.Group, null);
+        return ReadVersioned<GroupMetadataValue>(value) is { } stored
+            ? new ClassicGroupRecord(key.Group, StoredOf(stored))
+            : null;
     }
 
-    private static GroupRecord? ReadConsumer<TKey, TValue>(ReadOnlyMemory<byte> keyBytes, byte[]? value, Func<TKey, TValue?, GroupRecord> make)
+    private static GroupRecord? ReadConsumer<TKey, TValue>(
+        ReadOnlyMemory<byte> keyBytes,
+        byte[]? value,
+        Func<TKey, TValue?, GroupRecord> make
+    )
         where TKey : class, IWireMessage<TKey>
         where TValue : class, IWireMessage<TValue>
     {
         var key = Parse<TKey>(keyBytes, KeyVersion);
-        if (value is null) return make(key, null);
+        if (value is null)
+            return make(key, null);
         return ReadVersioned<TValue>(value) is { } stored ? make(key, stored) : null;
     }
 
-    private static StoredClassicGroup StoredOf(GroupMetadataValue value) => new(
-        value.ProtocolType,
-        value.Generation,
-        value.Protocol,
-        value.Leader,
-        value.CurrentStateTimestamp,
-        [.. value.Members.Select(static member => new StoredClassicMember(
-            member.MemberId,
-            member.GroupInstanceId,
-            member.ClientId,
-            member.ClientHost,
-            // Version 0 has no rebalance timeout.
-            member.RebalanceTimeout < 0 ? member.SessionTimeout : member.RebalanceTimeout,
-            member.SessionTimeout,
-            member.Subscription.ToArray(),
-            member.Assignment.ToArray()))]);
+    private static StoredClassicGroup StoredOf(GroupMetadataValue value) =>
+        new(
+            value.ProtocolType,
+            value.Generation,
+            value.Protocol,
+            value.Leader,
+            value.CurrentStateTimestamp,
+            [
+                .. value.Members.Select(static member => new StoredClassicMember(
+                    member.MemberId,
+                    member.GroupInstanceId,
+                    member.ClientId,
+                    member.ClientHost,
+                    // Version 0 has no rebalance timeout.
+                    member.RebalanceTimeout < 0
+                        ? member.SessionTimeout
+                        : member.RebalanceTimeout,
+                    member.SessionTimeout,
+                    member.Subscription.ToArray(),
+                    member.Assignment.ToArray()
+                )),
+            ]
+        );
 }

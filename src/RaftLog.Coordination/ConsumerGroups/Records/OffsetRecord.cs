@@ -7,7 +7,8 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 /// <param name="Topic">The topic, by name.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Committed">The offset; null for a tombstone.</param>
-public sealed record OffsetRecord(string GroupId, string Topic, int Partition, CommittedOffset? Committed) : GroupRecord(GroupId)
+public sealed record OffsetRecord(string GroupId, string Topic, int Partition, CommittedOffset? Committed)
+    : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsTombstone => Committed is null;

@@ -8,7 +8,12 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class AutoCreation
 {
     public static Decision<ImmutableArray<CreateTopicResult>> Decide(
-        MetadataImage image, ConfigLookup lookup, ImmutableArray<NewTopic> topics, int seedBrokers, ReplicaLimit limit)
+        MetadataImage image,
+        ConfigLookup lookup,
+        ImmutableArray<NewTopic> topics,
+        int seedBrokers,
+        ReplicaLimit limit
+    )
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<CreateTopicResult>(topics.Length);
@@ -26,36 +31,53 @@ internal static class AutoCreation
     }
 
     public static Decision<CreateTopicResult> DecideInternal(
-        MetadataImage image, ConfigLookup lookup, string name, Guid id, int seedBrokers) =>
+        MetadataImage image,
+        ConfigLookup lookup,
+        string name,
+        Guid id,
+        int seedBrokers
+    ) =>
         image.TryGetTopic(name, out var topic)
             ? new([], Existing(topic))
             : new TopicCreation(image, lookup).DecideInternal(name, id, seedBrokers);
 
     private static Decision<CreateTopicResult> CreateOne(
-        MetadataImage image, ConfigLookup lookup, NewTopic topic, int seedBrokers, ReplicaLimit limit, bool enabled)
+        MetadataImage image,
+        ConfigLookup lookup,
+        NewTopic topic,
+        int seedBrokers,
+        ReplicaLimit limit,
+        bool enabled
+    )
     {
-        if (image.TryGetTopic(topic.Name, out var existing)) return new([], Existing(existing));
+        if (image.TryGetTopic(topic.Name, out var existing))
+            return new([], Existing(existing));
         if (!enabled)
         {
-            return new([], new()
-            {
-                Name = topic.Name,
-                Error = ErrorCode.UnknownTopicOrPartition,
-                Message = MetadataErrorMessages.UnknownTopicOrPartition,
-            });
+            return new(
+                [],
+                new()
+                {
+                    Name = topic.Name,
+                    Error = ErrorCode.UnknownTopicOrPartition,
+                    Message = MetadataErrorMessages.UnknownTopicOrPartition,
+                }
+            );
         }
 
-        if (TopicNames.IsInternal(topic.Name)) return DecideInternal(image, lookup, topic.Name, topic.Id, seedBrokers);
+        if (TopicNames.IsInternal(topic.Name))
+            return DecideInternal(image, lookup, topic.Name, topic.Id, seedBrokers);
         var plain = new NewTopic { Name = topic.Name, Id = topic.Id };
         var (records, results) = new TopicCreation(image, lookup, limit).Decide([plain], validateOnly: false);
         return new(records, results[0]);
     }
 
-    private static CreateTopicResult Existing(TopicImage topic) => new()
-    {
-        Name = topic.Name,
-        TopicId = topic.Id,
-        Partitions = topic.Partitions.Length,
-        ReplicationFactor = topic.ReplicationFactor,
-    };
+    private static CreateTopicResult Existing(TopicImage topic) =>
+        new()
+        {
+            Name = topic.Name,
+            TopicId = topic.Id,
+            Partitions = topic.Partitions.Length,
+            ReplicationFactor = topic.ReplicationFactor,
+        };
 }

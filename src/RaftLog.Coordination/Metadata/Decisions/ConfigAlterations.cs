@@ -8,29 +8,45 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>AlterConfigs (key 33) and IncrementalAlterConfigs (key 44), for topics and brokers.</summary>
-/// <remarks>Each resource is altered atomically and independently of the others. Setting a config to its existing value writes no record.</remarks>
+/// <remarks>
+/// Each resource is altered atomically and independently of the others. Setting a config to its existing value writes
+/// no record.
+/// </remarks>
 internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup)
 {
     private readonly List<MetadataRecord> _records = [];
 
-    public Decision<ImmutableArray<AlterConfigsResult>> Alter(ImmutableArray<ResourceAlterations> requests, bool validateOnly) =>
-        Decide(requests, static request => request.Resource, AlterOne, validateOnly);
+    public Decision<ImmutableArray<AlterConfigsResult>> Alter(
+        ImmutableArray<ResourceAlterations> requests,
+        bool validateOnly
+    ) => Decide(requests, static request => request.Resource, AlterOne, validateOnly);
 
-    public Decision<ImmutableArray<AlterConfigsResult>> Replace(ImmutableArray<ResourceReplacement> requests, bool validateOnly) =>
-        Decide(requests, static request => request.Resource, ReplaceOne, validateOnly);
+    public Decision<ImmutableArray<AlterConfigsResult>> Replace(
+        ImmutableArray<ResourceReplacement> requests,
+        bool validateOnly
+    ) => Decide(requests, static request => request.Resource, ReplaceOne, validateOnly);
 
     private Decision<ImmutableArray<AlterConfigsResult>> Decide<T>(
-        ImmutableArray<T> requests, Func<T, ConfigResource> resourceOf, Func<Target, T, AlterConfigsResult> one, bool validateOnly)
+        ImmutableArray<T> requests,
+        Func<T, ConfigResource> resourceOf,
+        Func<Target, T, AlterConfigsResult> one,
+        bool validateOnly
+    )
     {
-        var repeated = requests.GroupBy(resourceOf).Where(static group => group.Skip(1).Any())
-            .Select(static group => group.Key).ToHashSet();
+        var repeated = requests
+            .GroupBy(resourceOf)
+            .Where(static group => group.Skip(1).Any())
+            .Select(static group => group.Key)
+            .ToHashSet();
         var results = ImmutableArray.CreateBuilder<AlterConfigsResult>(requests.Length);
         foreach (var request in requests.DistinctBy(resourceOf))
         {
             var resource = resourceOf(request);
-            results.Add(repeated.Contains(resource)
-                ? new(resource, ErrorCode.InvalidRequest, "Each resource must appear at most once.")
-                : Find(resource, out var target) ?? one(target!, request));
+            results.Add(
+                repeated.Contains(resource)
+                    ? new(resource, ErrorCode.InvalidRequest, "Each resource must appear at most once.")
+                    : Find(resource, out var target) ?? one(target!, request)
+            );
         }
 
         return new(validateOnly ? [] : [.. _records], results.ToImmutable());
@@ -43,10 +59,17 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             return Reject(target, ErrorCode.InvalidRequest, "Error due to duplicate config keys");
         }
 
-        var nulls = request.Alterations.Where(static a => a.Operation != ConfigOperation.Delete && a.Value is null).Select(static a => a.Name).ToList();
+        var nulls = request
+            .Alterations.Where(static a => a.Operation != ConfigOperation.Delete && a.Value is null)
+            .Select(static a => a.Name)
+            .ToList();
         if (nulls.Count > 0)
         {
-            return Reject(target, ErrorCode.InvalidRequest, $"Null value not supported for : {string.Join(",", nulls)}");
+            return Reject(
+                target,
+                ErrorCode.InvalidRequest,
+                $"Null value not supported for : {string.Join(",", nulls)}"
+            );
         }
 
         var after = target.Configs.ToBuilder();
@@ -59,7 +82,8 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
                 continue;
             }
 
-            if (target.Registry.Find(name) is not { } definition) return Unknown(target, name);
+            if (target.Registry.Find(name) is not { } definition)
+                return Unknown(target, name);
             switch (operation)
             {
                 case ConfigOperation.Set:
@@ -67,7 +91,11 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
                     break;
                 case ConfigOperation.Append or ConfigOperation.Subtract when definition.Type != ConfigType.List:
                     var verb = operation == ConfigOperation.Append ? "APPEND" : "SUBTRACT";
-                    return Reject(target, ErrorCode.InvalidConfig, $"Can't {verb} to key {name} because its type is not LIST.");
+                    return Reject(
+                        target,
+                        ErrorCode.InvalidConfig,
+                        $"Can't {verb} to key {name} because its type is not LIST."
+                    );
                 case ConfigOperation.Append:
                     after[name] = Append(Current(target, definition), value!);
                     break;
@@ -89,17 +117,25 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             return Reject(target, ErrorCode.InvalidRequest, "Error due to duplicate config keys");
         }
 
-        var nulls = request.Configs.Where(static config => config.Value is null).Select(static config => config.Key).ToList();
+        var nulls = request
+            .Configs.Where(static config => config.Value is null)
+            .Select(static config => config.Key)
+            .ToList();
         if (nulls.Count > 0)
         {
             var kind = target.Resource.Type == ConfigResourceType.Topic ? "topic" : "broker";
-            return Reject(target, ErrorCode.InvalidConfig, $"Null value not supported for {kind} configs: {string.Join(",", nulls)}");
+            return Reject(
+                target,
+                ErrorCode.InvalidConfig,
+                $"Null value not supported for {kind} configs: {string.Join(",", nulls)}"
+            );
         }
 
         var after = MetadataImage.NoConfigs.ToBuilder();
         foreach (var (name, value) in request.Configs)
         {
-            if (target.Registry.Find(name) is null) return Unknown(target, name);
+            if (target.Registry.Find(name) is null)
+                return Unknown(target, name);
             after[name] = value!;
         }
 
@@ -111,21 +147,28 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         var changes = ImmutableArray.CreateBuilder<ConfigChange>();
         foreach (var (name, value) in after)
         {
-            if (target.Configs.GetValueOrDefault(name) != value) changes.Add(new(name, value));
+            if (target.Configs.GetValueOrDefault(name) != value)
+                changes.Add(new(name, value));
         }
 
         foreach (var name in target.Configs.Keys)
         {
-            if (!after.ContainsKey(name)) changes.Add(new(name, null));
+            if (!after.ContainsKey(name))
+                changes.Add(new(name, null));
         }
 
-        if (Check(target, after, changes) is { } rejected) return rejected;
-        if (changes.Count > 0) _records.Add(target.RecordOf(changes.ToImmutable()));
+        if (Check(target, after, changes) is { } rejected)
+            return rejected;
+        if (changes.Count > 0)
+            _records.Add(target.RecordOf(changes.ToImmutable()));
         return new(target.Resource);
     }
 
     private static AlterConfigsResult? Check(
-        Target target, ImmutableSortedDictionary<string, string> after, ImmutableArray<ConfigChange>.Builder changes)
+        Target target,
+        ImmutableSortedDictionary<string, string> after,
+        ImmutableArray<ConfigChange>.Builder changes
+    )
     {
         if (target.Topic is { } topic)
         {
@@ -134,7 +177,10 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
                 : null;
         }
 
-        var readOnly = changes.Where(change => target.Registry.Find(change.Name) is { IsDynamic: false }).Select(static change => change.Name).ToList();
+        var readOnly = changes
+            .Where(change => target.Registry.Find(change.Name) is { IsDynamic: false })
+            .Select(static change => change.Name)
+            .ToList();
         if (readOnly.Count > 0)
         {
             var text = $"Cannot update these configs dynamically: Set({string.Join(", ", readOnly)})";
@@ -152,7 +198,8 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
 
         foreach (var (name, value) in changes)
         {
-            if (value is not null && target.Registry.Find(name)?.CheckDynamic(value) is { } tooLow) return Reject(target, ErrorCode.InvalidConfig, tooLow);
+            if (value is not null && target.Registry.Find(name)?.CheckDynamic(value) is { } tooLow)
+                return Reject(target, ErrorCode.InvalidConfig, tooLow);
         }
 
         return null;
@@ -168,7 +215,11 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             case ConfigResourceType.Topic when TopicNames.Check(resource.Name) is { } wrong:
                 return Reject(resource, ErrorCode.InvalidTopicException, wrong);
             case ConfigResourceType.Topic when !image.TryGetTopic(resource.Name, out _):
-                return Reject(resource, ErrorCode.UnknownTopicOrPartition, $"The topic '{resource.Name}' does not exist.");
+                return Reject(
+                    resource,
+                    ErrorCode.UnknownTopicOrPartition,
+                    $"The topic '{resource.Name}' does not exist."
+                );
             case ConfigResourceType.Topic:
                 var topic = image.TopicsByName[resource.Name];
                 target = new(resource, TopicConfigs.Registry, topic.Configs, topic, NodeId.None);
@@ -188,10 +239,15 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         target = null;
         if (!int.TryParse(resource.Name, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
         {
-            return Reject(resource, ErrorCode.InvalidRequest, $"Unable to parse broker name as a base 10 number. It is '{resource.Name}'.");
+            return Reject(
+                resource,
+                ErrorCode.InvalidRequest,
+                $"Unable to parse broker name as a base 10 number. It is '{resource.Name}'."
+            );
         }
 
-        if (id < 0) return Reject(resource, ErrorCode.InvalidRequest, $"Invalid negative broker ID. It is {id}.");
+        if (id < 0)
+            return Reject(resource, ErrorCode.InvalidRequest, $"Invalid negative broker ID. It is {id}.");
         if (!image.Brokers.ContainsKey(id))
         {
             return Reject(resource, ErrorCode.BrokerIdNotRegistered, $"No broker with id {id} found.");
@@ -202,19 +258,32 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         return null;
     }
 
-    /// <summary>Returns the list that APPEND and SUBTRACT modify: the effective value, which is the value the user sees.</summary>
+    /// <summary>
+    /// Returns the list that APPEND and SUBTRACT modify: the effective value, which is the value the user sees.
+    /// </summary>
     private string Current(Target target, ConfigDefinition definition)
     {
-        if (target.Configs.TryGetValue(definition.Name, out var own)) return own;
-        if (target.Topic is { } topic) return lookup.TopicConfig(image, topic, definition).Value ?? "";
+        if (target.Configs.TryGetValue(definition.Name, out var own))
+            return own;
+        if (target.Topic is { } topic)
+            return lookup.TopicConfig(image, topic, definition).Value ?? "";
         return lookup.BrokerConfig(image, definition).Value ?? "";
     }
 
     private static string Append(string list, string additions) =>
-        string.Join(",", ConfigDefinition.Elements(list).Concat(ConfigDefinition.Elements(additions)).Distinct(StringComparer.Ordinal));
+        string.Join(
+            ",",
+            ConfigDefinition
+                .Elements(list)
+                .Concat(ConfigDefinition.Elements(additions))
+                .Distinct(StringComparer.Ordinal)
+        );
 
     private static string Subtract(string list, string removals) =>
-        string.Join(",", ConfigDefinition.Elements(list).Except(ConfigDefinition.Elements(removals), StringComparer.Ordinal));
+        string.Join(
+            ",",
+            ConfigDefinition.Elements(list).Except(ConfigDefinition.Elements(removals), StringComparer.Ordinal)
+        );
 
     private static bool HasRepeatedKey(IEnumerable<string> keys)
     {
@@ -227,17 +296,25 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         if (target.Topic is null && TuningConfigs.IsRejected(name))
         {
             return Reject(
-                target, ErrorCode.InvalidRequest,
-                $"Cannot update these configs dynamically: Set({name}). This security or client limit setting applies only through its broker.yaml equivalent, if there is one.");
+                target,
+                ErrorCode.InvalidRequest,
+                $"Cannot update these configs dynamically: Set({name}). This security or client limit setting applies only through its broker.yaml equivalent, if there is one."
+            );
         }
 
         var kind = target.Topic is null ? "broker" : "topic";
-        return Reject(target, ErrorCode.InvalidConfig, $"Unknown {kind} config name: {name}{target.Registry.SuggestionFor(name)}");
+        return Reject(
+            target,
+            ErrorCode.InvalidConfig,
+            $"Unknown {kind} config name: {name}{target.Registry.SuggestionFor(name)}"
+        );
     }
 
-    private static AlterConfigsResult Reject(Target target, ErrorCode error, string message) => new(target.Resource, error, message);
+    private static AlterConfigsResult Reject(Target target, ErrorCode error, string message) =>
+        new(target.Resource, error, message);
 
-    private static AlterConfigsResult Reject(ConfigResource resource, ErrorCode error, string message) => new(resource, error, message);
+    private static AlterConfigsResult Reject(ConfigResource resource, ErrorCode error, string message) =>
+        new(resource, error, message);
 
     /// <summary>An existing resource and its overrides.</summary>
     private sealed record Target(
@@ -245,7 +322,8 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         ConfigRegistry Registry,
         ImmutableSortedDictionary<string, string> Configs,
         TopicImage? Topic,
-        NodeId Node)
+        NodeId Node
+    )
     {
         public MetadataRecord RecordOf(ImmutableArray<ConfigChange> changes) =>
             Topic is null ? new SetBrokerConfigsRecord(Node, changes) : new SetTopicConfigsRecord(Topic.Id, changes);

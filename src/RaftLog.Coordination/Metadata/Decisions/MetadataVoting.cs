@@ -6,34 +6,54 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Manages the voter set of the metadata group, and the replication factor of internal topics, which depends on it.</summary>
+/// <summary>
+/// Manages the voter set of the metadata group, and the replication factor of internal topics, which depends on it.
+/// </summary>
 /// <remarks>
-/// Removing a voter sets a dynamic config that disables auto-join for that broker; adding the voter manually deletes the config. A config is visible
-/// to operators, lasts as long as the registration, and needs no new record type that an adjacent release could not read.
+/// Removing a voter sets a dynamic config that disables auto-join for that broker; adding the voter manually deletes
+/// the config. A config is visible to operators, lasts as long as the registration, and needs no new record type that
+/// an adjacent release could not read.
 /// </remarks>
 internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
 {
     public Decision<MetadataResult> Set(ImmutableSortedSet<int> voters)
     {
-        if (voters.IsEmpty) return Reject(ErrorCode.InvalidRequest, "The metadata quorum needs at least one voter.");
+        if (voters.IsEmpty)
+            return Reject(ErrorCode.InvalidRequest, "The metadata quorum needs at least one voter.");
         foreach (var voter in voters)
         {
-            if (!image.Brokers.ContainsKey(voter) && !image.MetadataVoters.Contains(voter)) return ClusterDecisions.NotRegistered(new NodeId(voter));
+            if (!image.Brokers.ContainsKey(voter) && !image.MetadataVoters.Contains(voter))
+                return ClusterDecisions.NotRegistered(new NodeId(voter));
         }
 
-        if (voters.SetEquals(image.MetadataVoters)) return new([], MetadataResult.Done);
-        return new([new MetadataVotersRecord(voters), .. AutoJoinConfigRecords(voters), .. RaiseInternalReplicationFactors(voters.Count)], MetadataResult.Done);
+        if (voters.SetEquals(image.MetadataVoters))
+            return new([], MetadataResult.Done);
+        return new(
+            [
+                new MetadataVotersRecord(voters),
+                .. AutoJoinConfigRecords(voters),
+                .. RaiseInternalReplicationFactors(voters.Count),
+            ],
+            MetadataResult.Done
+        );
     }
 
     /// <summary>Returns the seed brokers that should auto-join the voter set now; may be empty.</summary>
     /// <remarks>
-    /// Two voters are less available than one, because both must be up. So the voter count is kept odd while more seeds are expected.
+    /// Two voters are less available than one, because both must be up. So the voter count is kept odd while more seeds
+    /// are expected.
     /// </remarks>
     public static ImmutableSortedSet<int> FindAutoJoinVoters(MetadataImage image, ImmutableSortedSet<int> seeds)
     {
-        if (image.MetadataVoters.IsEmpty) return [];
-        var wanted = seeds.Except(image.MetadataVoters).Where(seed => IsAutoJoinEnabled(image, seed)).ToImmutableSortedSet();
-        var present = wanted.Where(seed => image.Brokers.TryGetValue(seed, out var broker) && !broker.IsFenced).ToImmutableSortedSet();
+        if (image.MetadataVoters.IsEmpty)
+            return [];
+        var wanted = seeds
+            .Except(image.MetadataVoters)
+            .Where(seed => IsAutoJoinEnabled(image, seed))
+            .ToImmutableSortedSet();
+        var present = wanted
+            .Where(seed => image.Brokers.TryGetValue(seed, out var broker) && !broker.IsFenced)
+            .ToImmutableSortedSet();
         var isEven = (image.MetadataVoters.Count + present.Count) % 2 == 0;
         return isEven && present.Count < wanted.Count && !present.IsEmpty ? present.Remove(present.Max) : present;
     }
@@ -49,12 +69,14 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
     {
         foreach (var removed in image.MetadataVoters.Except(voters))
         {
-            if (image.Brokers.ContainsKey(removed)) yield return Join(removed, "false");
+            if (image.Brokers.ContainsKey(removed))
+                yield return Join(removed, "false");
         }
 
         foreach (var added in voters.Except(image.MetadataVoters))
         {
-            if (image.FindBrokerConfig(new NodeId(added), BrokerConfigs.ControllerQuorumAutoJoinEnable) is not null) yield return Join(added, null);
+            if (image.FindBrokerConfig(new NodeId(added), BrokerConfigs.ControllerQuorumAutoJoinEnable) is not null)
+                yield return Join(added, null);
         }
     }
 
@@ -62,18 +84,24 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
         new(new NodeId(node), [new ConfigChange(BrokerConfigs.ControllerQuorumAutoJoinEnable, value)]);
 
     /// <summary>
-    /// Adds replicas to internal topics when voters are added. These topics have one replica per voter, up to the configured replication factor. A
-    /// partition with a different replica count was changed by an operator, and is skipped.
+    /// Adds replicas to internal topics when voters are added. These topics have one replica per voter, up to the
+    /// configured replication factor. A partition with a different replica count was changed by an operator, and is
+    /// skipped.
     /// </summary>
     private ImmutableArray<MetadataRecord> RaiseInternalReplicationFactors(int voters)
     {
-        if (image.MetadataVoters.IsEmpty) return [];
+        if (image.MetadataVoters.IsEmpty)
+            return [];
         var settings = lookup.BrokerSettings(image);
         var reassignment = new Reassignment(image);
         foreach (var topic in image.TopicsByName.Values.Where(static topic => topic.IsInternal))
         {
             var wanted = TopicCreation.InternalReplicationFactor(topic.Name, settings);
-            reassignment.RaiseReplicationFactor(topic, Math.Min(wanted, image.MetadataVoters.Count), Math.Min(wanted, Math.Min(voters, image.Brokers.Count)));
+            reassignment.RaiseReplicationFactor(
+                topic,
+                Math.Min(wanted, image.MetadataVoters.Count),
+                Math.Min(wanted, Math.Min(voters, image.Brokers.Count))
+            );
         }
 
         return reassignment.Records();

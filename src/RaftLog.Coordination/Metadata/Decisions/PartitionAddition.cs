@@ -8,12 +8,20 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class PartitionAddition
 {
     public static Decision<ImmutableArray<CreatePartitionsResult>> Decide(
-        MetadataImage image, ImmutableArray<NewPartitionsSpec> topics, bool validateOnly, ReplicaLimit limit, TopicMutationCheck? mutationCheck = null)
+        MetadataImage image,
+        ImmutableArray<NewPartitionsSpec> topics,
+        bool validateOnly,
+        ReplicaLimit limit,
+        TopicMutationCheck? mutationCheck = null
+    )
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<CreatePartitionsResult>(topics.Length);
-        var repeated = topics.GroupBy(static topic => topic.Topic, StringComparer.Ordinal)
-            .Where(static group => group.Skip(1).Any()).Select(static group => group.Key).ToHashSet(StringComparer.Ordinal);
+        var repeated = topics
+            .GroupBy(static topic => topic.Topic, StringComparer.Ordinal)
+            .Where(static group => group.Skip(1).Any())
+            .Select(static group => group.Key)
+            .ToHashSet(StringComparer.Ordinal);
         var added = 0L;
         foreach (var growth in topics.DistinctBy(static topic => topic.Topic, StringComparer.Ordinal))
         {
@@ -24,12 +32,19 @@ internal static class PartitionAddition
 
             CreatePartitionsResult Grow(AddPartitionsRecord record)
             {
-                if (limit.TryAdd(record.Partitions) is { } tooMany) return Reject(growth, ErrorCode.PolicyViolation, tooMany);
-                if (mutationCheck?.Invoke(growth.Topic, record.Partitions.Length) is var (error, text)) return Reject(growth, error, text);
-                records.Add(record with
-                {
-                    Partitions = new WitnessPlacement(image, record.TopicId).Complete(record.Partitions, record.FirstPartition),
-                });
+                if (limit.TryAdd(record.Partitions) is { } tooMany)
+                    return Reject(growth, ErrorCode.PolicyViolation, tooMany);
+                if (mutationCheck?.Invoke(growth.Topic, record.Partitions.Length) is var (error, text))
+                    return Reject(growth, error, text);
+                records.Add(
+                    record with
+                    {
+                        Partitions = new WitnessPlacement(image, record.TopicId).Complete(
+                            record.Partitions,
+                            record.FirstPartition
+                        ),
+                    }
+                );
                 return new(growth.Topic);
             }
         }
@@ -38,7 +53,11 @@ internal static class PartitionAddition
     }
 
     private static CreatePartitionsResult? Check(
-        MetadataImage image, NewPartitionsSpec growth, ref long added, out AddPartitionsRecord? record)
+        MetadataImage image,
+        NewPartitionsSpec growth,
+        ref long added,
+        out AddPartitionsRecord? record
+    )
     {
         record = null;
         if (!image.TryGetTopic(growth.Topic, out var topic))
@@ -49,14 +68,20 @@ internal static class PartitionAddition
         if (topic.IsInternal)
         {
             // A coordinator finds its keys by hash modulo the number of partitions.
-            return Reject(growth, ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is internal; its number of partitions is fixed.");
+            return Reject(
+                growth,
+                ErrorCode.InvalidTopicException,
+                $"Topic '{topic.Name}' is internal; its number of partitions is fixed."
+            );
         }
 
         var before = topic.Partitions.Length;
-        if (growth.Count == before) return Reject(growth, ErrorCode.InvalidPartitions, $"Topic already has {before} partition(s).");
+        if (growth.Count == before)
+            return Reject(growth, ErrorCode.InvalidPartitions, $"Topic already has {before} partition(s).");
         if (growth.Count < before)
         {
-            var text = $"The topic {topic.Name} currently has {before} partition(s); {growth.Count} would not be an increase.";
+            var text =
+                $"The topic {topic.Name} currently has {before} partition(s); {growth.Count} would not be an increase.";
             return Reject(growth, ErrorCode.InvalidPartitions, text);
         }
 
@@ -73,7 +98,12 @@ internal static class PartitionAddition
     }
 
     private static CreatePartitionsResult? Place(
-        MetadataImage image, TopicImage topic, NewPartitionsSpec growth, int count, out AddPartitionsRecord? record)
+        MetadataImage image,
+        TopicImage topic,
+        NewPartitionsSpec growth,
+        int count,
+        out AddPartitionsRecord? record
+    )
     {
         record = null;
         if (ReplicaPlacement.CheckReplicationFactor(image, topic.ReplicationFactor) is { } reason)
@@ -92,12 +122,14 @@ internal static class PartitionAddition
         NewPartitionsSpec growth,
         ImmutableArray<ImmutableArray<int>> assignments,
         int count,
-        out AddPartitionsRecord? record)
+        out AddPartitionsRecord? record
+    )
     {
         record = null;
         if (assignments.Length != count)
         {
-            var text = $"Attempted to add {count} additional partition(s), but only {assignments.Length} assignment(s) were specified.";
+            var text =
+                $"Attempted to add {count} additional partition(s), but only {assignments.Length} assignment(s) were specified.";
             return Reject(growth, ErrorCode.InvalidReplicaAssignment, text);
         }
 
@@ -106,7 +138,16 @@ internal static class PartitionAddition
         foreach (var brokers in assignments)
         {
             var partition = first + partitions.Count;
-            if (ReplicaPlacement.CheckAssignment(image, brokers, partition, topic.ReplicationFactor, out var replicas) is { } wrong)
+            if (
+                ReplicaPlacement.CheckAssignment(
+                    image,
+                    brokers,
+                    partition,
+                    topic.ReplicationFactor,
+                    out var replicas
+                ) is
+                { } wrong
+            )
             {
                 return Reject(growth, ErrorCode.InvalidReplicaAssignment, wrong);
             }

@@ -10,7 +10,10 @@ internal static class QuotaAlterations
 {
     /// <summary>Returns one result per entity, in request order. Each entity is altered atomically.</summary>
     public static Decision<ImmutableArray<QuotaAlterationResult>> Decide(
-        MetadataImage image, ImmutableArray<QuotaAlteration> alterations, bool validateOnly)
+        MetadataImage image,
+        ImmutableArray<QuotaAlteration> alterations,
+        bool validateOnly
+    )
     {
         var results = ImmutableArray.CreateBuilder<QuotaAlterationResult>();
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
@@ -18,7 +21,8 @@ internal static class QuotaAlterations
         {
             var (error, message) = Check(image, [.. rows]);
             results.Add(new(rows.Key, error, message));
-            if (error == ErrorCode.None && RecordOf(image, rows.Single()) is { } record) records.Add(record);
+            if (error == ErrorCode.None && RecordOf(image, rows.Single()) is { } record)
+                records.Add(record);
         }
 
         return new(validateOnly ? [] : records.ToImmutable(), results.ToImmutable());
@@ -29,18 +33,30 @@ internal static class QuotaAlterations
     {
         var quotas = image.Quotas.GetValueOrDefault(row.Entity, MetadataImage.NoQuotas);
         ImmutableArray<QuotaChange> changes =
-            [.. row.Changes.Where(change => quotas.TryGetValue(change.Name, out var value) ? change.Value != value : change.Value is not null)];
+        [
+            .. row.Changes.Where(change =>
+                quotas.TryGetValue(change.Name, out var value) ? change.Value != value : change.Value is not null
+            ),
+        ];
         return changes.IsEmpty ? null : new(row.Entity, changes);
     }
 
     private static (ErrorCode Error, string? Message) Check(MetadataImage image, ImmutableArray<QuotaAlteration> rows)
     {
         if (image.FormatLevel < ClusterFeatures.AclsLevel)
-            return (ErrorCode.UnsupportedVersion, "Quotas are unavailable until every broker is upgraded to a release that supports them");
-        if (rows[0].Entity.Parts == 0) return (ErrorCode.InvalidRequest, "Invalid empty client quota entity");
-        var isRepeated = rows.Length > 1 || rows[0].Changes.DistinctBy(static change => change.Name).Count() < rows[0].Changes.Count;
-        if (isRepeated) return (ErrorCode.InvalidRequest, $"Ignoring duplicate entity {Describe(rows[0].Entity)}");
-        var text = rows[0].Changes.Select(change => Check(rows[0].Entity, change)).FirstOrDefault(static problem => problem is not null);
+            return (
+                ErrorCode.UnsupportedVersion,
+                "Quotas are unavailable until every broker is upgraded to a release that supports them"
+            );
+        if (rows[0].Entity.Parts == 0)
+            return (ErrorCode.InvalidRequest, "Invalid empty client quota entity");
+        var isRepeated =
+            rows.Length > 1 || rows[0].Changes.DistinctBy(static change => change.Name).Count() < rows[0].Changes.Count;
+        if (isRepeated)
+            return (ErrorCode.InvalidRequest, $"Ignoring duplicate entity {Describe(rows[0].Entity)}");
+        var text = rows[0]
+            .Changes.Select(change => Check(rows[0].Entity, change))
+            .FirstOrDefault(static problem => problem is not null);
         return text is null ? default : (ErrorCode.InvalidRequest, text);
     }
 
@@ -48,7 +64,8 @@ internal static class QuotaAlterations
     private static string? Check(QuotaEntity entity, QuotaChange change)
     {
         // A removal is valid for any name, even if the quota does not exist.
-        if (change.Value is not { } value) return null;
+        if (change.Value is not { } value)
+            return null;
         var (name, isOfAddress) = (change.Name, entity.Address is not null);
         switch (name)
         {
@@ -65,8 +82,10 @@ internal static class QuotaAlterations
 
     private static string? CheckInteger(string name, double value, double max, string type)
     {
-        if (!IsPositive(value)) return TooSmall(name);
-        if (value > max) return $"Proposed value for {name} is too large for {type}.";
+        if (!IsPositive(value))
+            return TooSmall(name);
+        if (value > max)
+            return $"Proposed value for {name} is too large for {type}.";
         return value % 1 > 1e-6 ? $"{name} cannot be a fractional value." : null;
     }
 
@@ -78,8 +97,15 @@ internal static class QuotaAlterations
     /// <summary>Formats the entity as in Kafka's error messages.</summary>
     private static string Describe(QuotaEntity entity)
     {
-        (string Type, QuotaName? Name)[] parts = [("client-id", entity.ClientId), ("ip", entity.Address), ("user", entity.User)];
-        var named = parts.Where(static part => part.Name is not null).Select(static part => $"{part.Type}={part.Name?.Value ?? "null"}");
+        (string Type, QuotaName? Name)[] parts =
+        [
+            ("client-id", entity.ClientId),
+            ("ip", entity.Address),
+            ("user", entity.User),
+        ];
+        var named = parts
+            .Where(static part => part.Name is not null)
+            .Select(static part => $"{part.Type}={part.Name?.Value ?? "null"}");
         return $"ClientQuotaEntity(entries={{{string.Join(", ", named)}}})";
     }
 }

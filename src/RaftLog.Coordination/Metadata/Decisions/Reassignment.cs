@@ -6,10 +6,14 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Handles AlterPartitionReassignments (key 45) and controller-initiated reassignments. Validates in the same order as Kafka.</summary>
+/// <summary>
+/// Handles AlterPartitionReassignments (key 45) and controller-initiated reassignments. Validates in the same order as
+/// Kafka.
+/// </summary>
 /// <remarks>
-/// A reassignment is stored as a target replica set; the partition leader executes it and reports progress (ADR 0008). If a cancelled reassignment
-/// has already changed the Raft group, it is rolled back by setting the target to the original assignment.
+/// A reassignment is stored as a target replica set; the partition leader executes it and reports progress (ADR 0008).
+/// If a cancelled reassignment has already changed the Raft group, it is rolled back by setting the target to the
+/// original assignment.
 /// </remarks>
 internal sealed class Reassignment(MetadataImage image)
 {
@@ -22,16 +26,21 @@ internal sealed class Reassignment(MetadataImage image)
 
     /// <param name="rows">The requested reassignments. Rows for the same partition are applied in order.</param>
     /// <param name="allowFactorChange">Whether the replication factor may change.</param>
-    public Decision<ImmutableArray<ReassignmentResult>> Decide(ImmutableArray<PartitionReassignment> rows, bool allowFactorChange)
+    public Decision<ImmutableArray<ReassignmentResult>> Decide(
+        ImmutableArray<PartitionReassignment> rows,
+        bool allowFactorChange
+    )
     {
         var results = ImmutableArray.CreateBuilder<ReassignmentResult>(rows.Length);
-        foreach (var row in rows) results.Add(Alter(row, allowFactorChange));
+        foreach (var row in rows)
+            results.Add(Alter(row, allowFactorChange));
         return new(Records(), results.MoveToImmutable());
     }
 
     /// <summary>
-    /// Reassigns a broker's current and target replicas to its new identity, after it returns with an empty data directory. Partitions whose only
-    /// replica was on that broker are skipped, because there is no copy to recover from.
+    /// Reassigns a broker's current and target replicas to its new identity, after it returns with an empty data
+    /// directory. Partitions whose only replica was on that broker are skipped, because there is no copy to recover
+    /// from.
     /// </summary>
     public ImmutableArray<MetadataRecord> Readmit(ReplicaIdentity before, ReplicaIdentity after)
     {
@@ -40,9 +49,12 @@ internal sealed class Reassignment(MetadataImage image)
             foreach (var partition in topic.Partitions)
             {
                 var wanted = partition.HasTarget ? partition.Target : partition.Assignment;
-                if (!partition.HasTarget && wanted.Length == 1) continue;
-                if (wanted.Contains(before)) _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before, after);
-                else if (wanted.Contains(before.AsWitness())) _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before.AsWitness(), after.AsWitness());
+                if (!partition.HasTarget && wanted.Length == 1)
+                    continue;
+                if (wanted.Contains(before))
+                    _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before, after);
+                else if (wanted.Contains(before.AsWitness()))
+                    _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before.AsWitness(), after.AsWitness());
             }
         }
 
@@ -50,25 +62,32 @@ internal sealed class Reassignment(MetadataImage image)
     }
 
     /// <summary>
-    /// Adds missing witnesses to partitions with an even number of data replicas, and replaces witnesses on unregistered brokers (ADR 0012). Works in
-    /// batches, since a large cluster may have thousands.
+    /// Adds missing witnesses to partitions with an even number of data replicas, and replaces witnesses on
+    /// unregistered brokers (ADR 0012). Works in batches, since a large cluster may have thousands.
     /// </summary>
     /// <remarks>
-    /// Also restores a partition whose voters differ from its assignment. This can happen because a cancellation is based on the last report, and the
-    /// leader may have changed the voters since.
+    /// Also restores a partition whose voters differ from its assignment. This can happen because a cancellation is
+    /// based on the last report, and the leader may have changed the voters since.
     /// </remarks>
     public ImmutableArray<MetadataRecord> ReconcileWitnesses()
     {
-        var room = WitnessReassignmentsMax - image.TopicsById.Values.Sum(static topic => topic.Partitions.Count(static p => p.HasTarget && !p.IsReassigning));
+        var room =
+            WitnessReassignmentsMax
+            - image.TopicsById.Values.Sum(static topic =>
+                topic.Partitions.Count(static p => p.HasTarget && !p.IsReassigning)
+            );
         foreach (var topic in image.TopicsById.Values.OrderBy(static topic => topic.Id))
         {
             foreach (var partition in topic.Partitions)
             {
-                if (_targets.Count >= room) return Records();
+                if (_targets.Count >= room)
+                    return Records();
                 var isInPlace = partition.HasExactVoters(partition.Assignment);
-                if (partition.HasTarget || (isInPlace && HasItsWitness(partition)) || !CanReassign(partition)) continue;
+                if (partition.HasTarget || (isInPlace && HasItsWitness(partition)) || !CanReassign(partition))
+                    continue;
                 var wanted = WitnessesOf(topic).Complete(partition.Assignment.Copies(), partition);
-                if (!isInPlace || !wanted.SequenceEqual(partition.Assignment)) ReassignTo(topic.GroupOf(partition.Index), partition, wanted);
+                if (!isInPlace || !wanted.SequenceEqual(partition.Assignment))
+                    ReassignTo(topic.GroupOf(partition.Index), partition, wanted);
             }
         }
 
@@ -77,7 +96,8 @@ internal sealed class Reassignment(MetadataImage image)
 
     private WitnessPlacement WitnessesOf(TopicImage topic)
     {
-        if (_witnesses.TryGetValue(topic.Id, out var known)) return known;
+        if (_witnesses.TryGetValue(topic.Id, out var known))
+            return known;
         return _witnesses[topic.Id] = new WitnessPlacement(image, topic.Id);
     }
 
@@ -88,24 +108,34 @@ internal sealed class Reassignment(MetadataImage image)
         return partition.Assignment.Length % 2 == 1 && (!last.IsWitness || image.TryGetBroker(last.Node, out _));
     }
 
-    /// <summary>A partition without a live majority could not add a witness, and would occupy a slot that other partitions need.</summary>
+    /// <summary>
+    /// A partition without a live majority could not add a witness, and would occupy a slot that other partitions need.
+    /// </summary>
     private bool CanReassign(PartitionImage partition) =>
-        partition.State.IsReported && IsLive(partition.Leader) && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
+        partition.State.IsReported
+        && IsLive(partition.Leader)
+        && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
 
     private bool IsLive(NodeId node) => image.TryGetBroker(node, out var broker) && !broker.IsFenced;
 
     /// <summary>
-    /// Raises the replication factor to <paramref name="after"/> for partitions that have, or are being reassigned to, <paramref name="before"/> data
-    /// replicas.
+    /// Raises the replication factor to <paramref name="after"/> for partitions that have, or are being reassigned to,
+    /// <paramref name="before"/> data replicas.
     /// </summary>
     public void RaiseReplicationFactor(TopicImage topic, int before, int after)
     {
-        if (after <= before || ReplicaPlacement.CheckReplicationFactor(image, (short)after) is not null) return;
+        if (after <= before || ReplicaPlacement.CheckReplicationFactor(image, (short)after) is not null)
+            return;
         var places = ReplicaPlacement.Place(image, topic.Id, 0, topic.Partitions.Length, (short)after);
         foreach (var partition in topic.Partitions)
         {
             var wanted = partition.HasTarget ? partition.Target : partition.Assignment;
-            if (wanted.Copies().Length == before) ReassignTo(topic.GroupOf(partition.Index), partition, WitnessesOf(topic).Complete(places[partition.Index], partition));
+            if (wanted.Copies().Length == before)
+                ReassignTo(
+                    topic.GroupOf(partition.Index),
+                    partition,
+                    WitnessesOf(topic).Complete(places[partition.Index], partition)
+                );
         }
     }
 
@@ -113,14 +143,21 @@ internal sealed class Reassignment(MetadataImage image)
     public ImmutableArray<MetadataRecord> Records()
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
-        if (_targets.Count > 0) records.Add(new SetTargetsRecord([.. _targets.Select(static row => new PartitionTarget(row.Key, row.Value))]));
-        if (_ended.Count > 0) records.Add(new ClearTargetsRecord([.. _ended.Select(static row => new EndedReassignment(row.Key, row.Value))]));
+        if (_targets.Count > 0)
+            records.Add(
+                new SetTargetsRecord([.. _targets.Select(static row => new PartitionTarget(row.Key, row.Value))])
+            );
+        if (_ended.Count > 0)
+            records.Add(
+                new ClearTargetsRecord([.. _ended.Select(static row => new EndedReassignment(row.Key, row.Value))])
+            );
         return records.ToImmutable();
     }
 
     private ReassignmentResult Alter(PartitionReassignment row, bool allowFactorChange)
     {
-        if (!image.TryGetTopic(row.Topic, out var topic)) return Reject(ErrorCode.UnknownTopicOrPartition, $"Unable to find a topic named {row.Topic}.");
+        if (!image.TryGetTopic(row.Topic, out var topic))
+            return Reject(ErrorCode.UnknownTopicOrPartition, $"Unable to find a topic named {row.Topic}.");
         if ((uint)row.Partition >= (uint)topic.Partitions.Length)
         {
             return Reject(ErrorCode.UnknownTopicOrPartition, $"Unable to find partition {row.Topic}:{row.Partition}.");
@@ -138,19 +175,22 @@ internal sealed class Reassignment(MetadataImage image)
             return Done();
         }
 
-        if (CheckTarget(brokers, out var target) is { } wrong) return Reject(ErrorCode.InvalidReplicaAssignment, wrong);
+        if (CheckTarget(brokers, out var target) is { } wrong)
+            return Reject(ErrorCode.InvalidReplicaAssignment, wrong);
         var factor = partition.Assignment.CopyCount();
         if (!allowFactorChange && target.Length != factor)
         {
             return Reject(
                 ErrorCode.InvalidReplicationFactor,
-                $"The replication factor is changed from {factor} to {target.Length}");
+                $"The replication factor is changed from {factor} to {target.Length}"
+            );
         }
 
         ReassignTo(group, partition, WithWitness(target));
         return Done();
 
-        ImmutableArray<ReplicaIdentity> WithWitness(ImmutableArray<ReplicaIdentity> copies) => WitnessesOf(topic).Complete(copies, partition);
+        ImmutableArray<ReplicaIdentity> WithWitness(ImmutableArray<ReplicaIdentity> copies) =>
+            WitnessesOf(topic).Complete(copies, partition);
         ReassignmentResult Done() => new(row.Topic, row.Partition);
         ReassignmentResult Reject(ErrorCode error, string message) => new(row.Topic, row.Partition, error, message);
     }
@@ -165,40 +205,60 @@ internal sealed class Reassignment(MetadataImage image)
             return;
         }
 
-        // The Raft group already has the target replicas. Only their order, which determines the preferred leader, can differ.
+        // The Raft group already has the target replicas. Only their order, which determines the preferred leader, can
+        // differ.
         var isKept = partition.Assignment.SequenceEqual(target);
-        if (isKept && !image.TopicsById[group.TopicId].Partitions[group.Partition].HasTarget) return;
-        if (!isKept) _targets[group] = target;
+        if (isKept && !image.TopicsById[group.TopicId].Partitions[group.Partition].HasTarget)
+            return;
+        if (!isKept)
+            _targets[group] = target;
         _ended[group] = !isKept;
     }
 
     /// <summary>Returns the partition with the request's earlier rows applied.</summary>
     private PartitionImage WithPendingChanges(RaftGroupId group, PartitionImage partition)
     {
-        if (_targets.TryGetValue(group, out var target)) partition = partition with { Target = target };
-        if (!_ended.TryGetValue(group, out var isReached)) return partition;
-        return isReached ? partition with { Assignment = partition.Target, Target = [] } : partition with { Target = [] };
+        if (_targets.TryGetValue(group, out var target))
+            partition = partition with { Target = target };
+        if (!_ended.TryGetValue(group, out var isReached))
+            return partition;
+        return isReached
+            ? partition with
+            {
+                Assignment = partition.Target,
+                Target = [],
+            }
+            : partition with
+            {
+                Target = [],
+            };
     }
 
-    /// <summary>Maps replicas to their brokers' current identities. A replica on an unregistered broker is unchanged.</summary>
+    /// <summary>
+    /// Maps replicas to their brokers' current identities. A replica on an unregistered broker is unchanged.
+    /// </summary>
     private ImmutableArray<ReplicaIdentity> Current(ImmutableArray<ReplicaIdentity> replicas) =>
         [.. replicas.Select(replica => image.TryGetBroker(replica.Node, out var broker) ? broker.Identity : replica)];
 
     private string? CheckTarget(ImmutableArray<int> brokers, out ImmutableArray<ReplicaIdentity> target)
     {
         target = [];
-        if (brokers.IsEmpty) return "The manual partition assignment includes an empty replica list.";
+        if (brokers.IsEmpty)
+            return "The manual partition assignment includes an empty replica list.";
         var found = ImmutableArray.CreateBuilder<ReplicaIdentity>(brokers.Length);
         foreach (var id in brokers.Order())
         {
-            if (id < 0) return $"The manual partition assignment includes an invalid broker ID: {id.ToString(CultureInfo.InvariantCulture)}.";
-            if (!image.Brokers.TryGetValue(id, out _)) return $"The manual partition assignment includes broker {id}, but no such broker is registered.";
+            if (id < 0)
+                return $"The manual partition assignment includes an invalid broker ID: {id.ToString(CultureInfo.InvariantCulture)}.";
+            if (!image.Brokers.TryGetValue(id, out _))
+                return $"The manual partition assignment includes broker {id}, but no such broker is registered.";
         }
 
         foreach (var id in brokers)
         {
             var replica = image.Brokers[id].Identity;
-            if (found.Contains(replica)) return $"The manual partition assignment includes the broker {id} more than once.";
+            if (found.Contains(replica))
+                return $"The manual partition assignment includes the broker {id} more than once.";
             found.Add(replica);
         }
 

@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Keeps the new partitions of one request within the number of replicas that a broker has memory for.</summary>
+/// <summary>
+/// Keeps the new partitions of one request within the number of replicas that a broker has memory for.
+/// </summary>
 internal sealed class ReplicaLimit(MetadataImage image, int? replicasPerBrokerMax)
 {
     private Dictionary<int, int>? _replicasByBroker;
@@ -11,16 +13,23 @@ internal sealed class ReplicaLimit(MetadataImage image, int? replicasPerBrokerMa
     /// <returns>The error message; null when they fit.</returns>
     public string? TryAdd(ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions)
     {
-        if (replicasPerBrokerMax is not { } max) return null;
-        _replicasByBroker ??= Count(image.TopicsById.Values.SelectMany(static topic => topic.Partitions).Select(static partition => partition.Assignment));
+        if (replicasPerBrokerMax is not { } max)
+            return null;
+        _replicasByBroker ??= Count(
+            image
+                .TopicsById.Values.SelectMany(static topic => topic.Partitions)
+                .Select(static partition => partition.Assignment)
+        );
         var added = Count(partitions);
         foreach (var (broker, count) in added)
         {
             var total = _replicasByBroker.GetValueOrDefault(broker) + count;
-            if (total > max) return $"Broker {broker} would have {total} replicas, and the memory budget allows {max}. Use fewer partitions, or give the brokers more memory.";
+            if (total > max)
+                return $"Broker {broker} would have {total} replicas, and the memory budget allows {max}. Use fewer partitions, or give the brokers more memory.";
         }
 
-        foreach (var (broker, count) in added) _replicasByBroker[broker] = _replicasByBroker.GetValueOrDefault(broker) + count;
+        foreach (var (broker, count) in added)
+            _replicasByBroker[broker] = _replicasByBroker.GetValueOrDefault(broker) + count;
         return null;
     }
 

@@ -4,13 +4,17 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>Places new partitions on brokers, and validates manual assignments. Deterministic.</summary>
 /// <remarks>
-/// Brokers are put in a list that alternates between racks. The preferred leader of partition p is at index (start + p). Followers are taken from the
-/// brokers after it, with a shift that grows on each pass through the list, so that a failed broker's load spreads over all the others. Racks without
-/// a replica of the partition are used first. Fenced brokers get replicas only if there are too few live brokers, and are never preferred leaders.
+/// Brokers are put in a list that alternates between racks. The preferred leader of partition p is at index (start +
+/// p). Followers are taken from the brokers after it, with a shift that grows on each pass through the list, so that a
+/// failed broker's load spreads over all the others. Racks without a replica of the partition are used first. Fenced
+/// brokers get replicas only if there are too few live brokers, and are never preferred leaders.
 /// </remarks>
 internal static class ReplicaPlacement
 {
-    /// <summary>Derives the start index from the topic id. This spreads single-partition topics, and gives the same result on every broker.</summary>
+    /// <summary>
+    /// Derives the start index from the topic id. This spreads single-partition topics, and gives the same result on
+    /// every broker.
+    /// </summary>
     public static int StartOf(Guid topicId)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -19,7 +23,9 @@ internal static class ReplicaPlacement
         return bytes[0] | (bytes[1] << 8) | (bytes[2] << 16);
     }
 
-    /// <summary>Returns an error message if <paramref name="replicationFactor"/> replicas cannot be placed; otherwise null.</summary>
+    /// <summary>
+    /// Returns an error message if <paramref name="replicationFactor"/> replicas cannot be placed; otherwise null.
+    /// </summary>
     public static string? CheckReplicationFactor(MetadataImage image, short replicationFactor)
     {
         if (image.Brokers.Count < replicationFactor)
@@ -35,12 +41,18 @@ internal static class ReplicaPlacement
 
     /// <summary>Places <paramref name="count"/> partitions, starting at <paramref name="firstPartition"/>.</summary>
     public static ImmutableArray<ImmutableArray<ReplicaIdentity>> Place(
-        MetadataImage image, Guid topicId, int firstPartition, int count, short replicationFactor)
+        MetadataImage image,
+        Guid topicId,
+        int firstPartition,
+        int count,
+        short replicationFactor
+    )
     {
         var live = InterleaveByRack(image.Brokers.Values.Where(static broker => !broker.IsFenced));
-        var ordered = live.Count >= replicationFactor
-            ? live
-            : [.. live, .. InterleaveByRack(image.Brokers.Values.Where(static broker => broker.IsFenced))];
+        var ordered =
+            live.Count >= replicationFactor
+                ? live
+                : [.. live, .. InterleaveByRack(image.Brokers.Values.Where(static broker => broker.IsFenced))];
         var start = StartOf(topicId);
         var partitions = ImmutableArray.CreateBuilder<ImmutableArray<ReplicaIdentity>>(count);
         for (var i = 0; i < count; i++)
@@ -55,7 +67,9 @@ internal static class ReplicaPlacement
     /// <param name="image">The metadata.</param>
     /// <param name="brokers">The requested broker ids.</param>
     /// <param name="partition">The partition's number, for the message.</param>
-    /// <param name="replicasOfOthers">The replica count of the preceding partitions; null for the first partition.</param>
+    /// <param name="replicasOfOthers">
+    /// The replica count of the preceding partitions; null for the first partition.
+    /// </param>
     /// <param name="replicas">The replicas, in the order given.</param>
     /// <returns>Kafka's error message, or null if the assignment is valid.</returns>
     public static string? CheckAssignment(
@@ -63,10 +77,12 @@ internal static class ReplicaPlacement
         ImmutableArray<int> brokers,
         int partition,
         int? replicasOfOthers,
-        out ImmutableArray<ReplicaIdentity> replicas)
+        out ImmutableArray<ReplicaIdentity> replicas
+    )
     {
         replicas = [];
-        if (brokers.IsEmpty) return "The manual partition assignment includes an empty replica list.";
+        if (brokers.IsEmpty)
+            return "The manual partition assignment includes an empty replica list.";
         var found = ImmutableArray.CreateBuilder<ReplicaIdentity>(brokers.Length);
         var seen = new HashSet<int>();
         var anyLive = false;
@@ -77,7 +93,8 @@ internal static class ReplicaPlacement
                 return $"The manual partition assignment includes broker {id}, but no such broker is registered.";
             }
 
-            if (!seen.Add(id)) return $"The manual partition assignment includes the broker {id} more than once.";
+            if (!seen.Add(id))
+                return $"The manual partition assignment includes the broker {id} more than once.";
             anyLive |= !broker.IsFenced;
             found.Add(broker.Identity);
         }
@@ -97,10 +114,13 @@ internal static class ReplicaPlacement
         return null;
     }
 
-    /// <summary>Orders brokers by id, alternating between racks. Brokers without a rack form one additional rack.</summary>
+    /// <summary>
+    /// Orders brokers by id, alternating between racks. Brokers without a rack form one additional rack.
+    /// </summary>
     private static List<BrokerImage> InterleaveByRack(IEnumerable<BrokerImage> brokers)
     {
-        var racks = brokers.GroupBy(static broker => broker.Rack ?? "", StringComparer.Ordinal)
+        var racks = brokers
+            .GroupBy(static broker => broker.Rack ?? "", StringComparer.Ordinal)
             .OrderBy(static rack => rack.Key, StringComparer.Ordinal)
             .Select(static rack => rack.OrderBy(static broker => broker.Id.Value).ToList())
             .ToList();
@@ -114,7 +134,12 @@ internal static class ReplicaPlacement
     }
 
     private static ImmutableArray<ReplicaIdentity> PlaceOne(
-        List<BrokerImage> ordered, int liveCount, int start, int partition, short replicationFactor)
+        List<BrokerImage> ordered,
+        int liveCount,
+        int start,
+        int partition,
+        short replicationFactor
+    )
     {
         var leader = (int)(((long)start + partition) % liveCount);
         var chosen = new List<BrokerImage>(replicationFactor) { ordered[leader] };
@@ -137,10 +162,12 @@ internal static class ReplicaPlacement
         for (var step = 0; step < others; step++)
         {
             var candidate = ordered[(leader + 1 + ((shift + step) % others)) % ordered.Count];
-            if (chosen.Contains(candidate)) continue;
+            if (chosen.Contains(candidate))
+                continue;
             var usesNewRack = !chosen.Exists(broker => (broker.Rack ?? "") == (candidate.Rack ?? ""));
             var rank = (candidate.IsFenced ? 2 : 0) + (usesNewRack ? 0 : 1);
-            if (rank >= bestRank) continue;
+            if (rank >= bestRank)
+                continue;
             best = candidate;
             bestRank = rank;
         }

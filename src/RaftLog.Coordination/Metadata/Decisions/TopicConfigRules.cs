@@ -20,8 +20,10 @@ internal static class TopicConfigRules
                 return $"Unknown topic config name: {name}{TopicConfigs.Registry.SuggestionFor(name)}";
             }
 
-            if (CheckLength(value) is { } tooLong) return tooLong;
-            if (definition.Check(value) is { } wrong) return wrong;
+            if (CheckLength(value) is { } tooLong)
+                return tooLong;
+            if (definition.Check(value) is { } wrong)
+                return wrong;
         }
 
         var lagMin = Number(configs, TopicConfigs.MinCompactionLagMs);
@@ -31,8 +33,11 @@ internal static class TopicConfigRules
             return $"conflict topic config setting {TopicConfigs.MinCompactionLagMs} ({lagMin}) > {TopicConfigs.MaxCompactionLagMs} ({lagMax})";
         }
 
-        if (isInternal && configs.TryGetValue(TopicConfigs.RaftLogDurability, out var durability)
-            && durability.Trim() != TopicConfigs.QuorumFsync)
+        if (
+            isInternal
+            && configs.TryGetValue(TopicConfigs.RaftLogDurability, out var durability)
+            && durability.Trim() != TopicConfigs.QuorumFsync
+        )
         {
             return $"Invalid value {durability} for configuration {TopicConfigs.RaftLogDurability}:"
                 + $" internal topics are always {TopicConfigs.QuorumFsync}";
@@ -42,10 +47,15 @@ internal static class TopicConfigRules
     }
 
     /// <summary>Kafka's bound on a value's length.</summary>
-    public static string? CheckLength(string value) => System.Text.Encoding.UTF8.GetByteCount(value) > ValueBytesMax
-        ? $"The configuration value cannot be added because it exceeds the maximum value size of {ValueBytesMax} bytes."
-        : null;
+    public static string? CheckLength(string value) =>
+        System.Text.Encoding.UTF8.GetByteCount(value) > ValueBytesMax
+            ? $"The configuration value cannot be added because it exceeds the maximum value size of {ValueBytesMax} bytes."
+            : null;
 
     private static long Number(ImmutableSortedDictionary<string, string> configs, string name) =>
-        long.Parse((configs.GetValueOrDefault(name) ?? TopicConfigs.Registry.Find(name)!.Default!).Trim(), CultureInfo.InvariantCulture); // already validated
+        // already validated
+        long.Parse(
+            (configs.GetValueOrDefault(name) ?? TopicConfigs.Registry.Find(name)!.Default!).Trim(),
+            CultureInfo.InvariantCulture
+        );
 }

@@ -7,10 +7,19 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Handles CreateTopics (key 19) and auto-creation, with Kafka's validation order and error messages.</summary>
-internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, ReplicaLimit? limit = null, TopicMutationCheck? mutationCheck = null)
+/// <summary>
+/// Handles CreateTopics (key 19) and auto-creation, with Kafka's validation order and error messages.
+/// </summary>
+internal sealed class TopicCreation(
+    MetadataImage image,
+    ConfigLookup lookup,
+    ReplicaLimit? limit = null,
+    TopicMutationCheck? mutationCheck = null
+)
 {
-    /// <summary>Kafka's limit on the partitions one request may create. It also bounds the size of a log entry.</summary>
+    /// <summary>
+    /// Kafka's limit on the partitions one request may create. It also bounds the size of a log entry.
+    /// </summary>
     public const int PartitionsPerRequestMax = 10_000;
 
     private readonly List<MetadataRecord> _records = [];
@@ -24,12 +33,18 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
     public Decision<ImmutableArray<CreateTopicResult>> Decide(ImmutableArray<NewTopic> topics, bool validateOnly)
     {
         var requested = topics.Sum(PartitionsRequested);
-        var repeated = topics.GroupBy(static topic => topic.Name, StringComparer.Ordinal)
-            .Where(static group => group.Skip(1).Any()).Select(static group => group.Key).ToHashSet(StringComparer.Ordinal);
+        var repeated = topics
+            .GroupBy(static topic => topic.Name, StringComparer.Ordinal)
+            .Where(static group => group.Skip(1).Any())
+            .Select(static group => group.Key)
+            .ToHashSet(StringComparer.Ordinal);
         foreach (var topic in topics.DistinctBy(static topic => topic.Name, StringComparer.Ordinal))
         {
-            var result = repeated.Contains(topic.Name) ? Failed(topic, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
-                : requested > PartitionsPerRequestMax ? Failed(topic, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(requested))
+            var result =
+                repeated.Contains(topic.Name)
+                    ? Failed(topic, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
+                : requested > PartitionsPerRequestMax
+                    ? Failed(topic, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(requested))
                 : Create(topic);
             _results.Add(validateOnly ? result with { TopicId = Guid.Empty } : result);
         }
@@ -37,11 +52,18 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
         return new(validateOnly ? [] : [.. _records], [.. _results]);
     }
 
-    /// <summary>Returns an internal topic's configured replication factor, before it is capped at the number of seed brokers.</summary>
+    /// <summary>
+    /// Returns an internal topic's configured replication factor, before it is capped at the number of seed brokers.
+    /// </summary>
     public static short InternalReplicationFactor(string name, BrokerSettings settings) =>
-        name == TopicNames.TransactionState ? settings.TransactionTopicReplicationFactor : settings.OffsetsTopicReplicationFactor;
+        name == TopicNames.TransactionState
+            ? settings.TransactionTopicReplicationFactor
+            : settings.OffsetsTopicReplicationFactor;
 
-    /// <summary>Creates a coordinator's internal topic with the configured replication factor, capped at the number of seed brokers.</summary>
+    /// <summary>
+    /// Creates a coordinator's internal topic with the configured replication factor, capped at the number of seed
+    /// brokers.
+    /// </summary>
     public Decision<CreateTopicResult> DecideInternal(string name, Guid id, int seedBrokers)
     {
         Invariant.Check(TopicNames.IsInternal(name));
@@ -67,7 +89,8 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
 
     private long PartitionsRequested(NewTopic topic)
     {
-        if (!topic.Assignments.IsEmpty) return topic.Assignments.Length;
+        if (!topic.Assignments.IsEmpty)
+            return topic.Assignments.Length;
         return topic.Partitions == -1 ? _defaults.NumPartitions : Math.Max(0, topic.Partitions);
     }
 
@@ -78,7 +101,8 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
             return Failed(topic, ErrorCode.InvalidRequest, $"Creation of internal topic {topic.Name} is prohibited.");
         }
 
-        if (TopicNames.Check(topic.Name) is { } nameError) return Failed(topic, ErrorCode.InvalidTopicException, nameError);
+        if (TopicNames.Check(topic.Name) is { } nameError)
+            return Failed(topic, ErrorCode.InvalidTopicException, nameError);
         if (_image.TryGetTopic(topic.Name, out _))
         {
             return Failed(topic, ErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
@@ -86,34 +110,50 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
 
         if (_image.FindCollision(topic.Name) is { } other)
         {
-            return Failed(topic, ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' collides with existing topic: {other}");
+            return Failed(
+                topic,
+                ErrorCode.InvalidTopicException,
+                $"Topic '{topic.Name}' collides with existing topic: {other}"
+            );
         }
 
-        if (CheckConfigs(topic) is { } configError) return Failed(topic, ErrorCode.InvalidConfig, configError);
-        if (Place(topic, out var partitions) is { } placementError) return placementError;
-        if (limit?.TryAdd(partitions) is { } tooMany) return Failed(topic, ErrorCode.PolicyViolation, tooMany);
-        return mutationCheck?.Invoke(topic.Name, partitions.Length) is var (error, text) ? Failed(topic, error, text) : Created(topic, partitions);
+        if (CheckConfigs(topic) is { } configError)
+            return Failed(topic, ErrorCode.InvalidConfig, configError);
+        if (Place(topic, out var partitions) is { } placementError)
+            return placementError;
+        if (limit?.TryAdd(partitions) is { } tooMany)
+            return Failed(topic, ErrorCode.PolicyViolation, tooMany);
+        return mutationCheck?.Invoke(topic.Name, partitions.Length) is var (error, text)
+            ? Failed(topic, error, text)
+            : Created(topic, partitions);
     }
 
     private static string? CheckConfigs(NewTopic topic)
     {
         var configs = MetadataImage.NoConfigs.ToBuilder();
-        var nulls = topic.Configs.Where(static config => config.Value is null).Select(static config => config.Key).ToList();
-        if (nulls.Count > 0) return $"Null value not supported for topic configs: {string.Join(",", nulls)}";
-        foreach (var (name, value) in topic.Configs) configs[name] = value!;
+        var nulls = topic
+            .Configs.Where(static config => config.Value is null)
+            .Select(static config => config.Key)
+            .ToList();
+        if (nulls.Count > 0)
+            return $"Null value not supported for topic configs: {string.Join(",", nulls)}";
+        foreach (var (name, value) in topic.Configs)
+            configs[name] = value!;
         return TopicConfigRules.Check(configs.ToImmutable(), TopicNames.IsInternal(topic.Name));
     }
 
     private CreateTopicResult? Place(NewTopic topic, out ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions)
     {
         partitions = [];
-        if (!topic.Assignments.IsEmpty) return PlaceAsGiven(topic, out partitions);
+        if (!topic.Assignments.IsEmpty)
+            return PlaceAsGiven(topic, out partitions);
         if (topic.ReplicationFactor is < -1 or 0)
         {
             return Failed(
                 topic,
                 ErrorCode.InvalidReplicationFactor,
-                $"Replication factor must be larger than 0, or -1 to use the default value. It is {topic.ReplicationFactor}.");
+                $"Replication factor must be larger than 0, or -1 to use the default value. It is {topic.ReplicationFactor}."
+            );
         }
 
         if (topic.Partitions is < -1 or 0)
@@ -133,12 +173,16 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
         return null;
     }
 
-    private CreateTopicResult? PlaceAsGiven(NewTopic topic, out ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions)
+    private CreateTopicResult? PlaceAsGiven(
+        NewTopic topic,
+        out ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions
+    )
     {
         partitions = [];
         if (topic.ReplicationFactor != -1)
         {
-            const string Text = "A manual partition assignment was specified, but replication factor was not set to -1.";
+            const string Text =
+                "A manual partition assignment was specified, but replication factor was not set to -1.";
             return Failed(topic, ErrorCode.InvalidRequest, Text);
         }
 
@@ -185,7 +229,8 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
         if (!topic.Configs.IsEmpty)
         {
             // A config named twice keeps its last value, as in Kafka.
-            var changes = topic.Configs.GroupBy(static config => config.Key, StringComparer.Ordinal)
+            var changes = topic
+                .Configs.GroupBy(static config => config.Key, StringComparer.Ordinal)
                 .Select(static group => new ConfigChange(group.Key, group.Last().Value));
             Append(new SetTopicConfigsRecord(topic.Id, [.. changes]));
         }
@@ -195,9 +240,11 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
         {
             Name = topic.Name,
             TopicId = topic.Id,
-            Message = _image.FormatLevel >= ClusterFeatures.WitnessLevel && created.Partitions.Any(static partition => partition.LacksWitness)
-                ? MetadataErrorMessages.NoWitness(created.ReplicationFactor)
-                : null,
+            Message =
+                _image.FormatLevel >= ClusterFeatures.WitnessLevel
+                && created.Partitions.Any(static partition => partition.LacksWitness)
+                    ? MetadataErrorMessages.NoWitness(created.ReplicationFactor)
+                    : null,
             Partitions = partitions.Length,
             ReplicationFactor = created.ReplicationFactor,
             Configs = _describer.DescribeTopic(_image, created),
@@ -211,5 +258,10 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
     }
 
     private static CreateTopicResult Failed(NewTopic topic, ErrorCode error, string? message) =>
-        new() { Name = topic.Name, Error = error, Message = message };
+        new()
+        {
+            Name = topic.Name,
+            Error = error,
+            Message = message,
+        };
 }

@@ -7,47 +7,81 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>
-/// Handles unclean ElectLeaders (key 43): a partition that has permanently lost its majority recovers from the best surviving log (ADR 0013).
+/// Handles unclean ElectLeaders (key 43): a partition that has permanently lost its majority recovers from the best
+/// surviving log (ADR 0013).
 /// </summary>
 /// <param name="image">The metadata.</param>
 /// <param name="survey">The state of the replica logs on the live brokers.</param>
 internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
 {
     private readonly ILookup<RaftGroupId, ReplicaLog> _logs = survey.Logs.ToLookup(static log => log.Group);
-    private readonly Dictionary<RaftGroupId, (PartitionImage Partition, PartitionSurvivor Survivor, LogIndex LastIndex)> _chosen = [];
+    private readonly Dictionary<
+        RaftGroupId,
+        (PartitionImage Partition, PartitionSurvivor Survivor, LogIndex LastIndex)
+    > _chosen = [];
 
     private bool IsSupportedByAllBrokers => image.FormatLevel >= ClusterFeatures.UncleanElectionLevel;
 
-    /// <param name="partitions">The partitions, or null for all. With null, partitions that have a leader are omitted from the response.</param>
+    /// <param name="partitions">
+    /// The partitions, or null for all. With null, partitions that have a leader are omitted from the response.
+    /// </param>
     public Decision<ImmutableArray<ElectionResult>> Decide(ImmutableArray<(string Topic, int Partition)>? partitions)
     {
         var results = partitions is { } named
-            ? [.. named.Select(row => LeaderElection.Find(image, row.Topic, row.Partition, out var topic) ?? DecidePartition(topic!, topic!.Partitions[row.Partition]))]
-            : image.TopicsByName.Values.SelectMany(topic => topic.Partitions.Select(partition => DecidePartition(topic, partition)))
-                .Where(static result => result.Error != ErrorCode.ElectionNotNeeded).ToImmutableArray();
+            ?
+            [
+                .. named.Select(row =>
+                    LeaderElection.Find(image, row.Topic, row.Partition, out var topic)
+                    ?? DecidePartition(topic!, topic!.Partitions[row.Partition])
+                ),
+            ]
+            : image
+                .TopicsByName.Values.SelectMany(topic =>
+                    topic.Partitions.Select(partition => DecidePartition(topic, partition))
+                )
+                .Where(static result => result.Error != ErrorCode.ElectionNotNeeded)
+                .ToImmutableArray();
         return new(Records(), results);
     }
 
     private ElectionResult DecidePartition(TopicImage topic, PartitionImage partition)
     {
         var group = topic.GroupOf(partition.Index);
-        if (_chosen.TryGetValue(group, out var chosen)) return new(topic.Name, partition.Index, Survivor: chosen.Survivor);
+        if (_chosen.TryGetValue(group, out var chosen))
+            return new(topic.Name, partition.Index, Survivor: chosen.Survivor);
         var logs = _logs[group].ToList();
-        if (logs.Exists(static log => log.IsLeader) || (!IsSupportedByAllBrokers && HasReportedLeader(partition))) return Reject(ErrorCode.ElectionNotNeeded, LeaderElection.NotNeeded);
-        if (FindBlocker(partition, logs) is { } blocker) return Reject(ErrorCode.EligibleLeadersNotAvailable, blocker);
+        if (logs.Exists(static log => log.IsLeader) || (!IsSupportedByAllBrokers && HasReportedLeader(partition)))
+            return Reject(ErrorCode.ElectionNotNeeded, LeaderElection.NotNeeded);
+        if (FindBlocker(partition, logs) is { } blocker)
+            return Reject(ErrorCode.EligibleLeadersNotAvailable, blocker);
         var best = BestOf(logs);
-        if (best is null) return Reject(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has an intact log for the partition.");
+        if (best is null)
+            return Reject(
+                ErrorCode.EligibleLeadersNotAvailable,
+                "Eligible topic partition leaders are not available: no live broker has an intact log for the partition."
+            );
 
-        // Exclude refilling voters: a 0.1.0 broker does not count them, and wrongly predicting an election would keep the partition offline
-        // permanently.
+        // Exclude refilling voters: a 0.1.0 broker does not count them, and wrongly predicting an election would keep
+        // the partition offline permanently.
         if (ElectionForecast.CanElectLeader(logs.FindAll(static log => !log.IsRefilling), partition.State))
-            return Reject(ErrorCode.EligibleLeadersNotAvailable, "A majority of the partition's voters is available and can elect a leader without data loss.");
+            return Reject(
+                ErrorCode.EligibleLeadersNotAvailable,
+                "A majority of the partition's voters is available and can elect a leader without data loss."
+            );
         var highest = Math.Max(partition.LeaderEpoch.Value, logs.Max(static log => log.Term.Value));
 
         // The 32-bit leader epoch allows about two thousand unclean elections per partition.
-        if (highest > int.MaxValue - (2 * Term.UncleanElectionStep)) return Reject(ErrorCode.EligibleLeadersNotAvailable, "The partition has too few leader epochs left for an unclean election.");
+        if (highest > int.MaxValue - (2 * Term.UncleanElectionStep))
+            return Reject(
+                ErrorCode.EligibleLeadersNotAvailable,
+                "The partition has too few leader epochs left for an unclean election."
+            );
         var survivor = new PartitionSurvivor(
-            best.Replica, new Term(highest + Term.UncleanElectionStep), best.End, logs.Where(static log => !log.IsCorrupt).Select(static log => log.End).Aggregate(Offset.Max));
+            best.Replica,
+            new Term(highest + Term.UncleanElectionStep),
+            best.End,
+            logs.Where(static log => !log.IsCorrupt).Select(static log => log.End).Aggregate(Offset.Max)
+        );
         _chosen.Add(group, (partition, survivor, best.LastIndex));
         return new(topic.Name, partition.Index, Survivor: survivor);
 
@@ -59,7 +93,9 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     {
         if (!IsSupportedByAllBrokers)
         {
-            var old = image.Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.UncleanElectionLevel).Select(static broker => broker.Id);
+            var old = image
+                .Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.UncleanElectionLevel)
+                .Select(static broker => broker.Id);
             return $"Brokers {string.Join(", ", old)} are registered with a release that does not support unclean election: upgrade them, or unregister any that are permanently lost.";
         }
 
@@ -67,36 +103,61 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         if (unresponsive.Count > 0)
             return $"Brokers {string.Join(", ", unresponsive)} are alive but have not reported their log positions: retry, or stop them if losing their records is acceptable.";
 
-        return logs.Count > 0 && WasElectedDuringSurvey(partition.State, logs) ? "A leader was just elected: retry if the partition is still offline." : null;
+        return logs.Count > 0 && WasElectedDuringSurvey(partition.State, logs)
+            ? "A leader was just elected: retry if the partition is still offline."
+            : null;
     }
 
     /// <summary>
-    /// True when a live leader reported a later term than any surveyed replica has. A term that was reported before the survey does not count: that
-    /// leader has since lost its log or was restored from a backup, and will never report again.
+    /// True when a live leader reported a later term than any surveyed replica has. A term that was reported before the
+    /// survey does not count: that leader has since lost its log or was restored from a backup, and will never report
+    /// again.
     /// </summary>
     private bool WasElectedDuringSurvey(ReportedState state, List<ReplicaLog> logs)
     {
         var group = logs[0].Group;
-        var epochAtStart = survey.ImageAtStart is { } start && start.TryGetTopic(group.TopicId, out var topic) ? topic.Partitions[group.Partition].LeaderEpoch : Term.Zero;
-        return state.ReportNumber > 0 && state.LeaderEpoch > epochAtStart && state.LeaderEpoch > logs.Max(static log => log.Term) && IsLive(state.Leader);
+        var epochAtStart =
+            survey.ImageAtStart is { } start && start.TryGetTopic(group.TopicId, out var topic)
+                ? topic.Partitions[group.Partition].LeaderEpoch
+                : Term.Zero;
+        return state.ReportNumber > 0
+            && state.LeaderEpoch > epochAtStart
+            && state.LeaderEpoch > logs.Max(static log => log.Term)
+            && IsLive(state.Leader);
     }
 
     /// <summary>
-    /// The log with the highest last term, then index, contains every acknowledged entry that any of the logs has (Raft §5.4.1). Suspect or refilling
-    /// status only breaks ties, because any missing entries already show in the log position.
+    /// The log with the highest last term, then index, contains every acknowledged entry that any of the logs has (Raft
+    /// §5.4.1). Suspect or refilling status only breaks ties, because any missing entries already show in the log
+    /// position.
     /// </summary>
-    private static ReplicaLog? BestOf(List<ReplicaLog> logs) => logs
-        .Where(static log => !log.IsCorrupt && !log.Replica.IsWitness && !(log.IsRefilling && log.LastIndex == LogIndex.Zero))
-        .OrderByDescending(static log => log.LastTerm.Value).ThenByDescending(static log => log.LastIndex.Value)
-        .ThenBy(static log => log.IsRefilling).ThenBy(static log => log.IsSuspect).ThenBy(static log => log.Replica.Node.Value)
-        .FirstOrDefault();
+    private static ReplicaLog? BestOf(List<ReplicaLog> logs) =>
+        logs.Where(static log =>
+                !log.IsCorrupt && !log.Replica.IsWitness && !(log.IsRefilling && log.LastIndex == LogIndex.Zero)
+            )
+            .OrderByDescending(static log => log.LastTerm.Value)
+            .ThenByDescending(static log => log.LastIndex.Value)
+            .ThenBy(static log => log.IsRefilling)
+            .ThenBy(static log => log.IsSuspect)
+            .ThenBy(static log => log.Replica.Node.Value)
+            .FirstOrDefault();
 
     private ImmutableArray<MetadataRecord> Records()
     {
-        if (_chosen.Count == 0) return [];
+        if (_chosen.Count == 0)
+            return [];
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
-        records.Add(new SurvivorsRecord([.. _chosen.Select(static row => new SurvivorRow(row.Key, row.Value.Survivor))]));
-        records.Add(new PartitionStatesRecord([.. _chosen.Select(static row => new PartitionStateRow(row.Key, SoleVoterState(row.Value.Survivor, row.Value.LastIndex)))]));
+        records.Add(
+            new SurvivorsRecord([.. _chosen.Select(static row => new SurvivorRow(row.Key, row.Value.Survivor))])
+        );
+        records.Add(
+            new PartitionStatesRecord([
+                .. _chosen.Select(static row => new PartitionStateRow(
+                    row.Key,
+                    SoleVoterState(row.Value.Survivor, row.Value.LastIndex)
+                )),
+            ])
+        );
 
         // The other replicas rejoin as new replicas, through an ordinary reassignment.
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
@@ -104,31 +165,38 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         foreach (var (group, (partition, survivor, lastIndex)) in _chosen)
         {
             var wanted = partition.HasTarget ? partition.Target : partition.Assignment;
-            if (!(partition with { State = SoleVoterState(survivor, lastIndex) }).HasExactVoters(wanted)) targets.Add(new(group, wanted));
-            else if (partition.HasTarget) ended.Add(new(group, IsReached: true));
+            if (!(partition with { State = SoleVoterState(survivor, lastIndex) }).HasExactVoters(wanted))
+                targets.Add(new(group, wanted));
+            else if (partition.HasTarget)
+                ended.Add(new(group, IsReached: true));
         }
 
-        if (targets.Count > 0) records.Add(new SetTargetsRecord(targets.ToImmutable()));
-        if (ended.Count > 0) records.Add(new ClearTargetsRecord(ended.ToImmutable()));
+        if (targets.Count > 0)
+            records.Add(new SetTargetsRecord(targets.ToImmutable()));
+        if (ended.Count > 0)
+            records.Add(new ClearTargetsRecord(ended.ToImmutable()));
         return records.ToImmutable();
     }
 
-    private static ReportedState SoleVoterState(PartitionSurvivor survivor, LogIndex lastIndex) => new()
-    {
-        Leader = survivor.Replica.Node,
-        LeaderEpoch = survivor.Epoch,
-        InSync = [survivor.Replica.Node],
-        Voters = [survivor.Replica],
-        Learners = [],
-        ConfigurationIndex = lastIndex + 1,
-        ReportNumber = 0,
-    };
+    private static ReportedState SoleVoterState(PartitionSurvivor survivor, LogIndex lastIndex) =>
+        new()
+        {
+            Leader = survivor.Replica.Node,
+            LeaderEpoch = survivor.Epoch,
+            InSync = [survivor.Replica.Node],
+            Voters = [survivor.Replica],
+            Learners = [],
+            ConfigurationIndex = lastIndex + 1,
+            ReportNumber = 0,
+        };
 
     /// <summary>
-    /// Estimates from the last report whether the partition has a leader. Used in clusters with older releases, which are not surveyed.
+    /// Estimates from the last report whether the partition has a leader. Used in clusters with older releases, which
+    /// are not surveyed.
     /// </summary>
     private bool HasReportedLeader(PartitionImage partition) =>
-        IsLive(partition.Leader) && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
+        IsLive(partition.Leader)
+        && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
 
     private bool IsLive(NodeId node) => image.TryGetBroker(node, out var broker) && !broker.IsFenced;
 }

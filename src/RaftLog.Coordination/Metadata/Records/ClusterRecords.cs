@@ -38,7 +38,9 @@ public sealed record FenceBrokerRecord(NodeId Node, bool IsFenced) : MetadataRec
     public override MetadataRecordType Type => MetadataRecordType.FenceBroker;
 }
 
-/// <summary>Removes a broker permanently. Its configs are deleted, and topic deletions no longer wait for its confirmation.</summary>
+/// <summary>
+/// Removes a broker permanently. Its configs are deleted, and topic deletions no longer wait for its confirmation.
+/// </summary>
 /// <param name="Node">The broker.</param>
 public sealed record UnregisterBrokerRecord(NodeId Node) : MetadataRecord
 {
@@ -64,7 +66,9 @@ public sealed record AllocateProducerIdsRecord(NodeId Node, long NextProducerId)
     public override MetadataRecordType Type => MetadataRecordType.AllocateProducerIds;
 }
 
-/// <summary>Sets the metadata group's desired voters. The group's leader then changes the Raft configuration to match.</summary>
+/// <summary>
+/// Sets the metadata group's desired voters. The group's leader then changes the Raft configuration to match.
+/// </summary>
 /// <param name="Nodes">The voters' broker ids; at least one.</param>
 public sealed record MetadataVotersRecord(ImmutableSortedSet<int> Nodes) : MetadataRecord
 {

@@ -1,6 +1,8 @@
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>The metadata record types. The numbers appear on disk and in the peer protocol, so they must never be reused.</summary>
+/// <summary>
+/// The metadata record types. The numbers appear on disk and in the peer protocol, so they must never be reused.
+/// </summary>
 public enum MetadataRecordType
 {
     /// <summary>Not a record.</summary>
@@ -79,9 +81,7 @@ public enum MetadataRecordType
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>
 public abstract record MetadataRecord
 {
-    private protected MetadataRecord()
-    {
-    }
+    private protected MetadataRecord() { }
 
     /// <summary>The record type.</summary>
     public abstract MetadataRecordType Type { get; }

@@ -9,7 +9,8 @@ namespace RaftLog.Coordination.Metadata.Records;
 public readonly record struct PartitionStateRow(RaftGroupId Group, ReportedState State);
 
 /// <summary>
-/// Partition states reported by leaders. Each row has a higher leader epoch than the state it replaces, or the same epoch and leader.
+/// Partition states reported by leaders. Each row has a higher leader epoch than the state it replaces, or the same
+/// epoch and leader.
 /// </summary>
 /// <param name="Rows">Existing partitions, without duplicates.</param>
 public sealed record PartitionStatesRecord(ImmutableArray<PartitionStateRow> Rows) : MetadataRecord
@@ -37,8 +38,8 @@ public sealed record SetTargetsRecord(ImmutableArray<PartitionTarget> Rows) : Me
 public readonly record struct SurvivorRow(RaftGroupId Group, PartitionSurvivor Survivor);
 
 /// <summary>
-/// Records unclean elections: each partition has permanently lost its majority and recovers from one replica (ADR 0013). Requires
-/// <see cref="Configs.ClusterFeatures.UncleanElectionLevel"/>.
+/// Records unclean elections: each partition has permanently lost its majority and recovers from one replica (ADR
+/// 0013). Requires <see cref="Configs.ClusterFeatures.UncleanElectionLevel"/>.
 /// </summary>
 /// <param name="Rows">Existing partitions, without duplicates.</param>
 public sealed record SurvivorsRecord(ImmutableArray<SurvivorRow> Rows) : MetadataRecord

@@ -16,7 +16,11 @@ public readonly record struct ConfigChange(string Name, string? Value);
 /// The voters of each partition, preferred leader first. There is at least one partition, each with at least one voter.
 /// </param>
 public sealed record CreateTopicRecord(
-    string Name, Guid Id, bool IsInternal, ImmutableArray<ImmutableArray<ReplicaIdentity>> Partitions) : MetadataRecord
+    string Name,
+    Guid Id,
+    bool IsInternal,
+    ImmutableArray<ImmutableArray<ReplicaIdentity>> Partitions
+) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.CreateTopic;
@@ -24,18 +28,23 @@ public sealed record CreateTopicRecord(
 
 /// <summary>Appends partitions to a topic.</summary>
 /// <param name="TopicId">The topic.</param>
-/// <param name="FirstPartition">The index of the first new partition, which equals the previous partition count.</param>
+/// <param name="FirstPartition">
+/// The index of the first new partition, which equals the previous partition count.
+/// </param>
 /// <param name="Partitions">The voters of each new partition.</param>
 public sealed record AddPartitionsRecord(
-    Guid TopicId, int FirstPartition, ImmutableArray<ImmutableArray<ReplicaIdentity>> Partitions) : MetadataRecord
+    Guid TopicId,
+    int FirstPartition,
+    ImmutableArray<ImmutableArray<ReplicaIdentity>> Partitions
+) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.AddPartitions;
 }
 
 /// <summary>
-/// Deletes a topic. Its id stays in the image until every broker registered at this point has applied the deletion. A broker deletes a replica only
-/// because of a committed record, never just because the topic is missing (ADR 0008).
+/// Deletes a topic. Its id stays in the image until every broker registered at this point has applied the deletion. A
+/// broker deletes a replica only because of a committed record, never just because the topic is missing (ADR 0008).
 /// </summary>
 /// <param name="Name">The topic's name.</param>
 /// <param name="TopicId">The topic id, which must belong to that name.</param>
@@ -64,7 +73,8 @@ public sealed record SetTopicConfigsRecord(Guid TopicId, ImmutableArray<ConfigCh
 }
 
 /// <summary>
-/// A topic deletion that some brokers have yet to confirm. Appears only in snapshots, which do not contain the original deletion record.
+/// A topic deletion that some brokers have yet to confirm. Appears only in snapshots, which do not contain the original
+/// deletion record.
 /// </summary>
 /// <param name="Topic">The deleted topic.</param>
 public sealed record RetainDeletedTopicRecord(DeletedTopicImage Topic) : MetadataRecord

@@ -4,7 +4,8 @@ namespace RaftLog.Coordination.Metadata.Records;
 /// <param name="User">The user's name.</param>
 /// <param name="Mechanism">The SCRAM mechanism.</param>
 /// <param name="Credential">The credential.</param>
-public sealed record SetScramCredentialRecord(string User, ScramMechanism Mechanism, ScramCredential Credential) : MetadataRecord
+public sealed record SetScramCredentialRecord(string User, ScramMechanism Mechanism, ScramCredential Credential)
+    : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.SetScramCredential;

@@ -30,16 +30,22 @@ internal static class QuotaMapping
 
         void Add(sbyte type, QuotaName? name)
         {
-            if (name is { } part) layout.Entity.Add(new SetQuotasLayout.EntityPart { Kind = type, Name = part.Value });
+            if (name is { } part)
+                layout.Entity.Add(new SetQuotasLayout.EntityPart { Kind = type, Name = part.Value });
         }
     }
 
     public static SetQuotasRecord FromLayout(SetQuotasLayout layout)
     {
         var entity = new QuotaEntity(Find(User), Find(ClientId), Find(Address));
-        if (entity.Parts == 0 || entity.Parts != layout.Entity.Count) throw MetadataFormatException.Inconsistent("invalid quota entity");
-        return new(entity, [.. layout.Changes.Select(static row => new QuotaChange(row.Name, row.IsSet ? row.Value : null))]);
+        if (entity.Parts == 0 || entity.Parts != layout.Entity.Count)
+            throw MetadataFormatException.Inconsistent("invalid quota entity");
+        return new(
+            entity,
+            [.. layout.Changes.Select(static row => new QuotaChange(row.Name, row.IsSet ? row.Value : null))]
+        );
 
-        QuotaName? Find(sbyte kind) => layout.Entity.Find(part => part.Kind == kind) is { } found ? new QuotaName(found.Name) : null;
+        QuotaName? Find(sbyte kind) =>
+            layout.Entity.Find(part => part.Kind == kind) is { } found ? new QuotaName(found.Name) : null;
     }
 }

@@ -2,8 +2,8 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-// The body layout of each metadata record, in Kafka's compact encoding; the codecs are generated. Add a field only with a new record version, never
-// as a tagged field: an old broker must stop at an unknown field, not skip it.
+// The body layout of each metadata record, in Kafka's compact encoding; the codecs are generated. Add a field only with
+// a new record version, never as a tagged field: an old broker must stop at an unknown field, not skip it.
 
 [WireRecord("0", Flexible = "0+", RecordType = 1)]
 internal sealed partial class FormatLevelLayout
@@ -91,8 +91,8 @@ internal sealed partial class UnregisterBrokerLayout
 }
 
 /// <summary>
-/// Stores each distinct replica identity once, and the partitions' voters as a flat list of indexes into that table, so that a topic with thousands
-/// of partitions fits in one entry.
+/// Stores each distinct replica identity once, and the partitions' voters as a flat list of indexes into that table, so
+/// that a topic with thousands of partitions fits in one entry.
 /// </summary>
 [WireRecord("0", Flexible = "0+", RecordType = 6)]
 internal sealed partial class CreateTopicLayout

@@ -11,7 +11,9 @@ public sealed partial class ConsumerGroupCurrentMemberAssignmentKey
     public partial string MemberId { get; set; }
 }
 
-/// <summary>Value of record type 8 in <c>__consumer_offsets</c>. The member's assigned partitions, and those pending revocation.</summary>
+/// <summary>
+/// Value of record type 8 in <c>__consumer_offsets</c>. The member's assigned partitions, and those pending revocation.
+/// </summary>
 [WireRecord("0", Flexible = "0+", RecordType = 8)]
 public sealed partial class ConsumerGroupCurrentMemberAssignmentValue
 {

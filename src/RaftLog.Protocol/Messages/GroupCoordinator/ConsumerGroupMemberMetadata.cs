@@ -11,7 +11,9 @@ public sealed partial class ConsumerGroupMemberMetadataKey
     public partial string MemberId { get; set; }
 }
 
-/// <summary>Value of record type 5 in <c>__consumer_offsets</c>. The member's subscription and client details.</summary>
+/// <summary>
+/// Value of record type 5 in <c>__consumer_offsets</c>. The member's subscription and client details.
+/// </summary>
 [WireRecord("0", Flexible = "0+", RecordType = 5)]
 public sealed partial class ConsumerGroupMemberMetadataValue
 {

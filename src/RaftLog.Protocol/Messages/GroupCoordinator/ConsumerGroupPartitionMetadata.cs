@@ -8,8 +8,10 @@ public sealed partial class ConsumerGroupPartitionMetadataKey
     public partial string GroupId { get; set; }
 }
 
-/// <summary>Value of record type 4 in <c>__consumer_offsets</c>. Partition counts of subscribed topics; no longer written
-/// by Kafka 4.1 and above.</summary>
+/// <summary>
+/// Value of record type 4 in <c>__consumer_offsets</c>. Partition counts of subscribed topics; no longer written by
+/// Kafka 4.1 and above.
+/// </summary>
 [WireRecord("0", Flexible = "0+", RecordType = 4)]
 public sealed partial class ConsumerGroupPartitionMetadataValue
 {

@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 16 in <c>__consumer_offsets</c>. Identifies a KIP-848 group's subscribed regular expression.</summary>
+/// <summary>
+/// Key of record type 16 in <c>__consumer_offsets</c>. Identifies a KIP-848 group's subscribed regular expression.
+/// </summary>
 [WireRecord("0", RecordType = 16)]
 public sealed partial class ConsumerGroupRegularExpressionKey
 {
@@ -11,7 +13,9 @@ public sealed partial class ConsumerGroupRegularExpressionKey
     public partial string RegularExpression { get; set; }
 }
 
-/// <summary>Value of record type 16 in <c>__consumer_offsets</c>. The matching topics and the time they were resolved.</summary>
+/// <summary>
+/// Value of record type 16 in <c>__consumer_offsets</c>. The matching topics and the time they were resolved.
+/// </summary>
 [WireRecord("0", Flexible = "0+", RecordType = 16)]
 public sealed partial class ConsumerGroupRegularExpressionValue
 {

@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 6 in <c>__consumer_offsets</c>. Identifies a KIP-848 group's target assignment.</summary>
+/// <summary>
+/// Key of record type 6 in <c>__consumer_offsets</c>. Identifies a KIP-848 group's target assignment.
+/// </summary>
 [WireRecord("0", RecordType = 6)]
 public sealed partial class ConsumerGroupTargetAssignmentMetadataKey
 {

@@ -8,8 +8,10 @@ public sealed partial class GroupMetadataKey
     public partial string Group { get; set; }
 }
 
-/// <summary>Value of record type 2 in <c>__consumer_offsets</c>. A classic group: its generation and members. Written as
-/// v3, which existing tools read.</summary>
+/// <summary>
+/// Value of record type 2 in <c>__consumer_offsets</c>. A classic group: its generation and members. Written as v3,
+/// which existing tools read.
+/// </summary>
 [WireRecord("0-4", Flexible = "4+", RecordType = 2)]
 public sealed partial class GroupMetadataValue
 {

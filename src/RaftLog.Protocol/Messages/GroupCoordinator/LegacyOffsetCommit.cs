@@ -1,7 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 0 in <c>__consumer_offsets</c>. An offset committed by clients before 0.9; read and never
-/// written.</summary>
+/// <summary>
+/// Key of record type 0 in <c>__consumer_offsets</c>. An offset committed by clients before 0.9; read and never
+/// written.
+/// </summary>
 [WireRecord("0", RecordType = 0)]
 public sealed partial class LegacyOffsetCommitKey
 {

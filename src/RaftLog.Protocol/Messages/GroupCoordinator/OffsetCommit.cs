@@ -1,6 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 1 in <c>__consumer_offsets</c>. Identifies a committed offset: group, topic, partition.</summary>
+/// <summary>
+/// Key of record type 1 in <c>__consumer_offsets</c>. Identifies a committed offset: group, topic, partition.
+/// </summary>
 [WireRecord("0", RecordType = 1)]
 public sealed partial class OffsetCommitKey
 {
@@ -15,8 +17,8 @@ public sealed partial class OffsetCommitKey
 }
 
 /// <summary>
-/// Value of record type 1 in <c>__consumer_offsets</c>. A committed offset. Written as v4, as v3 if the topic id is unknown, or as v1 with an
-/// explicit retention time.
+/// Value of record type 1 in <c>__consumer_offsets</c>. A committed offset. Written as v4, as v3 if the topic id is
+/// unknown, or as v1 with an explicit retention time.
 /// </summary>
 [WireRecord("0-4", Flexible = "4+", RecordType = 1)]
 public sealed partial class OffsetCommitValue

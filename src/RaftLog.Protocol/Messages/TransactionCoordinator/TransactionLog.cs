@@ -8,8 +8,10 @@ public sealed partial class TransactionLogKey
     public partial string TransactionalId { get; set; }
 }
 
-/// <summary>Value of record type 0 in <c>__transaction_state</c>: the state of its transaction. v1 is flexible and needs
-/// transaction version 1.</summary>
+/// <summary>
+/// Value of record type 0 in <c>__transaction_state</c>: the state of its transaction. v1 is flexible and needs
+/// transaction version 1.
+/// </summary>
 [WireRecord("0-1", Flexible = "1+", RecordType = 0)]
 public sealed partial class TransactionLogValue
 {

@@ -17,13 +17,17 @@ internal sealed class CorruptSegment
     /// <summary>The first corruption found. Its index lies in the segment.</summary>
     internal LogCorruption Cause { get; }
 
-    /// <summary>True if the file's header or length is wrong, so it is rewritten even if all entries are intact.</summary>
+    /// <summary>
+    /// True if the file's header or length is wrong, so it is rewritten even if all entries are intact.
+    /// </summary>
     internal bool HasBadStructure { get; private set; }
 
     /// <summary>The corrupt ranges, sorted by index and non-overlapping.</summary>
     internal IReadOnlyList<Range> Ranges => _ranges;
 
-    /// <summary>The <see cref="PartitionLog.Generation"/> in which the whole segment was scanned; null if it has to be scanned.</summary>
+    /// <summary>
+    /// The <see cref="PartitionLog.Generation"/> in which the whole segment was scanned; null if it has to be scanned.
+    /// </summary>
     internal long? ScannedIn { get; set; }
 
     /// <summary>The number of consecutive failed repair attempts.</summary>
@@ -35,7 +39,9 @@ internal sealed class CorruptSegment
     /// <summary>The reason for the last failure, which is logged only when it changes.</summary>
     internal string? FailureReason { get; set; }
 
-    /// <summary>Completes an operator's discard request: true once the ranges are replaced, false if the attempt fails.</summary>
+    /// <summary>
+    /// Completes an operator's discard request: true once the ranges are replaced, false if the attempt fails.
+    /// </summary>
     internal Action<bool>? Discarding { get; set; }
 
     /// <summary>Records corruption found by a read. Returns false if it was already known.</summary>
@@ -49,7 +55,8 @@ internal sealed class CorruptSegment
         }
 
         // One range is enough until the scan, which finds all of them.
-        if ((ScannedIn is null && _ranges.Count > 0) || _ranges.Exists(range => Overlap(range.Corruption, corruption))) return false;
+        if ((ScannedIn is null && _ranges.Count > 0) || _ranges.Exists(range => Overlap(range.Corruption, corruption)))
+            return false;
         Insert(corruption);
         return true;
     }
@@ -60,30 +67,36 @@ internal sealed class CorruptSegment
         _ranges.Clear();
         foreach (var corruption in found)
         {
-            if (_ranges is [.., var last] && last.Corruption.NextIndex == corruption.Index) _ranges[^1] = new Range(EndingAt(last.Corruption, corruption.NextIndex, corruption.EndOffset));
-            else _ranges.Add(new Range(corruption));
+            if (_ranges is [.., var last] && last.Corruption.NextIndex == corruption.Index)
+                _ranges[^1] = new Range(EndingAt(last.Corruption, corruption.NextIndex, corruption.EndOffset));
+            else
+                _ranges.Add(new Range(corruption));
         }
     }
 
     /// <summary>
-    /// Records the fetch result for the start of <paramref name="corruption"/>. Entries with a different result are split into a separate range.
+    /// Records the fetch result for the start of <paramref name="corruption"/>. Entries with a different result are
+    /// split into a separate range.
     /// </summary>
     /// <returns>The range that starts there.</returns>
     internal Range RecordResult(LogCorruption corruption, in FetchResult result)
     {
         SplitAt(corruption.Index, corruption.Offset);
         var range = RangeAt(corruption.Index) ?? Insert(corruption);
-        if (result.FirstAvailable is var (index, offset) && SplitAt(index, offset)) range = RangeAt(corruption.Index)!;
+        if (result.FirstAvailable is var (index, offset) && SplitAt(index, offset))
+            range = RangeAt(corruption.Index)!;
         range.RecordResult(result);
         return range;
     }
 
-    internal Range? RangeAt(LogIndex index) => _ranges.Find(range => range.Corruption.Index <= index && index < range.Corruption.NextIndex);
+    internal Range? RangeAt(LogIndex index) =>
+        _ranges.Find(range => range.Corruption.Index <= index && index < range.Corruption.NextIndex);
 
     /// <summary>Completes any pending discard request. A failed discard is never retried automatically.</summary>
     internal void EndDiscarding(bool isDone)
     {
-        foreach (var range in _ranges) range.IsDiscarded = false;
+        foreach (var range in _ranges)
+            range.IsDiscarded = false;
         var discarding = Discarding;
         Discarding = null;
         discarding?.Invoke(isDone);
@@ -99,15 +112,22 @@ internal sealed class CorruptSegment
 
     private bool SplitAt(LogIndex index, Offset offset)
     {
-        if (RangeAt(index) is not { } whole || whole.Corruption.Index == index) return false;
+        if (RangeAt(index) is not { } whole || whole.Corruption.Index == index)
+            return false;
         Insert(EndingAt(whole.Corruption, index, offset));
         Insert(whole.Corruption with { Index = index, Offset = offset });
         return true;
     }
 
-    private static LogCorruption EndingAt(LogCorruption corruption, LogIndex nextIndex, Offset endOffset) => corruption with { NextIndex = nextIndex, EndOffset = endOffset };
+    private static LogCorruption EndingAt(LogCorruption corruption, LogIndex nextIndex, Offset endOffset) =>
+        corruption with
+        {
+            NextIndex = nextIndex,
+            EndOffset = endOffset,
+        };
 
-    private static bool Overlap(LogCorruption one, LogCorruption other) => one.Index < other.NextIndex && other.Index < one.NextIndex;
+    private static bool Overlap(LogCorruption one, LogCorruption other) =>
+        one.Index < other.NextIndex && other.Index < one.NextIndex;
 
     /// <summary>A corrupt range and its last fetch result.</summary>
     internal sealed class Range(LogCorruption corruption)
@@ -126,10 +146,17 @@ internal sealed class CorruptSegment
         internal void RecordResult(in FetchResult result)
         {
             (Awaited, IsAvailable) = (result.Awaited, result.Block is not null);
-            Status = IsAvailable ? CorruptRangeStatus.Repairing : Awaited.Count > 0 ? CorruptRangeStatus.AwaitingReplicas : CorruptRangeStatus.Lost;
+            Status =
+                IsAvailable ? CorruptRangeStatus.Repairing
+                : Awaited.Count > 0 ? CorruptRangeStatus.AwaitingReplicas
+                : CorruptRangeStatus.Lost;
             IsDiscarded &= Status == CorruptRangeStatus.Lost;
         }
 
-        internal CorruptRange Describe() => new(corruption.Offset, corruption.EndOffset, Status, corruption.Path, corruption.Problem) { AwaitedBrokers = Awaited };
+        internal CorruptRange Describe() =>
+            new(corruption.Offset, corruption.EndOffset, Status, corruption.Path, corruption.Problem)
+            {
+                AwaitedBrokers = Awaited,
+            };
     }
 }

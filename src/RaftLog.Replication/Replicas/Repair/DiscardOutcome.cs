@@ -12,6 +12,9 @@ public enum DiscardOutcome
     /// <summary>Nothing was changed: a range holds the current membership entry, which new replicas need.</summary>
     HoldsConfiguration,
 
-    /// <summary>A segment could not be rewritten, and the broker's log has the reason. Ranges in other segments may be discarded.</summary>
+    /// <summary>
+    /// A segment could not be rewritten, and the broker's log has the reason. Ranges in other segments may be
+    /// discarded.
+    /// </summary>
     Failed,
 }

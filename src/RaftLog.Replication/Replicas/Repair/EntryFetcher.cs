@@ -4,13 +4,21 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas.Repair;
 
-/// <summary>Fetches replacements for corrupt entries from the other replicas, one request at a time. Used only on the pump.</summary>
-/// <remarks>Entries of equal index and term are equal (log matching, Raft §5.3), so any replica may supply them, committed or not.</remarks>
+/// <summary>
+/// Fetches replacements for corrupt entries from the other replicas, one request at a time. Used only on the pump.
+/// </summary>
+/// <remarks>
+/// Entries of equal index and term are equal (log matching, Raft §5.3), so any replica may supply them, committed or
+/// not.
+/// </remarks>
 internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices services)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Replicas that have sent messages. They are also tried, because a closed replica may not know the current members.</summary>
+    /// <summary>
+    /// Replicas that have sent messages. They are also tried, because a closed replica may not know the current
+    /// members.
+    /// </summary>
     private readonly List<Member> _discoveredSources = [];
     private NodeId _lastSource = NodeId.None;
     private long _sequence;
@@ -19,7 +27,8 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <summary>Adds a replica to ask; false if it was added before.</summary>
     internal bool AddSource(Member source)
     {
-        if (_discoveredSources.Contains(source)) return false;
+        if (_discoveredSources.Contains(source))
+            return false;
         _discoveredSources.Add(source);
         return true;
     }
@@ -32,8 +41,16 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         // The terms in a corrupt range are certain only if no term begins around it.
         var isCertain = range.NextIndex > log.LastIndex || log.TermAt(range.Index - 1) == log.TermAt(range.NextIndex);
         var cleanedEnd = CleanedEnd() is var end && range.Offset < end ? end : Offset.Zero;
-        var request = new RepairRequest(range.Index, range.NextIndex - 1, isCertain ? null : (range.NextIndex, log.TermAt(range.NextIndex)), cleanedEnd);
-        var sources = replica.Node.Configuration.AllMembers().Concat(replica.Corruption.KnownMembers?.Configuration.AllMembers() ?? []).Concat(_discoveredSources)
+        var request = new RepairRequest(
+            range.Index,
+            range.NextIndex - 1,
+            isCertain ? null : (range.NextIndex, log.TermAt(range.NextIndex)),
+            cleanedEnd
+        );
+        var sources = replica
+            .Node.Configuration.AllMembers()
+            .Concat(replica.Corruption.KnownMembers?.Configuration.AllMembers() ?? [])
+            .Concat(_discoveredSources)
             .Where(member => !member.IsWitness && member.Node != replica.Node.SelfId)
             .Distinct()
             .OrderBy(member => member.Node != _lastSource);
@@ -44,48 +61,62 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <summary>Handles a <see cref="RaftMessageKind.RepairResponse"/>. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
-        if (_fetch is not { } fetch || message.Sequence != _sequence || message.From != fetch.Source) return;
-        if (message.Chunk is { } chunk && EntryBlock.TryDecode(chunk.Span) is { } block && TryAccept(fetch, block)) return;
+        if (_fetch is not { } fetch || message.Sequence != _sequence || message.From != fetch.Source)
+            return;
+        if (message.Chunk is { } chunk && EntryBlock.TryDecode(chunk.Span) is { } block && TryAccept(fetch, block))
+            return;
         fetch.IsTrimmedElsewhere |= message is { Rejected: true, SnapshotDone: true };
-        if (message.Urgent) fetch.Awaited.Add(fetch.Source);
+        if (message.Urgent)
+            fetch.Awaited.Add(fetch.Source);
         RequestFromNext(fetch);
     }
 
     /// <summary>Asks the next replica if a response is overdue.</summary>
     internal void CheckTimeout()
     {
-        if (_fetch is not { } fetch || services.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout) return;
+        if (_fetch is not { } fetch || services.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout)
+            return;
         fetch.Awaited.Add(fetch.Source);
         RequestFromNext(fetch);
     }
 
-    /// <summary>A closed replica does not know its compaction progress, so it assumes that all rewritten segments are compacted.</summary>
+    /// <summary>
+    /// A closed replica does not know its compaction progress, so it assumes that all rewritten segments are compacted.
+    /// </summary>
     private Offset CleanedEnd()
     {
-        if (!replica.Corruption.AwaitsLeader || !replica.Store.Options.IsCompacted) return replica.CleanedEnd;
+        if (!replica.Corruption.AwaitsLeader || !replica.Store.Options.IsCompacted)
+            return replica.CleanedEnd;
         var segments = replica.Store.SegmentBoundaries;
-        return segments[Math.Min(Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1, segments.Length - 1)].BaseOffset;
+        return segments[
+            Math.Min(Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1, segments.Length - 1)
+        ].BaseOffset;
     }
 
-    /// <summary>Completes the fetch if the block begins at the start of the range. Otherwise records where the block begins.</summary>
+    /// <summary>
+    /// Completes the fetch if the block begins at the start of the range. Otherwise records where the block begins.
+    /// </summary>
     private bool TryAccept(Fetch fetch, EntryBlock block)
     {
         var first = block.Entries[0].Entry;
         var isLater = first.Index > fetch.Range.Index;
         var range = isLater ? fetch.Range with { Index = first.Index, Offset = first.BaseOffset } : fetch.Range;
-        if (range.Offset < fetch.Range.Offset || !SegmentRepair.Fits(block, range)) return false;
+        if (range.Offset < fetch.Range.Offset || !SegmentRepair.Fits(block, range))
+            return false;
         var hasOurTerms = block.Entries.All(each => HasTermOfLog(each.Entry, range));
         if (!hasOurTerms)
         {
             // Without an anchor the source is stale. With one, this replica's terms in the range are wrong.
-            if (fetch.Request.Anchor is null) return false;
+            if (fetch.Request.Anchor is null)
+                return false;
             Finish(fetch, new FetchResult(null, []) { RefillReason = "the corrupt range contains a leader change" });
             return true;
         }
 
         if (isLater)
         {
-            if (!(fetch.FirstAvailable?.Index <= range.Index)) fetch.FirstAvailable = (range.Index, range.Offset);
+            if (!(fetch.FirstAvailable?.Index <= range.Index))
+                fetch.FirstAvailable = (range.Index, range.Offset);
             return false;
         }
 
@@ -97,7 +128,8 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     private bool HasTermOfLog(in LogEntry entry, LogCorruption range)
     {
         var epochs = replica.Store.Epochs;
-        return epochs.TermAt(LogIndex.Max(entry.Index, range.Index)) == entry.Term && epochs.TermAt(LogIndex.Min(entry.LastIndex, range.NextIndex - 1)) == entry.Term;
+        return epochs.TermAt(LogIndex.Max(entry.Index, range.Index)) == entry.Term
+            && epochs.TermAt(LogIndex.Min(entry.LastIndex, range.NextIndex - 1)) == entry.Term;
     }
 
     private void RequestFromNext(Fetch fetch)
@@ -115,11 +147,14 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
             return;
         }
 
-        Finish(fetch, new FetchResult(null, [.. fetch.Awaited.Distinct().OrderBy(static node => node.Value)])
-        {
-            FirstAvailable = fetch.FirstAvailable,
-            RefillReason = fetch.IsTrimmedElsewhere ? "the other replicas have deleted the corrupt entries" : null,
-        });
+        Finish(
+            fetch,
+            new FetchResult(null, [.. fetch.Awaited.Distinct().OrderBy(static node => node.Value)])
+            {
+                FirstAvailable = fetch.FirstAvailable,
+                RefillReason = fetch.IsTrimmedElsewhere ? "the other replicas have deleted the corrupt entries" : null,
+            }
+        );
     }
 
     private void Finish(Fetch fetch, FetchResult result)
@@ -128,7 +163,12 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         fetch.Done(result);
     }
 
-    private sealed record Fetch(LogCorruption Range, RepairRequest Request, Queue<Member> Sources, Action<FetchResult> Done)
+    private sealed record Fetch(
+        LogCorruption Range,
+        RepairRequest Request,
+        Queue<Member> Sources,
+        Action<FetchResult> Done
+    )
     {
         internal List<NodeId> Awaited { get; } = [];
 

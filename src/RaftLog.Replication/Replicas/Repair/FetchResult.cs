@@ -5,7 +5,9 @@ namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>The result of asking the other replicas for a corrupt range.</summary>
 /// <param name="Block">The first entries of the range; null if no replica sent them.</param>
-/// <param name="Awaited">The brokers that did not respond, or that have entries of the range and cannot send them yet.</param>
+/// <param name="Awaited">
+/// The brokers that did not respond, or that have entries of the range and cannot send them yet.
+/// </param>
 internal readonly record struct FetchResult(EntryBlock? Block, IReadOnlyList<NodeId> Awaited)
 {
     /// <summary>Without a block: the first later entry of the range that a replica has.</summary>

@@ -5,12 +5,13 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
-/// Handles a log that starts after its partition's log start offset because its oldest segment files were deleted. Recovery cannot distinguish this
-/// from a trim. The log counts as corrupt only if another replica has the preceding entry; otherwise refills would repeat forever. Used only on the
-/// pump.
+/// Handles a log that starts after its partition's log start offset because its oldest segment files were deleted.
+/// Recovery cannot distinguish this from a trim. The log counts as corrupt only if another replica has the preceding
+/// entry; otherwise refills would repeat forever. Used only on the pump.
 /// </summary>
 /// <remarks>
-/// A follower queries only its leader, which would refill it. A leader queries all replicas, and transfers leadership if one has older entries.
+/// A follower queries only its leader, which would refill it. A leader queries all replicas, and transfers leadership
+/// if one has older entries.
 /// </remarks>
 internal sealed class MissingSegments(RaftReplica replica, ReplicationServices services)
 {
@@ -27,16 +28,29 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     /// <summary>True when no trim in the log accounts for its first offset, as of the last commit.</summary>
     internal bool StartsLate => _logStartOffset < _log.FirstOffset;
 
-    /// <summary>Requires a commit in the current term. Until then, a follower restored from a snapshot may not have received the trim.</summary>
-    private bool AreMissing => StartsLate && replica.Health < ReplicaHealth.Failed
-        && replica.CommitIndex >= _log.FirstIndex - 1 && _log.TermAt(replica.CommitIndex) == replica.Node.Term;
+    /// <summary>
+    /// Requires a commit in the current term. Until then, a follower restored from a snapshot may not have received the
+    /// trim.
+    /// </summary>
+    private bool AreMissing =>
+        StartsLate
+        && replica.Health < ReplicaHealth.Failed
+        && replica.CommitIndex >= _log.FirstIndex - 1
+        && _log.TermAt(replica.CommitIndex) == replica.Node.Term;
 
-    /// <summary>Called after each commit. Retries while segments are missing, because a replica that has them may return or become leader.</summary>
-    /// <param name="logStartOffset">Includes uncommitted trims: after a restart, the commit index may lie before a trim that has already deleted segments.</param>
+    /// <summary>
+    /// Called after each commit. Retries while segments are missing, because a replica that has them may return or
+    /// become leader.
+    /// </summary>
+    /// <param name="logStartOffset">
+    /// Includes uncommitted trims: after a restart, the commit index may lie before a trim that has already deleted
+    /// segments.
+    /// </param>
     internal void Check(Offset logStartOffset)
     {
         _logStartOffset = logStartOffset;
-        if (_retry is not null || replica.Corruption.Detected?.Kind == CorruptionKind.MissingStart || !AreMissing) return;
+        if (_retry is not null || replica.Corruption.Detected?.Kind == CorruptionKind.MissingStart || !AreMissing)
+            return;
         var node = replica.Node;
         if (node.IsLeader && !_isReported)
         {
@@ -44,27 +58,49 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
             Log.OldestSegmentsMissing(services.Logger, replica.Name, _log.FirstOffset, logStartOffset);
         }
 
-        var request = new RepairRequest(_log.FirstIndex - 1, _log.FirstIndex - 1, Anchor: null, CleanedEnd: Offset.Zero);
+        var request = new RepairRequest(
+            _log.FirstIndex - 1,
+            _log.FirstIndex - 1,
+            Anchor: null,
+            CleanedEnd: Offset.Zero
+        );
         foreach (var member in node.Configuration.AllMembers())
         {
-            if (member.IsWitness || member.Node == node.SelfId) continue;
-            if (node.IsLeader || member.Node == node.LeaderId) replica.Send(request.ToMessage(node, member, Sequence));
+            if (member.IsWitness || member.Node == node.SelfId)
+                continue;
+            if (node.IsLeader || member.Node == node.LeaderId)
+                replica.Send(request.ToMessage(node, member, Sequence));
         }
 
-        _retry = services.Time.CreateTimer(_ => replica.Post(new RepairOperation(Retry)), null, RetryInterval, Timeout.InfiniteTimeSpan);
+        _retry = services.Time.CreateTimer(
+            _ => replica.Post(new RepairOperation(Retry)),
+            null,
+            RetryInterval,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     /// <summary>Handles a repair response. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
         // With SnapshotDone the entry comes from a quarantined log, which a refill does not read.
-        if (_retry is null || message is not { SnapshotDone: false, Chunk: { } chunk } || !AreMissing) return;
-        if (EntryBlock.TryDecode(chunk.Span) is not { } block || block.Entries[0].Entry.Index >= _log.FirstIndex) return;
-        replica.Corruption.Found(new LogCorruption(CorruptionKind.MissingStart, _log.Directory, 0, _log.FirstIndex, "the oldest segment files are missing")
-        {
-            Offset = _logStartOffset,
-            EndOffset = _log.FirstOffset,
-        });
+        if (_retry is null || message is not { SnapshotDone: false, Chunk: { } chunk } || !AreMissing)
+            return;
+        if (EntryBlock.TryDecode(chunk.Span) is not { } block || block.Entries[0].Entry.Index >= _log.FirstIndex)
+            return;
+        replica.Corruption.Found(
+            new LogCorruption(
+                CorruptionKind.MissingStart,
+                _log.Directory,
+                0,
+                _log.FirstIndex,
+                "the oldest segment files are missing"
+            )
+            {
+                Offset = _logStartOffset,
+                EndOffset = _log.FirstOffset,
+            }
+        );
     }
 
     /// <summary>Not called once the replica has stopped, which ends the retries.</summary>

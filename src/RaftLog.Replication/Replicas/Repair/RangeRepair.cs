@@ -5,8 +5,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
-/// Tracks a replica's corrupt segments and repairs them one at a time (ADR 0029). Repair needs no leader and no ticks, so the group may quiesce. Used
-/// only on the pump unless noted.
+/// Tracks a replica's corrupt segments and repairs them one at a time (ADR 0029). Repair needs no leader and no ticks,
+/// so the group may quiesce. Used only on the pump unless noted.
 /// </summary>
 internal sealed class RangeRepair(RaftReplica replica, ReplicationServices services)
 {
@@ -32,61 +32,88 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private EntryFetcher Fetcher => field ??= new EntryFetcher(replica, services);
 
     /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>
-    internal static bool Handles(LogCorruption corruption) => corruption.Kind is CorruptionKind.BadEntry or CorruptionKind.BadSegmentHeader or CorruptionKind.Missing;
+    internal static bool Handles(LogCorruption corruption) =>
+        corruption.Kind is CorruptionKind.BadEntry or CorruptionKind.BadSegmentHeader or CorruptionKind.Missing;
 
     /// <summary>True if no other replica has the first entry of <paramref name="corruption"/>. Thread-safe.</summary>
-    internal bool IsLost(LogCorruption corruption) => Array.Exists(_lost, lost => lost.Index <= corruption.Index && corruption.Index < lost.NextIndex);
+    internal bool IsLost(LogCorruption corruption) =>
+        Array.Exists(_lost, lost => lost.Index <= corruption.Index && corruption.Index < lost.NextIndex);
 
     internal void Add(LogCorruption corruption)
     {
-        if (_segments.Find(segment => segment.Cause.Path == corruption.Path) is not { } known) _segments.Add(new CorruptSegment(corruption));
-        else if (known.Add(corruption)) known.Failures = 0;
-        else return;
+        if (_segments.Find(segment => segment.Cause.Path == corruption.Path) is not { } known)
+            _segments.Add(new CorruptSegment(corruption));
+        else if (known.Add(corruption))
+            known.Failures = 0;
+        else
+            return;
         StartNext();
     }
 
-    /// <summary>Adds a repair source for a closed replica, and retries immediately if <paramref name="source"/> is new.</summary>
+    /// <summary>
+    /// Adds a repair source for a closed replica, and retries immediately if <paramref name="source"/> is new.
+    /// </summary>
     internal void AddSource(Member source)
     {
-        if (_segments.Count > 0 && Fetcher.AddSource(source)) RetryNow();
+        if (_segments.Count > 0 && Fetcher.AddSource(source))
+            RetryNow();
     }
 
     /// <summary>Handles a repair request or response. Returns false for any other message.</summary>
     internal bool TryHandle(in RaftMessage message)
     {
-        if (message.Kind is not (RaftMessageKind.RepairRequest or RaftMessageKind.RepairResponse)) return false;
-        if (message.Kind == RaftMessageKind.RepairRequest) RepairSource.Serve(replica, services, message);
-        else if (message.Sequence == MissingSegments.Sequence) MissingSegments.OnResponse(message);
-        else Fetcher.OnResponse(message);
+        if (message.Kind is not (RaftMessageKind.RepairRequest or RaftMessageKind.RepairResponse))
+            return false;
+        if (message.Kind == RaftMessageKind.RepairRequest)
+            RepairSource.Serve(replica, services, message);
+        else if (message.Sequence == MissingSegments.Sequence)
+            MissingSegments.OnResponse(message);
+        else
+            Fetcher.OnResponse(message);
         return true;
     }
 
     internal void RoundEnded()
     {
-        if (_attempt is not null) _attempt.RoundEnded();
-        else if (_corruption is not null && RemoveDeletedSegments()) Publish();
+        if (_attempt is not null)
+            _attempt.RoundEnded();
+        else if (_corruption is not null && RemoveDeletedSegments())
+            Publish();
     }
 
     /// <summary>Fails pending discard requests because the replica has stopped.</summary>
     internal void Stopped()
     {
-        foreach (var segment in _segments) segment.EndDiscarding(isDone: false);
+        foreach (var segment in _segments)
+            segment.EndDiscarding(isDone: false);
     }
 
     /// <summary>Lists the known corrupt ranges by offset, and retries their repair. Thread-safe.</summary>
-    internal Task<IReadOnlyList<CorruptRange>> DescribeAsync() => RunOnPumpAsync<IReadOnlyList<CorruptRange>>([], respond =>
-    {
-        respond([.. _segments.SelectMany(static segment => segment.Ranges).OrderBy(static range => range.Corruption.Index).Select(static range => range.Describe())]);
-        RetryNow();
-    });
+    internal Task<IReadOnlyList<CorruptRange>> DescribeAsync() =>
+        RunOnPumpAsync<IReadOnlyList<CorruptRange>>([], respond =>
+        {
+            respond([
+                .. _segments
+                    .SelectMany(static segment => segment.Ranges)
+                    .OrderBy(static range => range.Corruption.Index)
+                    .Select(static range => range.Describe()),
+            ]);
+            RetryNow();
+        });
 
     /// <summary>Replaces lost ranges with gap entries, and rewrites their segments. Thread-safe.</summary>
-    internal Task<DiscardOutcome> DiscardAsync(IReadOnlyList<CorruptRange> ranges) => RunOnPumpAsync(DiscardOutcome.Failed, respond => Discard(ranges, respond));
+    internal Task<DiscardOutcome> DiscardAsync(IReadOnlyList<CorruptRange> ranges) =>
+        RunOnPumpAsync(DiscardOutcome.Failed, respond => Discard(ranges, respond));
 
     private Task<T> RunOnPumpAsync<T>(T whenStopped, Action<Action<T>> action)
     {
         var response = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Post(new RepairOperation(() => action(result => response.TrySetResult(result)), () => response.TrySetResult(whenStopped)));
+        replica.Post(
+            new RepairOperation(
+                () => action(result => response.TrySetResult(result)),
+                () => response.TrySetResult(whenStopped)
+            )
+        );
         return response.Task;
     }
 
@@ -96,8 +123,11 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
             .SelectMany(static segment => segment.Ranges, static (segment, range) => (Segment: segment, Range: range))
             .Where(each => requested.Any(range => HasOffsetsOf(each.Range, range)))
             .ToList();
-        if (matches.Count == 0 || !requested.All(range => matches.Exists(each => HasOffsetsOf(each.Range, range)))
-            || matches.Exists(static each => each.Range.Status != CorruptRangeStatus.Lost))
+        if (
+            matches.Count == 0
+            || !requested.All(range => matches.Exists(each => HasOffsetsOf(each.Range, range)))
+            || matches.Exists(static each => each.Range.Status != CorruptRangeStatus.Lost)
+        )
         {
             respond(DiscardOutcome.NotLost);
             return;
@@ -121,23 +151,32 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         {
             segment.Discarding += isDone =>
             {
-                if (!isDone) respond(DiscardOutcome.Failed);
-                else if (Interlocked.Decrement(ref remaining) == 0) respond(DiscardOutcome.Discarded);
+                if (!isDone)
+                    respond(DiscardOutcome.Failed);
+                else if (Interlocked.Decrement(ref remaining) == 0)
+                    respond(DiscardOutcome.Discarded);
             };
         }
 
         RetryNow();
     }
 
-    private static bool HasOffsetsOf(CorruptSegment.Range known, CorruptRange range) => known.Corruption.Offset == range.FirstOffset && known.Corruption.EndOffset == range.EndOffset;
+    private static bool HasOffsetsOf(CorruptSegment.Range known, CorruptRange range) =>
+        known.Corruption.Offset == range.FirstOffset && known.Corruption.EndOffset == range.EndOffset;
 
     /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
-    private bool MayDiscard(LogCorruption range) => !replica.Corruption.AwaitsLeader
-        && (replica.Node.ConfigurationIndex < range.Index || replica.Node.ConfigurationIndex >= range.NextIndex || replica.Node.Configuration.AllMembers().Count == 1);
+    private bool MayDiscard(LogCorruption range) =>
+        !replica.Corruption.AwaitsLeader
+        && (
+            replica.Node.ConfigurationIndex < range.Index
+            || replica.Node.ConfigurationIndex >= range.NextIndex
+            || replica.Node.Configuration.AllMembers().Count == 1
+        );
 
     private void RetryNow()
     {
-        foreach (var segment in _segments) segment.Failures = 0;
+        foreach (var segment in _segments)
+            segment.Failures = 0;
         StartNext();
     }
 
@@ -147,8 +186,12 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         {
             RemoveDeletedSegments();
 
-            // Operator requests go first. The rest go in index order, because repairing a recent segment may reopen the replica.
-            var due = _segments.Where(IsDue).OrderBy(static segment => segment.Discarding is null).ThenBy(static segment => segment.Cause.Index);
+            // Operator requests go first. The rest go in index order, because repairing a recent segment may reopen the
+            // replica.
+            var due = _segments
+                .Where(IsDue)
+                .OrderBy(static segment => segment.Discarding is null)
+                .ThenBy(static segment => segment.Cause.Index);
             if (due.FirstOrDefault() is { } next)
             {
                 _attempt = new RepairAttempt(replica, services, Fetcher, next, reason => Ended(next, reason));
@@ -162,11 +205,25 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private void Publish()
     {
         _corruption = _segments.Count > 0 ? _segments[0].Cause : null;
-        _lost = [.. _segments.SelectMany(static segment => segment.Ranges).Where(static range => range.Status == CorruptRangeStatus.Lost).Select(static range => range.Corruption)];
-        if (_corruption is not null) _poll ??= services.Time.CreateTimer(_ => replica.Post(new RepairOperation(Poll)), null, PollInterval, Timeout.InfiniteTimeSpan);
+        _lost =
+        [
+            .. _segments
+                .SelectMany(static segment => segment.Ranges)
+                .Where(static range => range.Status == CorruptRangeStatus.Lost)
+                .Select(static range => range.Corruption),
+        ];
+        if (_corruption is not null)
+            _poll ??= services.Time.CreateTimer(
+                _ => replica.Post(new RepairOperation(Poll)),
+                null,
+                PollInterval,
+                Timeout.InfiniteTimeSpan
+            );
     }
 
-    /// <summary>Checks timeouts and backoffs. Not called once the replica has stopped, which ends the polling.</summary>
+    /// <summary>
+    /// Checks timeouts and backoffs. Not called once the replica has stopped, which ends the polling.
+    /// </summary>
     private void Poll()
     {
         _poll?.Dispose();
@@ -175,21 +232,33 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         StartNext();
     }
 
-    /// <summary>Forgets the segments that retention, DeleteRecords, a snapshot or a truncation has removed; false if there are none.</summary>
+    /// <summary>
+    /// Forgets the segments that retention, DeleteRecords, a snapshot or a truncation has removed; false if there are
+    /// none.
+    /// </summary>
     private bool RemoveDeletedSegments()
     {
         var count = _segments.Count;
         for (var i = count - 1; i >= 0; i--)
         {
-            if (_segments[i].Cause.Index < replica.Store.FirstIndex || _segments[i].Cause.Index > replica.Store.LastIndex + 1) Remove(_segments[i]);
+            if (
+                _segments[i].Cause.Index < replica.Store.FirstIndex
+                || _segments[i].Cause.Index > replica.Store.LastIndex + 1
+            )
+                Remove(_segments[i]);
         }
 
         return _segments.Count < count;
     }
 
     private bool IsDue(CorruptSegment segment) =>
-        segment.Failures == 0 || services.Time.GetElapsedTime(segment.FailedAt)
-            >= ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), segment.Failures);
+        segment.Failures == 0
+        || services.Time.GetElapsedTime(segment.FailedAt)
+            >= ExponentialBackoff.Delay(
+                TimeSpan.FromSeconds(1),
+                TimeSpan.FromSeconds(BackoffSecondsMax),
+                segment.Failures
+            );
 
     private void Remove(CorruptSegment segment)
     {
@@ -206,8 +275,13 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         }
         else
         {
-            if (failure != segment.FailureReason || segment.Discarding is not null) Log.RepairPostponed(services.Logger, replica.Name, segment.Cause.Path, failure);
-            (segment.Failures, segment.FailedAt, segment.FailureReason) = (segment.Failures + 1, services.Time.GetTimestamp(), failure);
+            if (failure != segment.FailureReason || segment.Discarding is not null)
+                Log.RepairPostponed(services.Logger, replica.Name, segment.Cause.Path, failure);
+            (segment.Failures, segment.FailedAt, segment.FailureReason) = (
+                segment.Failures + 1,
+                services.Time.GetTimestamp(),
+                failure
+            );
             segment.EndDiscarding(isDone: false);
         }
 

@@ -5,15 +5,23 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
-/// One attempt to repair a segment (ADR 0029): scan it, check that each corrupt range is available, close it, copy it with the fetched entries, and swap.
-/// Decisions run on the pump, and disk work runs in short jobs on the I/O workers.
+/// One attempt to repair a segment (ADR 0029): scan it, check that each corrupt range is available, close it, copy it
+/// with the fetched entries, and swap. Decisions run on the pump, and disk work runs in short jobs on the I/O workers.
 /// </summary>
 /// <param name="replica">The replica.</param>
 /// <param name="services">Shared by the broker's replicas.</param>
 /// <param name="fetcher">Fetches entries from the other replicas.</param>
 /// <param name="segment">The segment.</param>
-/// <param name="ended">Called once, unless the replica stops first: with null after a success, otherwise with the reason.</param>
-internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices services, EntryFetcher fetcher, CorruptSegment segment, Action<string?> ended)
+/// <param name="ended">
+/// Called once, unless the replica stops first: with null after a success, otherwise with the reason.
+/// </param>
+internal sealed class RepairAttempt(
+    RaftReplica replica,
+    ReplicationServices services,
+    EntryFetcher fetcher,
+    CorruptSegment segment,
+    Action<string?> ended
+)
 {
     private const int StepBytes = 4 << 20;
 
@@ -34,61 +42,80 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
     internal void Start()
     {
         FindBounds();
-        if (segment.ScannedIn == _generation) Probe(0);
-        else Scan(_first, []);
+        if (segment.ScannedIn == _generation)
+            Probe(0);
+        else
+            Scan(_first, []);
     }
 
     /// <summary>Checks the timeouts.</summary>
     internal void Poll()
     {
-        if (_awaitsRollSince is not { } since) fetcher.CheckTimeout();
-        else if (services.Time.GetElapsedTime(since) < RollTimeout) CloseSegment();
-        else Fail("the segment cannot be closed yet");
+        if (_awaitsRollSince is not { } since)
+            fetcher.CheckTimeout();
+        else if (services.Time.GetElapsedTime(since) < RollTimeout)
+            CloseSegment();
+        else
+            Fail("the segment cannot be closed yet");
     }
 
     /// <summary>Continues the repair if the rolled segment has become durable.</summary>
     internal void RoundEnded()
     {
-        if (_awaitsRollSince is not null && IsRewritable()) CloseSegment();
+        if (_awaitsRollSince is not null && IsRewritable())
+            CloseSegment();
     }
 
     private void FindBounds()
     {
         var segments = _log.SegmentBoundaries;
         var at = Math.Max(0, Array.FindLastIndex(segments, each => each.FirstIndex <= segment.Cause.Index));
-        (_first, _end) = (segments[at].FirstIndex, at + 1 < segments.Length ? segments[at + 1].FirstIndex : _log.LastIndex + 1);
+        (_first, _end) = (
+            segments[at].FirstIndex,
+            at + 1 < segments.Length ? segments[at + 1].FirstIndex : _log.LastIndex + 1
+        );
     }
 
-    private void Scan(LogIndex from, List<LogCorruption> found) => RunOnIo(() => _log.Repairer.FindCorruption(from, _end, StepBytes, found), next =>
-    {
-        if (next < _end)
-        {
-            Scan(next, found);
-            return;
-        }
+    private void Scan(LogIndex from, List<LogCorruption> found) =>
+        RunOnIo(
+            () => _log.Repairer.FindCorruption(from, _end, StepBytes, found),
+            next =>
+            {
+                if (next < _end)
+                {
+                    Scan(next, found);
+                    return;
+                }
 
-        segment.SetRanges(found);
-        replica.Replay.RecordUndecided(found);
-        if (found.Count > 0 || segment.HasBadStructure)
-        {
-            segment.ScannedIn = _generation;
-            Probe(0);
-        }
-        else if (IsClosed)
-        {
-            Fail("the segment has no corrupt range that another replica could supply");
-        }
-        else
-        {
-            // The read error was transient.
-            Finish(isRepaired: true);
-        }
-    });
+                segment.SetRanges(found);
+                replica.Replay.RecordUndecided(found);
+                if (found.Count > 0 || segment.HasBadStructure)
+                {
+                    segment.ScannedIn = _generation;
+                    Probe(0);
+                }
+                else if (IsClosed)
+                {
+                    Fail("the segment has no corrupt range that another replica could supply");
+                }
+                else
+                {
+                    // The read error was transient.
+                    Finish(isRepaired: true);
+                }
+            }
+        );
 
-    /// <summary>Fetches the start of each range first, to avoid copying a large segment that cannot be repaired.</summary>
+    /// <summary>
+    /// Fetches the start of each range first, to avoid copying a large segment that cannot be repaired.
+    /// </summary>
     private void Probe(int position)
     {
-        while (position < segment.Ranges.Count && segment.Ranges[position] is { IsDiscarded: true } or { IsAvailable: true }) position++;
+        while (
+            position < segment.Ranges.Count
+            && segment.Ranges[position] is { IsDiscarded: true } or { IsAvailable: true }
+        )
+            position++;
         if (position < segment.Ranges.Count)
         {
             var range = segment.Ranges[position].Corruption;
@@ -100,7 +127,9 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
                 replica.Post(new RepairOperation(() => Probe(position + 1)));
             });
         }
-        else if (segment.Ranges.FirstOrDefault(static range => !range.IsDiscarded && !range.IsAvailable) is { } unavailable)
+        else if (
+            segment.Ranges.FirstOrDefault(static range => !range.IsDiscarded && !range.IsAvailable) is { } unavailable
+        )
         {
             FailFor(unavailable);
         }
@@ -112,7 +141,8 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
 
     private void CloseSegment()
     {
-        if (HasLogChanged()) return;
+        if (HasLogChanged())
+            return;
         if (!IsClosed && !IsRewritable())
         {
             if (replica.Health != ReplicaHealth.Healthy)
@@ -123,50 +153,69 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
 
             // The swap needs a later segment with a snapshot, which recovery never removes.
             _awaitsRollSince ??= services.Time.GetTimestamp();
-            if (!Array.Exists(_log.SegmentBoundaries, each => each.HasSnapshot && each.FirstIndex > _first)) replica.Roll();
+            if (!Array.Exists(_log.SegmentBoundaries, each => each.HasSnapshot && each.FirstIndex > _first))
+                replica.Roll();
             return;
         }
 
         _awaitsRollSince = null;
         FindBounds();
-        RunOnIo(() => _repair = _log.Repairer.Begin(_first), repair =>
-        {
-            if (repair is null) Fail("there is not enough disk space for a copy of the segment");
-            else Continue(repair, () => repair.Step(StepBytes));
-        });
+        RunOnIo(
+            () => _repair = _log.Repairer.Begin(_first),
+            repair =>
+            {
+                if (repair is null)
+                    Fail("there is not enough disk space for a copy of the segment");
+                else
+                    Continue(repair, () => repair.Step(StepBytes));
+            }
+        );
     }
 
     private bool IsRewritable() => _log.Rewriter.RewritableEnd(_log.LastIndex) > _first;
 
     private void Continue(SegmentRepair repair, Func<RewriteStatus> step) => RunOnIo(step, status =>
-    {
-        if (status == RewriteStatus.Done) Swap(repair);
-        else if (status != RewriteStatus.More) FailFor(status);
-        else if (repair.Missing is not { } missing) Continue(repair, () => repair.Step(StepBytes));
-        else if (segment.RangeAt(missing.Index) is { IsDiscarded: true } range) Continue(repair, () => repair.Discard(range.Corruption, _log.Epochs));
-        else Fetch(missing, result => Fill(repair, missing, result));
-    });
+        {
+            if (status == RewriteStatus.Done)
+                Swap(repair);
+            else if (status != RewriteStatus.More)
+                FailFor(status);
+            else if (repair.Missing is not { } missing)
+                Continue(repair, () => repair.Step(StepBytes));
+            else if (segment.RangeAt(missing.Index) is { IsDiscarded: true } range)
+                Continue(repair, () => repair.Discard(range.Corruption, _log.Epochs));
+            else
+                Fetch(missing, result => Fill(repair, missing, result));
+        });
 
     private void Fill(SegmentRepair repair, LogCorruption missing, FetchResult result)
     {
-        if (result.Block is { } block) Continue(repair, () => repair.Fill(block));
-        else FailFor(segment.RecordResult(missing, result));
+        if (result.Block is { } block)
+            Continue(repair, () => repair.Fill(block));
+        else
+            FailFor(segment.RecordResult(missing, result));
     }
 
     private void Swap(SegmentRepair repair)
     {
-        // Stop the replica before the swap: with its incomplete state it would serve a repaired batch of an aborted transaction as committed. The
-        // record of skipped entries, which triggers the state rebuild, must be durable first.
+        // Stop the replica before the swap: with its incomplete state it would serve a repaired batch of an aborted
+        // transaction as committed. The record of skipped entries, which triggers the state rebuild, must be durable
+        // first.
         var skipped = replica.Replay.Skipped;
-        if (NeedsReopening) Reopen(() => (skipped.Count == 0 || _log.Repairer.States.TrySaveSkipped(skipped)) && TryCommit(repair));
-        else RunOnIo(() => TryCommit(repair), Finish);
+        if (NeedsReopening)
+            Reopen(() => (skipped.Count == 0 || _log.Repairer.States.TrySaveSkipped(skipped)) && TryCommit(repair));
+        else
+            RunOnIo(() => TryCommit(repair), Finish);
     }
 
     private void Finish(bool isRepaired)
     {
-        if (!isRepaired) Fail("the new segment could not replace the old one");
-        else if (NeedsReopening) Reopen(static () => true);
-        else ended(null);
+        if (!isRepaired)
+            Fail("the new segment could not replace the old one");
+        else if (NeedsReopening)
+            Reopen(static () => true);
+        else
+            ended(null);
     }
 
     private void Reopen(Func<bool> commit)
@@ -181,7 +230,8 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
     {
         try
         {
-            if (repair.Commit() != RewriteStatus.Done) return false;
+            if (repair.Commit() != RewriteStatus.Done)
+                return false;
             Log.SegmentRepaired(services.Logger, replica.Name, segment.Cause.Path);
             return true;
         }
@@ -194,10 +244,12 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
 
     private void Fetch(LogCorruption range, Action<FetchResult> then)
     {
-        if (HasLogChanged()) return;
+        if (HasLogChanged())
+            return;
         fetcher.Start(range, result =>
         {
-            if (HasLogChanged()) return;
+            if (HasLogChanged())
+                return;
             if (result.RefillReason is not { } reason)
             {
                 then(result);
@@ -212,61 +264,83 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
     /// <summary>Fails the attempt if the log was truncated, reset or trimmed beyond the segment.</summary>
     private bool HasLogChanged()
     {
-        if (_log.Generation == _generation && _log.FirstIndex <= _first) return false;
+        if (_log.Generation == _generation && _log.FirstIndex <= _first)
+            return false;
         FailFor(RewriteStatus.LogChanged);
         return true;
     }
 
     private void FailFor(RewriteStatus status) =>
-        Fail(status == RewriteStatus.NoSpace ? "there is not enough disk space for a copy of the segment" : "the log changed during the repair");
+        Fail(
+            status == RewriteStatus.NoSpace
+                ? "there is not enough disk space for a copy of the segment"
+                : "the log changed during the repair"
+        );
 
     private void FailFor(CorruptSegment.Range range)
     {
-        var entries = range.Corruption.HidesRecords ? $"offsets {range.Corruption.Offset} to {range.Corruption.EndOffset - 1}" : $"entry {range.Corruption.Index}";
-        Fail(range.Status switch
-        {
-            CorruptRangeStatus.Lost => $"no other replica has {entries}. All other records are served. To discard the corrupt offsets, run 'raftlog topic discard-corrupt'",
-            CorruptRangeStatus.AwaitingReplicas => $"waiting for broker {string.Join(" or ", range.Awaited)} to send {entries}",
-            _ => $"{entries} became corrupt during the repair",
-        });
+        var entries = range.Corruption.HidesRecords
+            ? $"offsets {range.Corruption.Offset} to {range.Corruption.EndOffset - 1}"
+            : $"entry {range.Corruption.Index}";
+        Fail(
+            range.Status switch
+            {
+                CorruptRangeStatus.Lost =>
+                    $"no other replica has {entries}. All other records are served. To discard the corrupt offsets, run 'raftlog topic discard-corrupt'",
+                CorruptRangeStatus.AwaitingReplicas =>
+                    $"waiting for broker {string.Join(" or ", range.Awaited)} to send {entries}",
+                _ => $"{entries} became corrupt during the repair",
+            }
+        );
     }
 
     private void Fail(string reason)
     {
         // If the I/O queue is full, the temporary file is deleted by the next attempt or when the log closes.
-        if (_repair is { } repair) services.Io.TryRun(new DelegateIoJob(repair.End));
+        if (_repair is { } repair)
+            services.Io.TryRun(new DelegateIoJob(repair.End));
         ended(reason);
     }
 
     /// <summary>Runs blocking work on an I/O worker, and continues on the pump.</summary>
     private void RunOnIo<T>(Func<T> work, Action<T> then)
     {
-        var isQueued = services.Io.TryRun(new DelegateIoJob(() =>
-        {
-            Action next;
-            try
+        var isQueued = services.Io.TryRun(
+            new DelegateIoJob(() =>
             {
-                var result = work();
-                next = () => then(result);
-            }
+                Action next;
+                try
+                {
+                    var result = work();
+                    next = () => then(result);
+                }
 #pragma warning disable CA1031 // An attempt that never ends would block every later repair of this replica.
-            catch (Exception e)
+                catch (Exception e)
 #pragma warning restore CA1031
-            {
-                if (e is not (StorageFailedException or LogCorruptException)) Log.RepairFailedUnexpectedly(services.Logger, replica.Name, e);
-                next = () => Fail(e.Message);
-            }
+                {
+                    if (e is not (StorageFailedException or LogCorruptException))
+                        Log.RepairFailedUnexpectedly(services.Logger, replica.Name, e);
+                    next = () => Fail(e.Message);
+                }
 
-            replica.Post(new RepairOperation(next));
-        }));
-        if (!isQueued) Fail("the I/O queue is full");
+                replica.Post(new RepairOperation(next));
+            })
+        );
+        if (!isQueued)
+            Fail("the I/O queue is full");
     }
 
-    private sealed class Reopening(RaftReplica replica, ReplicationServices services, Func<bool> commit, Action<bool>? discarding) : IDeferred, IIoJob
+    private sealed class Reopening(
+        RaftReplica replica,
+        ReplicationServices services,
+        Func<bool> commit,
+        Action<bool>? discarding
+    ) : IDeferred, IIoJob
     {
         public void Deliver()
         {
-            if (!services.Io.TryRun(this)) End(isCommitted: false);
+            if (!services.Io.TryRun(this))
+                End(isCommitted: false);
         }
 
         public void Run()
@@ -283,11 +357,15 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
             }
         }
 
-        /// <summary>Reopens the replica. After a failure this is delayed, because the next attempt would stop the replica again.</summary>
+        /// <summary>
+        /// Reopens the replica. After a failure this is delayed, because the next attempt would stop the replica again.
+        /// </summary>
         private void End(bool isCommitted)
         {
-            if (isCommitted) services.ReopenNow(replica);
-            else services.ReopenLater(replica);
+            if (isCommitted)
+                services.ReopenNow(replica);
+            else
+                services.ReopenLater(replica);
             discarding?.Invoke(isCommitted);
         }
     }

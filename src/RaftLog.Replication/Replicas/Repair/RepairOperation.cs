@@ -7,5 +7,6 @@ internal sealed class RepairOperation(Action step, Action? abandoned = null) : R
 {
     internal override void Execute(RaftReplica replica) => step();
 
-    internal override void Abandon(RaftReplica replica) => (replica.Corruption.IsClosedForRepair ? step : abandoned)?.Invoke();
+    internal override void Abandon(RaftReplica replica) =>
+        (replica.Corruption.IsClosedForRepair ? step : abandoned)?.Invoke();
 }

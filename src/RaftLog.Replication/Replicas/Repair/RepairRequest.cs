@@ -3,36 +3,57 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas.Repair;
 
-/// <summary>The fields of a <see cref="RaftMessageKind.RepairRequest"/> (docs/internals/replication-protocol.md, Repair).</summary>
+/// <summary>
+/// The fields of a <see cref="RaftMessageKind.RepairRequest"/> (docs/internals/replication-protocol.md, Repair).
+/// </summary>
 /// <param name="From">The first entry wanted.</param>
 /// <param name="Last">The last entry wanted. The response may end earlier.</param>
-/// <param name="Anchor">An entry after the range that the source must have too, which makes both logs equal up to there; null if the terms in the range are certain.</param>
-/// <param name="CleanedEnd">The source must be compacted up to this offset, or its entries could bring deleted records back.</param>
-internal readonly record struct RepairRequest(LogIndex From, LogIndex Last, (LogIndex Index, Term Term)? Anchor, Offset CleanedEnd)
+/// <param name="Anchor">
+/// An entry after the range that the source must have too, which makes both logs equal up to there; null if the terms
+/// in the range are certain.
+/// </param>
+/// <param name="CleanedEnd">
+/// The source must be compacted up to this offset, or its entries could bring deleted records back.
+/// </param>
+internal readonly record struct RepairRequest(
+    LogIndex From,
+    LogIndex Last,
+    (LogIndex Index, Term Term)? Anchor,
+    Offset CleanedEnd
+)
 {
     internal bool IsValid => From > LogIndex.Zero && Last >= From && !(Anchor?.Index <= Last);
 
-    internal static RepairRequest Of(in RaftMessage message) => new(
-        message.PrevIndex + 1, message.LastIndex, message.HintIndex > LogIndex.Zero ? (message.HintIndex, message.HintTerm) : null, message.CleanedEnd);
+    internal static RepairRequest Of(in RaftMessage message) =>
+        new(
+            message.PrevIndex + 1,
+            message.LastIndex,
+            message.HintIndex > LogIndex.Zero ? (message.HintIndex, message.HintTerm) : null,
+            message.CleanedEnd
+        );
 
-    /// <summary>The envelope of a request or response. Its term is 0, so a broker that does not know the kind drops it as stale.</summary>
-    internal static RaftMessage Envelope(RaftMessageKind kind, RaftNode sender, Member to, long sequence) => new()
-    {
-        Kind = kind,
-        From = sender.SelfId,
-        FromReplica = sender.ReplicaUuid,
-        To = to.Node,
-        ToReplica = to.ReplicaUuid,
-        Term = Term.Zero,
-        Sequence = sequence,
-    };
+    /// <summary>
+    /// The envelope of a request or response. Its term is 0, so a broker that does not know the kind drops it as stale.
+    /// </summary>
+    internal static RaftMessage Envelope(RaftMessageKind kind, RaftNode sender, Member to, long sequence) =>
+        new()
+        {
+            Kind = kind,
+            From = sender.SelfId,
+            FromReplica = sender.ReplicaUuid,
+            To = to.Node,
+            ToReplica = to.ReplicaUuid,
+            Term = Term.Zero,
+            Sequence = sequence,
+        };
 
-    internal RaftMessage ToMessage(RaftNode sender, Member to, long sequence) => Envelope(RaftMessageKind.RepairRequest, sender, to, sequence) with
-    {
-        PrevIndex = From - 1,
-        LastIndex = Last,
-        HintIndex = Anchor?.Index ?? LogIndex.Zero,
-        HintTerm = Anchor?.Term ?? Term.Zero,
-        CleanedEnd = CleanedEnd,
-    };
+    internal RaftMessage ToMessage(RaftNode sender, Member to, long sequence) =>
+        Envelope(RaftMessageKind.RepairRequest, sender, to, sequence) with
+        {
+            PrevIndex = From - 1,
+            LastIndex = Last,
+            HintIndex = Anchor?.Index ?? LogIndex.Zero,
+            HintTerm = Anchor?.Term ?? Term.Zero,
+            CleanedEnd = CleanedEnd,
+        };
 }

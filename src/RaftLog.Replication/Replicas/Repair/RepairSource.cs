@@ -7,8 +7,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
-/// Responds to one repair request with the first intact entries in the range. A replica serves these requests in any role, even while it is closed
-/// for corruption. Created on the pump, and run on an I/O worker.
+/// Responds to one repair request with the first intact entries in the range. A replica serves these requests in any
+/// role, even while it is closed for corruption. Created on the pump, and run on an I/O worker.
 /// </summary>
 internal sealed class RepairSource : IIoJob
 {
@@ -27,30 +27,49 @@ internal sealed class RepairSource : IIoJob
     private RepairSource(RaftReplica replica, ReplicationServices services, in RaftMessage message)
     {
         var log = replica.Store;
-        (_replica, _services, _request, _isOpen) = (replica, services, RepairRequest.Of(message), log.Corruption is null);
+        (_replica, _services, _request, _isOpen) = (
+            replica,
+            services,
+            RepairRequest.Of(message),
+            log.Corruption is null
+        );
         var isTrimmed = _isOpen && _request.From < log.FirstIndex;
         var requester = new Member(message.From, message.FromReplica);
-        _response = RepairRequest.Envelope(RaftMessageKind.RepairResponse, replica.Node, requester, message.Sequence) with { SnapshotDone = isTrimmed };
+        _response = RepairRequest.Envelope(
+            RaftMessageKind.RepairResponse,
+            replica.Node,
+            requester,
+            message.Sequence
+        ) with
+        {
+            SnapshotDone = isTrimmed,
+        };
         _last = _request.Last;
         if (_request.CleanedEnd > replica.CleanedEnd)
         {
             // A replica that missed compaction can never be a valid source, so do not make the requester wait.
-            if (replica.MissedCompaction.HasMissedCompaction) _last = LogIndex.Zero;
-            else _mustWait = true;
+            if (replica.MissedCompaction.HasMissedCompaction)
+                _last = LogIndex.Zero;
+            else
+                _mustWait = true;
         }
 
-        if (!_isOpen || isTrimmed || _request.Anchor is not var (index, term)) return;
+        if (!_isOpen || isTrimmed || _request.Anchor is not var (index, term))
+            return;
 
-        // A log that ends before the anchor may be waiting for this repair, so serve its committed entries. If the anchor's term differs, one of the
-        // two logs is about to be truncated.
-        if (index > log.LastIndex) _last = LogIndex.Min(_last, replica.CommitIndex);
-        else _mustWait |= log.TermAt(index) != term;
+        // A log that ends before the anchor may be waiting for this repair, so serve its committed entries. If the
+        // anchor's term differs, one of the two logs is about to be truncated.
+        if (index > log.LastIndex)
+            _last = LogIndex.Min(_last, replica.CommitIndex);
+        else
+            _mustWait |= log.TermAt(index) != term;
     }
 
     /// <summary>Pump only. If the I/O queue is full, the requester times out and tries again.</summary>
     internal static void Serve(RaftReplica replica, ReplicationServices services, in RaftMessage message)
     {
-        if (replica.IsWitness || !RepairRequest.Of(message).IsValid) return;
+        if (replica.IsWitness || !RepairRequest.Of(message).IsValid)
+            return;
         services.Io.TryRun(new RepairSource(replica, services, message));
     }
 
@@ -67,7 +86,8 @@ internal sealed class RepairSource : IIoJob
                 return;
             }
 
-            if (StartOf(own) > _request.From) ReadQuarantined(quarantined);
+            if (StartOf(own) > _request.From)
+                ReadQuarantined(quarantined);
         }
         catch (Exception e) when (e is StorageFailedException or DiskException)
         {
@@ -87,34 +107,43 @@ internal sealed class RepairSource : IIoJob
         block.Release();
     }
 
-    private static LogIndex StartOf(EntryLease lease) => lease.Entries is [var first, ..] ? first.Index : new LogIndex(long.MaxValue);
+    private static LogIndex StartOf(EntryLease lease) =>
+        lease.Entries is [var first, ..] ? first.Index : new LogIndex(long.MaxValue);
 
     private void Reject(bool isTemporary) => _replica.Send(_response with { Rejected = true, Urgent = isTemporary });
 
     private void ReadOwn(EntryLease lease)
     {
-        if (_isOpen) ReadFirstIntact(folder: null, _request.From, _last, lease);
-        else if (HasAnchor(_replica.Store.Directory)) ReadFirstIntact(_replica.Store.Directory, _request.From, _last, lease);
+        if (_isOpen)
+            ReadFirstIntact(folder: null, _request.From, _last, lease);
+        else if (HasAnchor(_replica.Store.Directory))
+            ReadFirstIntact(_replica.Store.Directory, _request.From, _last, lease);
     }
 
     /// <summary>
-    /// A quarantined log may hold the last intact copy of an entry that the refilled log still lacks. Its compaction progress is unknown, so it
-    /// serves only ranges that the requester has not compacted, and no gaps.
+    /// A quarantined log may hold the last intact copy of an entry that the refilled log still lacks. Its compaction
+    /// progress is unknown, so it serves only ranges that the requester has not compacted, and no gaps.
     /// </summary>
     private void ReadQuarantined(EntryLease lease)
     {
-        if (_request.CleanedEnd > Offset.Zero) return;
+        if (_request.CleanedEnd > Offset.Zero)
+            return;
         foreach (var folder in _services.Directory.ListQuarantined(_replica.Store.Directory).Where(HasAnchor))
         {
             ReadFirstIntact(folder, _request.From, _request.Last, lease);
-            if (lease.Entries.Count > 0 && !lease.Entries.Any(static entry => entry is { Kind: EntryKind.Gap, RecordSpan: > 0 })) return;
+            if (
+                lease.Entries.Count > 0
+                && !lease.Entries.Any(static entry => entry is { Kind: EntryKind.Gap, RecordSpan: > 0 })
+            )
+                return;
             lease.Dispose();
         }
     }
 
     private bool HasAnchor(string folder)
     {
-        if (_request.Anchor is not var (index, term)) return true;
+        if (_request.Anchor is not var (index, term))
+            return true;
         using var lease = new EntryLease();
         ReadFirstIntact(folder, index, index, lease);
         return lease.Entries is [var anchor] && anchor.Term == term;
@@ -132,13 +161,24 @@ internal sealed class RepairSource : IIoJob
             {
                 _ = folder is null
                     ? _replica.Store.ReadEntries(from, last, ResponseBytes, lease)
-                    : ReadOnlyLog.ReadEntries(_services.Directory.Disk, folder, _replica.Store.Group, _services.Payloads, from, last, ResponseBytes, lease);
+                    : ReadOnlyLog.ReadEntries(
+                        _services.Directory.Disk,
+                        folder,
+                        _replica.Store.Group,
+                        _services.Payloads,
+                        from,
+                        last,
+                        ResponseBytes,
+                        lease
+                    );
                 return;
             }
             catch (LogCorruptException e)
             {
-                if (folder is null) _replica.ReportCorruption(e.Corruption);
-                if (e.Corruption.NextIndex <= from) return;
+                if (folder is null)
+                    _replica.ReportCorruption(e.Corruption);
+                if (e.Corruption.NextIndex <= from)
+                    return;
                 from = e.Corruption.NextIndex;
             }
         }

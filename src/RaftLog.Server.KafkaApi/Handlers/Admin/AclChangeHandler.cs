@@ -5,7 +5,10 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
-/// <summary>Base class for CreateAcls and DeleteAcls. Authorizes the client, and returns SECURITY_DISABLED if there is no authorizer.</summary>
+/// <summary>
+/// Base class for CreateAcls and DeleteAcls. Authorizes the client, and returns SECURITY_DISABLED if there is no
+/// authorizer.
+/// </summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
 internal abstract class AclChangeHandler<TRequest, TResponse>(IAuthorizer authorizer, ILogger logger)
@@ -18,8 +21,10 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(IAuthorizer author
     /// <inheritdoc/>
     protected sealed override async Task<TResponse> ProcessAsync(RequestContext context, TRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (authorizer.HasAcls) return await ChangeAsync(context, request);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter))
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (authorizer.HasAcls)
+            return await ChangeAsync(context, request);
         context.RecordError(ErrorCode.SecurityDisabled);
         return ResponseOf(request, ErrorCode.SecurityDisabled, NoAuthorizer);
     }

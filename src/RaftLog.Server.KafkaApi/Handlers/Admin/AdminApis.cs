@@ -9,7 +9,9 @@ using static RaftLog.Protocol.AclOperation;
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>The API table entries for cluster administration.</summary>
-/// <remarks>APIs that change something are exclusive, so a client that pipelines "create" and "describe" sees what it created.</remarks>
+/// <remarks>
+/// APIs that change something are exclusive, so a client that pipelines "create" and "describe" sees what it created.
+/// </remarks>
 internal static class AdminApis
 {
     /// <summary>One row per API of this folder.</summary>
@@ -24,42 +26,148 @@ internal static class AdminApis
         var topicLog = new TopicChangeLogger(logger, cluster.Configs);
         return
         [
-            Controlled(ApiKey.CreateTopics, new CreateTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger), OnCluster(Create), OnTopic(Create), OnTopic(DescribeConfigs)),
-            Controlled(ApiKey.DeleteTopics, new DeleteTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger), OnCluster(Delete), OnTopic(Delete), OnTopic(Describe)),
-            Exclusive(ApiKey.DeleteRecords, new DeleteRecordsHandler(authorizer, cluster, services.Partitions, services.Blocking, time, logger), OnTopic(Delete)),
+            Controlled(
+                ApiKey.CreateTopics,
+                new CreateTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger),
+                OnCluster(Create),
+                OnTopic(Create),
+                OnTopic(DescribeConfigs)
+            ),
+            Controlled(
+                ApiKey.DeleteTopics,
+                new DeleteTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger),
+                OnCluster(Delete),
+                OnTopic(Delete),
+                OnTopic(Describe)
+            ),
+            Exclusive(
+                ApiKey.DeleteRecords,
+                new DeleteRecordsHandler(authorizer, cluster, services.Partitions, services.Blocking, time, logger),
+                OnTopic(Delete)
+            ),
             Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(authorizer, cluster), OnCluster(Describe)),
-            Exclusive(ApiKey.CreateAcls, OnController(new CreateAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel), OnCluster(Alter)),
-            Exclusive(ApiKey.DeleteAcls, OnController(new DeleteAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeConfigs, new DescribeConfigsHandler(authorizer, cluster), OnConfigs(DescribeConfigs)),
-            Controlled(ApiKey.AlterConfigs, new AlterConfigsHandler(authorizer, writer, topicLog, logger), OnConfigs(AlterConfigs)),
-            Concurrent(ApiKey.AlterReplicaLogDirs, new AlterReplicaLogDirsHandler(authorizer, cluster, services.Partitions, services.LogDirectories), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeLogDirs, new DescribeLogDirsHandler(authorizer, services.LogDirectories), OnCluster(Describe)),
-            Controlled(ApiKey.CreatePartitions, new CreatePartitionsHandler(authorizer, writer, topicLog, services.Quotas, logger), OnTopic(Alter)),
-            Controlled(ApiKey.ElectLeaders, new ElectLeadersHandler(authorizer, services.Leadership, writer, services.Transfers, services.UncleanElections, time, logger), OnCluster(Alter)),
-            Controlled(ApiKey.IncrementalAlterConfigs, new IncrementalAlterConfigsHandler(authorizer, writer, topicLog, logger), OnConfigs(AlterConfigs)),
-            Controlled(ApiKey.AlterPartitionReassignments, new AlterPartitionReassignmentsHandler(authorizer, writer, logger), OnCluster(Alter)),
-            Controlled(ApiKey.ListPartitionReassignments, new ListPartitionReassignmentsHandler(authorizer, writer, logger), OnCluster(Describe)),
-            Concurrent(ApiKey.DescribeClientQuotas, new DescribeClientQuotasHandler(authorizer, cluster), OnCluster(DescribeConfigs)),
+            Exclusive(
+                ApiKey.CreateAcls,
+                OnController(new CreateAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel),
+                OnCluster(Alter)
+            ),
+            Exclusive(
+                ApiKey.DeleteAcls,
+                OnController(new DeleteAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel),
+                OnCluster(Alter)
+            ),
+            Concurrent(
+                ApiKey.DescribeConfigs,
+                new DescribeConfigsHandler(authorizer, cluster),
+                OnConfigs(DescribeConfigs)
+            ),
+            Controlled(
+                ApiKey.AlterConfigs,
+                new AlterConfigsHandler(authorizer, writer, topicLog, logger),
+                OnConfigs(AlterConfigs)
+            ),
+            Concurrent(
+                ApiKey.AlterReplicaLogDirs,
+                new AlterReplicaLogDirsHandler(authorizer, cluster, services.Partitions, services.LogDirectories),
+                OnCluster(Alter)
+            ),
+            Concurrent(
+                ApiKey.DescribeLogDirs,
+                new DescribeLogDirsHandler(authorizer, services.LogDirectories),
+                OnCluster(Describe)
+            ),
+            Controlled(
+                ApiKey.CreatePartitions,
+                new CreatePartitionsHandler(authorizer, writer, topicLog, services.Quotas, logger),
+                OnTopic(Alter)
+            ),
+            Controlled(
+                ApiKey.ElectLeaders,
+                new ElectLeadersHandler(
+                    authorizer,
+                    services.Leadership,
+                    writer,
+                    services.Transfers,
+                    services.UncleanElections,
+                    time,
+                    logger
+                ),
+                OnCluster(Alter)
+            ),
+            Controlled(
+                ApiKey.IncrementalAlterConfigs,
+                new IncrementalAlterConfigsHandler(authorizer, writer, topicLog, logger),
+                OnConfigs(AlterConfigs)
+            ),
+            Controlled(
+                ApiKey.AlterPartitionReassignments,
+                new AlterPartitionReassignmentsHandler(authorizer, writer, logger),
+                OnCluster(Alter)
+            ),
+            Controlled(
+                ApiKey.ListPartitionReassignments,
+                new ListPartitionReassignmentsHandler(authorizer, writer, logger),
+                OnCluster(Describe)
+            ),
+            Concurrent(
+                ApiKey.DescribeClientQuotas,
+                new DescribeClientQuotasHandler(authorizer, cluster),
+                OnCluster(DescribeConfigs)
+            ),
             Exclusive(
                 ApiKey.AlterClientQuotas,
                 OnController(new AlterClientQuotasHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel),
-                OnCluster(AlterConfigs)),
-            Concurrent(ApiKey.DescribeUserScramCredentials, new DescribeUserScramCredentialsHandler(authorizer, cluster), OnCluster(Describe)),
+                OnCluster(AlterConfigs)
+            ),
+            Concurrent(
+                ApiKey.DescribeUserScramCredentials,
+                new DescribeUserScramCredentialsHandler(authorizer, cluster),
+                OnCluster(Describe)
+            ),
             Exclusive(
                 ApiKey.AlterUserScramCredentials,
-                OnController(new AlterUserScramCredentialsHandler(authorizer, writer, logger), ClusterFeatures.UsersLevel),
-                OnCluster(Alter)),
-            Controlled(ApiKey.DescribeQuorum, new DescribeQuorumHandler(authorizer, cluster, services.Quorum, services.Calendar, logger), OnCluster(Describe)),
+                OnController(
+                    new AlterUserScramCredentialsHandler(authorizer, writer, logger),
+                    ClusterFeatures.UsersLevel
+                ),
+                OnCluster(Alter)
+            ),
+            Controlled(
+                ApiKey.DescribeQuorum,
+                new DescribeQuorumHandler(authorizer, cluster, services.Quorum, services.Calendar, logger),
+                OnCluster(Describe)
+            ),
             Controlled(ApiKey.UpdateFeatures, new UpdateFeaturesHandler(authorizer, writer, logger), OnCluster(Alter)),
             Concurrent(ApiKey.DescribeCluster, new DescribeClusterHandler(authorizer, cluster), OnCluster(Describe)),
-            Concurrent(ApiKey.ListConfigResources, new ListConfigResourcesHandler(authorizer, cluster), OnCluster(DescribeConfigs)),
-            Controlled(ApiKey.UnregisterBroker, new UnregisterBrokerHandler(authorizer, writer, logger), OnCluster(Alter)),
-            Controlled(ApiKey.AddRaftVoter, new AddRaftVoterHandler(authorizer, writer, voters, logger), OnCluster(Alter)),
-            Controlled(ApiKey.RemoveRaftVoter, new RemoveRaftVoterHandler(authorizer, services.Quorum, writer, voters, logger), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeTopicPartitions, new DescribeTopicPartitionsHandler(authorizer, cluster, services.Leadership, logger), OnTopic(Describe)),
+            Concurrent(
+                ApiKey.ListConfigResources,
+                new ListConfigResourcesHandler(authorizer, cluster),
+                OnCluster(DescribeConfigs)
+            ),
+            Controlled(
+                ApiKey.UnregisterBroker,
+                new UnregisterBrokerHandler(authorizer, writer, logger),
+                OnCluster(Alter)
+            ),
+            Controlled(
+                ApiKey.AddRaftVoter,
+                new AddRaftVoterHandler(authorizer, writer, voters, logger),
+                OnCluster(Alter)
+            ),
+            Controlled(
+                ApiKey.RemoveRaftVoter,
+                new RemoveRaftVoterHandler(authorizer, services.Quorum, writer, voters, logger),
+                OnCluster(Alter)
+            ),
+            Concurrent(
+                ApiKey.DescribeTopicPartitions,
+                new DescribeTopicPartitionsHandler(authorizer, cluster, services.Leadership, logger),
+                OnTopic(Describe)
+            ),
         ];
 
-        // Controller-only requests are forwarded. They are also exclusive: later requests on the connection wait for the response.
+        // Controller-only requests are forwarded. They are also exclusive: later requests on the connection wait for
+        // the response.
         ServedApi Controlled(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
             Exclusive(key, OnController(handler), checks);
 

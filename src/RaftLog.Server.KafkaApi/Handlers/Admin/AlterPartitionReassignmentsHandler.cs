@@ -10,26 +10,41 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>AlterPartitionReassignments (key 45), versions 0-1.</summary>
 /// <remarks>
-/// KIP-455: a null replica list cancels a reassignment. Success means that the reassignment is accepted; the partition leader executes it, and
-/// ListPartitionReassignments shows it until it completes. v1 can forbid changing the replication factor (KIP-860). Divergences from Kafka: a
-/// reassignment cancelled after it started stays listed until its new replicas are removed.
+/// KIP-455: a null replica list cancels a reassignment. Success means that the reassignment is accepted; the partition
+/// leader executes it, and ListPartitionReassignments shows it until it completes. v1 can forbid changing the
+/// replication factor (KIP-860). Divergences from Kafka: a reassignment cancelled after it started stays listed until
+/// its new replicas are removed.
 /// </remarks>
 internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<AlterPartitionReassignmentsResponse> ProcessAsync(
-        RequestContext context, AlterPartitionReassignmentsRequest request)
+        RequestContext context,
+        AlterPartitionReassignmentsRequest request
+    )
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter))
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         ImmutableArray<PartitionReassignment> rows =
         [
-            .. request.Topics.SelectMany(static topic => topic.Partitions.Select(
-                row => new PartitionReassignment(topic.Name, row.PartitionIndex, row.Replicas?.ToImmutableArray()))),
+            .. request.Topics.SelectMany(static topic =>
+                topic.Partitions.Select(row => new PartitionReassignment(
+                    topic.Name,
+                    row.PartitionIndex,
+                    row.Replicas?.ToImmutableArray()
+                ))
+            ),
         ];
-        var results = await writer.DecideAsync(machine => machine.DecideReassign(rows, request.AllowReplicationFactorChange), request.TimeoutMs);
+        var results = await writer.DecideAsync(
+            machine => machine.DecideReassign(rows, request.AllowReplicationFactorChange),
+            request.TimeoutMs
+        );
 
-        var response = new AlterPartitionReassignmentsResponse { AllowReplicationFactorChange = request.AllowReplicationFactorChange };
+        var response = new AlterPartitionReassignmentsResponse
+        {
+            AllowReplicationFactorChange = request.AllowReplicationFactorChange,
+        };
         var next = 0;
         foreach (var topic in request.Topics)
         {
@@ -38,12 +53,14 @@ internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer,
             {
                 var result = results[next++];
                 context.RecordError(result.Error);
-                topicResponse.Partitions.Add(new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
-                {
-                    PartitionIndex = result.Partition,
-                    ErrorCode = result.Error,
-                    ErrorMessage = result.Message,
-                });
+                topicResponse.Partitions.Add(
+                    new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
+                    {
+                        PartitionIndex = result.Partition,
+                        ErrorCode = result.Error,
+                        ErrorMessage = result.Message,
+                    }
+                );
             }
 
             response.Responses.Add(topicResponse);
@@ -54,7 +71,10 @@ internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer,
 
     /// <inheritdoc/>
     protected override AlterPartitionReassignmentsResponse BuildErrorResponse(
-        RequestContext context, AlterPartitionReassignmentsRequest request, ErrorCode error)
+        RequestContext context,
+        AlterPartitionReassignmentsRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
         return new AlterPartitionReassignmentsResponse

@@ -12,22 +12,38 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>AlterUserScramCredentials (key 51), version 0.</summary>
 /// <remarks>
-/// The request carries the salted password; only the derived keys are stored. Divergences from Kafka: one request may set both mechanisms for a user,
-/// which Kafka documents but its controller rejects. A salted password of the wrong length is rejected.
+/// The request carries the salted password; only the derived keys are stored. Divergences from Kafka: one request may
+/// set both mechanisms for a user, which Kafka documents but its controller rejects. A salted password of the wrong
+/// length is rejected.
 /// </remarks>
 internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<AlterUserScramCredentialsResponse> ProcessAsync(RequestContext context, AlterUserScramCredentialsRequest request)
+    protected override async Task<AlterUserScramCredentialsResponse> ProcessAsync(
+        RequestContext context,
+        AlterUserScramCredentialsRequest request
+    )
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter))
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         ImmutableArray<ScramAlteration> alterations =
         [
-            .. request.Deletions.Select(static row => new ScramAlteration(row.Name, (ScramMechanism)row.Mechanism, null)),
-            .. request.Upsertions.Select(static row => new ScramAlteration(row.Name, (ScramMechanism)row.Mechanism, CredentialOf(row))),
+            .. request.Deletions.Select(static row => new ScramAlteration(
+                row.Name,
+                (ScramMechanism)row.Mechanism,
+                null
+            )),
+            .. request.Upsertions.Select(static row => new ScramAlteration(
+                row.Name,
+                (ScramMechanism)row.Mechanism,
+                CredentialOf(row)
+            )),
         ];
-        var results = await writer.DecideAsync(machine => machine.DecideAlterScramCredentials(alterations), ControllerTimeouts.DefaultMs);
+        var results = await writer.DecideAsync(
+            machine => machine.DecideAlterScramCredentials(alterations),
+            ControllerTimeouts.DefaultMs
+        );
         var rows = results.Select(result =>
         {
             context.RecordError(result.Error);
@@ -37,15 +53,25 @@ internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, M
     }
 
     /// <inheritdoc/>
-    protected override AlterUserScramCredentialsResponse BuildErrorResponse(RequestContext context, AlterUserScramCredentialsRequest request, ErrorCode error)
+    protected override AlterUserScramCredentialsResponse BuildErrorResponse(
+        RequestContext context,
+        AlterUserScramCredentialsRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
-        var users = request.Deletions.Select(static row => row.Name).Concat(request.Upsertions.Select(static row => row.Name));
-        return new AlterUserScramCredentialsResponse { Results = [.. users.Distinct().Select(user => RowOf(user, error, KafkaErrorMessages.Of(error)))] };
+        var users = request
+            .Deletions.Select(static row => row.Name)
+            .Concat(request.Upsertions.Select(static row => row.Name));
+        return new AlterUserScramCredentialsResponse
+        {
+            Results = [.. users.Distinct().Select(user => RowOf(user, error, KafkaErrorMessages.Of(error)))],
+        };
     }
 
     /// <summary>
-    /// Derives the credential. A salted password of the wrong length gives a credential without keys, which the controller rejects.
+    /// Derives the credential. A salted password of the wrong length gives a credential without keys, which the
+    /// controller rejects.
     /// </summary>
     private static ScramCredential CredentialOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion row)
     {
@@ -55,6 +81,15 @@ internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, M
             : new ScramCredential(row.Iterations, salt, [], []);
     }
 
-    private static AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult RowOf(string user, ErrorCode error, string? message) =>
-        new() { User = user, ErrorCode = error, ErrorMessage = message };
+    private static AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult RowOf(
+        string user,
+        ErrorCode error,
+        string? message
+    ) =>
+        new()
+        {
+            User = user,
+            ErrorCode = error,
+            ErrorMessage = message,
+        };
 }

@@ -8,8 +8,16 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>Authorizes access to config resources.</summary>
 internal static class ConfigAccess
 {
-    /// <summary>Checks topic and group configs against that topic's or group's ACLs, and all other configs against the cluster's.</summary>
-    internal static ErrorCode Check(IAuthorizer authorizer, RequestContext context, ConfigResource resource, AclOperation operation)
+    /// <summary>
+    /// Checks topic and group configs against that topic's or group's ACLs, and all other configs against the
+    /// cluster's.
+    /// </summary>
+    internal static ErrorCode Check(
+        IAuthorizer authorizer,
+        RequestContext context,
+        ConfigResource resource,
+        AclOperation operation
+    )
     {
         var (kind, name, rejection) = resource.Type switch
         {

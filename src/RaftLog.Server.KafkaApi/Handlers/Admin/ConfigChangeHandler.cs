@@ -9,7 +9,10 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
-/// <summary>Base class for AlterConfigs and IncrementalAlterConfigs. Each resource is authorized separately and gets its own result.</summary>
+/// <summary>
+/// Base class for AlterConfigs and IncrementalAlterConfigs. Each resource is authorized separately and gets its own
+/// result.
+/// </summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
 /// <typeparam name="TChange">The requested change to one resource.</typeparam>
@@ -17,8 +20,8 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     IAuthorizer authorizer,
     MetadataWriter writer,
     TopicChangeLogger topicLog,
-    ILogger logger)
-    : AsyncRequestHandler<TRequest, TResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<TRequest, TResponse>(logger)
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
@@ -30,12 +33,21 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
         foreach (var (resource, _) in changes)
         {
             var error = ConfigAccess.Check(authorizer, context, resource, AclOperation.AlterConfigs);
-            if (error != ErrorCode.None) rejections[resource] = error;
+            if (error != ErrorCode.None)
+                rejections[resource] = error;
         }
 
         ImmutableArray<TChange> allowed =
-            [.. changes.Where(change => !rejections.ContainsKey(change.Resource)).Select(static change => change.Change)];
-        var results = allowed.IsEmpty ? [] : await writer.DecideAsync(machine => Decide(machine, request, allowed), ControllerTimeouts.DefaultMs, LogChanges);
+        [
+            .. changes.Where(change => !rejections.ContainsKey(change.Resource)).Select(static change => change.Change),
+        ];
+        var results = allowed.IsEmpty
+            ? []
+            : await writer.DecideAsync(
+                machine => Decide(machine, request, allowed),
+                ControllerTimeouts.DefaultMs,
+                LogChanges
+            );
         var byResource = results.ToDictionary(static result => result.Resource);
 
         List<AlterConfigsResult> responses = [];
@@ -51,14 +63,22 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
 
     /// <inheritdoc/>
     protected sealed override TResponse BuildErrorResponse(RequestContext context, TRequest request, ErrorCode error) =>
-        ResponseOf(ChangesOf(request).Select(static change => change.Resource).Distinct().Select(resource => Rejected(resource, error)));
+        ResponseOf(
+            ChangesOf(request)
+                .Select(static change => change.Resource)
+                .Distinct()
+                .Select(resource => Rejected(resource, error))
+        );
 
     /// <summary>Returns the change for each resource, in request order.</summary>
     protected abstract IEnumerable<(ConfigResource Resource, TChange Change)> ChangesOf(TRequest request);
 
     /// <summary>Runs the controller's decision for the changes.</summary>
     protected abstract Decision<ImmutableArray<AlterConfigsResult>> Decide(
-        MetadataMachine machine, TRequest request, ImmutableArray<TChange> changes);
+        MetadataMachine machine,
+        TRequest request,
+        ImmutableArray<TChange> changes
+    );
 
     /// <summary>Builds the response from the results.</summary>
     protected abstract TResponse ResponseOf(IEnumerable<AlterConfigsResult> results);
@@ -67,9 +87,11 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     {
         foreach (var (resource, error, _) in altered)
         {
-            if (error == ErrorCode.None && resource.Type == ConfigResourceType.Topic) topicLog.Altered(before, after, resource.Name);
+            if (error == ErrorCode.None && resource.Type == ConfigResourceType.Topic)
+                topicLog.Altered(before, after, resource.Name);
         }
     }
 
-    private static AlterConfigsResult Rejected(ConfigResource resource, ErrorCode error) => new(resource, error, KafkaErrorMessages.Of(error));
+    private static AlterConfigsResult Rejected(ConfigResource resource, ErrorCode error) =>
+        new(resource, error, KafkaErrorMessages.Of(error));
 }

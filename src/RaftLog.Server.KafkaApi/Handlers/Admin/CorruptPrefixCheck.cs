@@ -12,9 +12,9 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>
-/// Decides whether DeleteRecords may trim a compact-only partition. The trim must remove unrecoverable corrupt ranges, and no readable record that
-/// compaction would keep. Compaction skips a corrupt segment, so superseded records may remain around the corruption. One instance serves one
-/// request.
+/// Decides whether DeleteRecords may trim a compact-only partition. The trim must remove unrecoverable corrupt ranges,
+/// and no readable record that compaction would keep. Compaction skips a corrupt segment, so superseded records may
+/// remain around the corruption. One instance serves one request.
 /// </summary>
 internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBlockingThreads threads)
 {
@@ -29,22 +29,35 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
     private IReadOnlyList<CorruptRange> _ranges = [];
     private Offset _next;
 
-    /// <returns>None if the trim is allowed. PolicyViolation if it is not, or if the check exceeds its limits on keys and reads.</returns>
+    /// <returns>
+    /// None if the trim is allowed. PolicyViolation if it is not, or if the check exceeds its limits on keys and reads.
+    /// </returns>
     internal async Task<ErrorCode> RunAsync(CancellationToken cancellationToken)
     {
         _ranges = await partition.DescribeCorruptionAsync();
         var status = partition.Status;
-        var removed = _ranges.Where(range => range.FirstOffset < before && range.EndOffset > Offset.Max(range.FirstOffset, status.LogStartOffset)).ToList();
-        if (removed.Count == 0 || before > status.LastStableOffset || removed.Exists(range => range.Status != CorruptRangeStatus.Lost || range.EndOffset > before))
+        var removed = _ranges
+            .Where(range =>
+                range.FirstOffset < before && range.EndOffset > Offset.Max(range.FirstOffset, status.LogStartOffset)
+            )
+            .ToList();
+        if (
+            removed.Count == 0
+            || before > status.LastStableOffset
+            || removed.Exists(range => range.Status != CorruptRangeStatus.Lost || range.EndOffset > before)
+        )
             return ErrorCode.PolicyViolation;
 
         _next = status.LogStartOffset;
         for (var reads = 0; _next < before || _liveKeys.Count > 0; reads++)
         {
-            if (reads == ReadsMax) return ErrorCode.PolicyViolation;
+            if (reads == ReadsMax)
+                return ErrorCode.PolicyViolation;
             var step = new Step(this);
-            if (cancellationToken.IsCancellationRequested || !threads.TryRun(step)) return ErrorCode.RequestTimedOut;
-            if (await step.Error is var error and not ErrorCode.None) return error;
+            if (cancellationToken.IsCancellationRequested || !threads.TryRun(step))
+                return ErrorCode.RequestTimedOut;
+            if (await step.Error is var error and not ErrorCode.None)
+                return error;
         }
 
         return ErrorCode.None;
@@ -64,29 +77,49 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
         var isPrefix = _next < before;
         var read = partition.ReadFromDisk(_next, ReadBytes, atLeastOne: true, onlyStable: !isPrefix);
         using var lease = read.Batches;
-        if (read.Status == ReadStatus.NotInMemory) return ErrorCode.None;
-        if (read.Status is ReadStatus.NotLeader or ReadStatus.NotYetServing) return ErrorCode.NotLeaderOrFollower;
-        if (read.CorruptRangeEnd > _next && (!isPrefix || _ranges.Any(range => range.FirstOffset < read.CorruptRangeEnd && read.CorruptRangeEnd <= range.EndOffset)))
+        if (read.Status == ReadStatus.NotInMemory)
+            return ErrorCode.None;
+        if (read.Status is ReadStatus.NotLeader or ReadStatus.NotYetServing)
+            return ErrorCode.NotLeaderOrFollower;
+        if (
+            read.CorruptRangeEnd > _next
+            && (
+                !isPrefix
+                || _ranges.Any(range =>
+                    range.FirstOffset < read.CorruptRangeEnd && read.CorruptRangeEnd <= range.EndOffset
+                )
+            )
+        )
         {
             _next = read.CorruptRangeEnd;
             return ErrorCode.None;
         }
 
-        if (lease is not { Batches.Count: > 0 }) return ErrorCode.PolicyViolation;
+        if (lease is not { Batches.Count: > 0 })
+            return ErrorCode.PolicyViolation;
         var end = isPrefix ? Offset.Min(lease.EndOffset, before) : lease.EndOffset;
         var aborted = isPrefix ? AbortedInPrefix(end) : read.Partition.AbortedBetween(_next, end);
         foreach (var batch in lease.Batches)
         {
             var header = new RecordBatchHeader(batch.Span);
-            if (header.BaseOffset >= end || header.IsControl || (header.IsTransactional && aborted.Contains(header.ProducerId, header.BaseOffset))) continue;
-            if (!TryTrackKeys(batch.Span, end)) return ErrorCode.PolicyViolation;
+            if (
+                header.BaseOffset >= end
+                || header.IsControl
+                || (header.IsTransactional && aborted.Contains(header.ProducerId, header.BaseOffset))
+            )
+                continue;
+            if (!TryTrackKeys(batch.Span, end))
+                return ErrorCode.PolicyViolation;
         }
 
         _next = end;
         return ErrorCode.None;
     }
 
-    /// <summary>The status of a read_uncommitted read lacks evicted transactions. If their outcome is unknown, their records count as live.</summary>
+    /// <summary>
+    /// The status of a read_uncommitted read lacks evicted transactions. If their outcome is unknown, their records
+    /// count as live.
+    /// </summary>
     private AbortedTransactions AbortedInPrefix(Offset end)
     {
         try
@@ -99,7 +132,9 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
         }
     }
 
-    /// <returns>False if the batch cannot be decoded, or a record before the offset has no key or exceeds the limit on keys.</returns>
+    /// <returns>
+    /// False if the batch cannot be decoded, or a record before the offset has no key or exceeds the limit on keys.
+    /// </returns>
     private bool TryTrackKeys(ReadOnlySpan<byte> batch, Offset end)
     {
         using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
@@ -109,10 +144,14 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
         {
             var record = records.Current;
             var offset = baseOffset + record.OffsetDelta;
-            if (offset < _next || offset >= end) continue;
-            if (offset < before && (!record.HasKey || _liveKeys.Count == KeysMax)) return false;
-            if (offset < before) _liveKeys.Add(HashOf(record.Key.Span));
-            else if (record.HasKey) _liveKeys.Remove(HashOf(record.Key.Span));
+            if (offset < _next || offset >= end)
+                continue;
+            if (offset < before && (!record.HasKey || _liveKeys.Count == KeysMax))
+                return false;
+            if (offset < before)
+                _liveKeys.Add(HashOf(record.Key.Span));
+            else if (record.HasKey)
+                _liveKeys.Remove(HashOf(record.Key.Span));
         }
 
         return unread == 0;
@@ -121,7 +160,9 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
     /// <summary>One read per job, so that fetches get the I/O threads in between.</summary>
     private sealed class Step(CorruptPrefixCheck check) : IThreadPoolWorkItem
     {
-        private readonly TaskCompletionSource<ErrorCode> _error = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<ErrorCode> _error = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
 
         internal Task<ErrorCode> Error => _error.Task;
 

@@ -11,7 +11,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>CreateAcls (key 30), versions 1-3.</summary>
 /// <remarks>
-/// v1 prefixed patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: filter-only values are rejected with an explanatory message.
+/// v1 prefixed patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: filter-only values are
+/// rejected with an explanatory message.
 /// </remarks>
 internal sealed class CreateAclsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AclChangeHandler<CreateAclsRequest, CreateAclsResponse>(authorizer, logger)
@@ -21,18 +22,33 @@ internal sealed class CreateAclsHandler(IAuthorizer authorizer, MetadataWriter w
     {
         ImmutableArray<StandardAcl> rules = [.. request.Creations.Select(AccessRuleMapping.RuleOf)];
         var response = new CreateAclsResponse();
-        foreach (var result in await writer.DecideAsync(machine => machine.DecideCreateAcls(rules), ControllerTimeouts.DefaultMs))
+        foreach (
+            var result in await writer.DecideAsync(
+                machine => machine.DecideCreateAcls(rules),
+                ControllerTimeouts.DefaultMs
+            )
+        )
         {
             context.RecordError(result.Error);
-            response.Results.Add(new CreateAclsResponse.AclCreationResult { ErrorCode = result.Error, ErrorMessage = result.Message });
+            response.Results.Add(
+                new CreateAclsResponse.AclCreationResult { ErrorCode = result.Error, ErrorMessage = result.Message }
+            );
         }
 
         return response;
     }
 
     /// <inheritdoc/>
-    protected override CreateAclsResponse ResponseOf(CreateAclsRequest request, ErrorCode error, string? message) => new()
-    {
-        Results = [.. request.Creations.Select(_ => new CreateAclsResponse.AclCreationResult { ErrorCode = error, ErrorMessage = message })],
-    };
+    protected override CreateAclsResponse ResponseOf(CreateAclsRequest request, ErrorCode error, string? message) =>
+        new()
+        {
+            Results =
+            [
+                .. request.Creations.Select(_ => new CreateAclsResponse.AclCreationResult
+                {
+                    ErrorCode = error,
+                    ErrorMessage = message,
+                }),
+            ],
+        };
 }

@@ -12,8 +12,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>CreateTopics (key 19), versions 2-7.</summary>
 /// <remarks>
-/// v4 broker defaults for -1 partitions and replicas (KIP-464); v5 flexible, effective configs and counts in the response; v7 topic id. Divergences
-/// from Kafka: the error for an unknown config includes a suggestion, and a topic created without its witnesses gets a warning message.
+/// v4 broker defaults for -1 partitions and replicas (KIP-464); v5 flexible, effective configs and counts in the
+/// response; v7 topic id. Divergences from Kafka: the error for an unknown config includes a suggestion, and a topic
+/// created without its witnesses gets a warning message.
 /// </remarks>
 internal sealed class CreateTopicsHandler(
     IAuthorizer authorizer,
@@ -21,26 +22,40 @@ internal sealed class CreateTopicsHandler(
     MetadataWriter writer,
     TopicChangeLogger topicLog,
     ClientQuotas quotas,
-    ILogger logger)
-    : AsyncRequestHandler<CreateTopicsRequest, CreateTopicsResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<CreateTopicsRequest, CreateTopicsResponse>(logger)
 {
     private const short StrictQuotaFromVersion = 6;
 
     /// <inheritdoc/>
-    protected override async Task<CreateTopicsResponse> ProcessAsync(RequestContext context, CreateTopicsRequest request)
+    protected override async Task<CreateTopicsResponse> ProcessAsync(
+        RequestContext context,
+        CreateTopicsRequest request
+    )
     {
         var mayCreateAny = authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.TryAlternative);
-        var unauthorized = request.Topics.Where(topic => !mayCreateAny && !authorizer.AllowsTopic(context, AclOperation.Create, topic.Name))
-            .Select(static topic => topic.Name).ToHashSet(StringComparer.Ordinal);
+        var unauthorized = request
+            .Topics.Where(topic => !mayCreateAny && !authorizer.AllowsTopic(context, AclOperation.Create, topic.Name))
+            .Select(static topic => topic.Name)
+            .ToHashSet(StringComparer.Ordinal);
         var quota = new MutationQuota(quotas, context, StrictQuotaFromVersion);
-        ImmutableArray<NewTopic> topics = [.. request.Topics.Where(topic => !unauthorized.Contains(topic.Name)).Select(NewTopicOf)];
+        ImmutableArray<NewTopic> topics =
+        [
+            .. request.Topics.Where(topic => !unauthorized.Contains(topic.Name)).Select(NewTopicOf),
+        ];
         var results = topics.IsEmpty
             ? []
             : await writer.DecideAndAwaitLeadersAsync(
                 topics.Select(static topic => topic.Name),
-                machine => machine.DecideCreateTopics(topics, request.ValidateOnly, request.ValidateOnly ? null : quota.Charge),
+                machine =>
+                    machine.DecideCreateTopics(
+                        topics,
+                        request.ValidateOnly,
+                        request.ValidateOnly ? null : quota.Charge
+                    ),
                 request.TimeoutMs,
-                (_, image, created) => LogCreations(context, image, request.ValidateOnly ? [] : created));
+                (_, image, created) => LogCreations(context, image, request.ValidateOnly ? [] : created)
+            );
         var byName = results.ToDictionary(static result => result.Name, StringComparer.Ordinal);
 
         var response = new CreateTopicsResponse { ThrottleTimeMs = quota.ThrottleTimeMs };
@@ -57,7 +72,11 @@ internal sealed class CreateTopicsHandler(
     }
 
     /// <inheritdoc/>
-    protected override CreateTopicsResponse BuildErrorResponse(RequestContext context, CreateTopicsRequest request, ErrorCode error)
+    protected override CreateTopicsResponse BuildErrorResponse(
+        RequestContext context,
+        CreateTopicsRequest request,
+        ErrorCode error
+    )
     {
         var response = new CreateTopicsResponse();
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
@@ -67,16 +86,30 @@ internal sealed class CreateTopicsHandler(
 
     private void LogCreations(RequestContext context, MetadataImage image, ImmutableArray<CreateTopicResult> created)
     {
-        foreach (var topic in created.Where(static topic => topic.Error == ErrorCode.None)) topicLog.Created(image, topic.Name, TopicChangeLogger.NameOf(context));
+        foreach (var topic in created.Where(static topic => topic.Error == ErrorCode.None))
+            topicLog.Created(image, topic.Name, TopicChangeLogger.NameOf(context));
     }
 
     private static CreateTopicsResponse.CreatableTopicResult Failed(string name, ErrorCode error, string? message) =>
-        new() { Name = name, ErrorCode = error, ErrorMessage = message, Configs = [] };
+        new()
+        {
+            Name = name,
+            ErrorCode = error,
+            ErrorMessage = message,
+            Configs = [],
+        };
 
     private static CreateTopicsResponse.CreatableTopicResult RowOf(CreateTopicResult result, bool mayDescribeConfigs)
     {
-        if (result.Error != ErrorCode.None) return Failed(result.Name, result.Error, result.Message);
-        var row = new CreateTopicsResponse.CreatableTopicResult { Name = result.Name, ErrorMessage = result.Message, TopicId = result.TopicId, Configs = [] };
+        if (result.Error != ErrorCode.None)
+            return Failed(result.Name, result.Error, result.Message);
+        var row = new CreateTopicsResponse.CreatableTopicResult
+        {
+            Name = result.Name,
+            ErrorMessage = result.Message,
+            TopicId = result.TopicId,
+            Configs = [],
+        };
         if (!mayDescribeConfigs)
         {
             row.TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed;
@@ -85,26 +118,35 @@ internal sealed class CreateTopicsHandler(
 
         row.NumPartitions = result.Partitions;
         row.ReplicationFactor = result.ReplicationFactor;
-        foreach (var config in result.Configs) row.Configs.Add(RowOf(config));
+        foreach (var config in result.Configs)
+            row.Configs.Add(RowOf(config));
         return row;
     }
 
-    private static CreateTopicsResponse.CreatableTopicConfigs RowOf(DescribedConfig config) => new()
-    {
-        Name = config.Name,
-        Value = config.Value,
-        ReadOnly = config.IsReadOnly,
-        ConfigSource = (sbyte)config.Source,
-        IsSensitive = config.IsSensitive,
-    };
+    private static CreateTopicsResponse.CreatableTopicConfigs RowOf(DescribedConfig config) =>
+        new()
+        {
+            Name = config.Name,
+            Value = config.Value,
+            ReadOnly = config.IsReadOnly,
+            ConfigSource = (sbyte)config.Source,
+            IsSensitive = config.IsSensitive,
+        };
 
-    private NewTopic NewTopicOf(CreateTopicsRequest.CreatableTopic topic) => new()
-    {
-        Name = topic.Name,
-        Id = cluster.NewTopicId(),
-        Partitions = topic.NumPartitions,
-        ReplicationFactor = topic.ReplicationFactor,
-        Assignments = [.. topic.Assignments.Select(static row => new ReplicaAssignment(row.PartitionIndex, [.. row.BrokerIds]))],
-        Configs = [.. topic.Configs.Select(static row => new KeyValuePair<string, string?>(row.Name, row.Value))],
-    };
+    private NewTopic NewTopicOf(CreateTopicsRequest.CreatableTopic topic) =>
+        new()
+        {
+            Name = topic.Name,
+            Id = cluster.NewTopicId(),
+            Partitions = topic.NumPartitions,
+            ReplicationFactor = topic.ReplicationFactor,
+            Assignments =
+            [
+                .. topic.Assignments.Select(static row => new ReplicaAssignment(
+                    row.PartitionIndex,
+                    [.. row.BrokerIds]
+                )),
+            ],
+            Configs = [.. topic.Configs.Select(static row => new KeyValuePair<string, string?>(row.Name, row.Value))],
+        };
 }

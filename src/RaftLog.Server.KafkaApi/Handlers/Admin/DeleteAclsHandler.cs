@@ -19,24 +19,38 @@ internal sealed class DeleteAclsHandler(IAuthorizer authorizer, MetadataWriter w
     {
         ImmutableArray<StandardAclFilter> filters = [.. request.Filters.Select(AccessRuleMapping.FilterOf)];
         var response = new DeleteAclsResponse();
-        foreach (var result in await writer.DecideAsync(machine => machine.DecideDeleteAcls(filters), ControllerTimeouts.DefaultMs))
+        foreach (
+            var result in await writer.DecideAsync(
+                machine => machine.DecideDeleteAcls(filters),
+                ControllerTimeouts.DefaultMs
+            )
+        )
         {
             context.RecordError(result.Error);
-            response.FilterResults.Add(new DeleteAclsResponse.DeleteAclsFilterResult
-            {
-                ErrorCode = result.Error,
-                ErrorMessage = result.Message,
-                MatchingAcls = [.. result.Deleted.Select(AccessRuleMapping.DeletedRowOf)],
-            });
+            response.FilterResults.Add(
+                new DeleteAclsResponse.DeleteAclsFilterResult
+                {
+                    ErrorCode = result.Error,
+                    ErrorMessage = result.Message,
+                    MatchingAcls = [.. result.Deleted.Select(AccessRuleMapping.DeletedRowOf)],
+                }
+            );
         }
 
         return response;
     }
 
     /// <inheritdoc/>
-    protected override DeleteAclsResponse ResponseOf(DeleteAclsRequest request, ErrorCode error, string? message) => new()
-    {
-        FilterResults =
-            [.. request.Filters.Select(_ => new DeleteAclsResponse.DeleteAclsFilterResult { ErrorCode = error, ErrorMessage = message })],
-    };
+    protected override DeleteAclsResponse ResponseOf(DeleteAclsRequest request, ErrorCode error, string? message) =>
+        new()
+        {
+            FilterResults =
+            [
+                .. request.Filters.Select(_ => new DeleteAclsResponse.DeleteAclsFilterResult
+                {
+                    ErrorCode = error,
+                    ErrorMessage = message,
+                }),
+            ],
+        };
 }

@@ -12,9 +12,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DeleteRecords (key 21), versions 0-2.</summary>
 /// <remarks>
-/// Advances the log start offset through a committed entry, so that it survives a leader change. Offset -1 means the high watermark (KP-37). Rejected
-/// with <c>cleanup.policy=compact</c>. v2 flexible. Divergence from Kafka: a compacted topic accepts a trim that loses only corrupt offsets
-/// (<see cref="CorruptPrefixCheck"/>).
+/// Advances the log start offset through a committed entry, so that it survives a leader change. Offset -1 means the
+/// high watermark (KP-37). Rejected with <c>cleanup.policy=compact</c>. v2 flexible. Divergence from Kafka: a compacted
+/// topic accepts a trim that loses only corrupt offsets (<see cref="CorruptPrefixCheck"/>).
 /// </remarks>
 internal sealed class DeleteRecordsHandler(
     IAuthorizer authorizer,
@@ -22,18 +22,23 @@ internal sealed class DeleteRecordsHandler(
     IPartitionLookup partitions,
     IBlockingThreads blocking,
     TimeProvider time,
-    ILogger logger)
-    : AsyncRequestHandler<DeleteRecordsRequest, DeleteRecordsResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<DeleteRecordsRequest, DeleteRecordsResponse>(logger)
 {
     private const long NoLowWatermark = -1;
 
     /// <inheritdoc/>
-    protected override async Task<DeleteRecordsResponse> ProcessAsync(RequestContext context, DeleteRecordsRequest request)
+    protected override async Task<DeleteRecordsResponse> ProcessAsync(
+        RequestContext context,
+        DeleteRecordsRequest request
+    )
     {
         // Start all trims before awaiting any.
         var timeout = ControllerTimeouts.Of(request.TimeoutMs);
-        var trims = request.Topics
-            .Select(topic => topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, timeout)).ToList())
+        var trims = request
+            .Topics.Select(topic =>
+                topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, timeout)).ToList()
+            )
             .ToList();
         var response = new DeleteRecordsResponse();
         for (var i = 0; i < trims.Count; i++)
@@ -53,37 +58,60 @@ internal sealed class DeleteRecordsHandler(
     }
 
     /// <inheritdoc/>
-    protected override DeleteRecordsResponse BuildErrorResponse(RequestContext context, DeleteRecordsRequest request, ErrorCode error)
+    protected override DeleteRecordsResponse BuildErrorResponse(
+        RequestContext context,
+        DeleteRecordsRequest request,
+        ErrorCode error
+    )
     {
         var response = new DeleteRecordsResponse();
         foreach (var topic in request.Topics)
         {
             var rows = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
-            foreach (var partition in topic.Partitions) rows.Partitions.Add(Row(partition.PartitionIndex, error));
+            foreach (var partition in topic.Partitions)
+                rows.Partitions.Add(Row(partition.PartitionIndex, error));
             response.Topics.Add(rows);
         }
 
         return response;
     }
 
-    private static DeleteRecordsResponse.DeleteRecordsPartitionResult Row(int partition, ErrorCode error, long lowWatermark = NoLowWatermark) =>
-        new() { PartitionIndex = partition, ErrorCode = error, LowWatermark = lowWatermark };
+    private static DeleteRecordsResponse.DeleteRecordsPartitionResult Row(
+        int partition,
+        ErrorCode error,
+        long lowWatermark = NoLowWatermark
+    ) =>
+        new()
+        {
+            PartitionIndex = partition,
+            ErrorCode = error,
+            LowWatermark = lowWatermark,
+        };
 
     private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> TrimAsync(
-        RequestContext context, string topic, DeleteRecordsRequest.DeleteRecordsPartition requested, TimeSpan timeout)
+        RequestContext context,
+        string topic,
+        DeleteRecordsRequest.DeleteRecordsPartition requested,
+        TimeSpan timeout
+    )
     {
         var error = Find(context, topic, requested.PartitionIndex, out var partition, out var isCompactOnly);
-        if (error != ErrorCode.None) return Row(requested.PartitionIndex, error);
-        if (requested.Offset < -1) return Row(requested.PartitionIndex, ErrorCode.OffsetOutOfRange);
+        if (error != ErrorCode.None)
+            return Row(requested.PartitionIndex, error);
+        if (requested.Offset < -1)
+            return Row(requested.PartitionIndex, ErrorCode.OffsetOutOfRange);
         var before = new Offset(requested.Offset);
         if (isCompactOnly)
         {
             // Records that arrive during the check must stay, so -1 is resolved first.
-            if (requested.Offset == -1) before = partition!.Status.HighWatermark; // not null without an error
+            if (requested.Offset == -1)
+                before = partition!.Status.HighWatermark; // not null without an error
             var started = time.GetTimestamp();
             using var deadline = new CancellationTokenSource(timeout, time);
-            error = await new CorruptPrefixCheck(partition!, before, blocking).RunAsync(deadline.Token); // not null, as above
-            if (error != ErrorCode.None) return Row(requested.PartitionIndex, error);
+            // not null, as above
+            error = await new CorruptPrefixCheck(partition!, before, blocking).RunAsync(deadline.Token);
+            if (error != ErrorCode.None)
+                return Row(requested.PartitionIndex, error);
             timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - time.GetElapsedTime(started)).Ticks));
         }
 
@@ -91,7 +119,11 @@ internal sealed class DeleteRecordsHandler(
         {
             var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, time); // not null without an error
             error = ErrorOf(outcome.Status);
-            return Row(requested.PartitionIndex, error, error == ErrorCode.None ? outcome.LogStartOffset.Value : NoLowWatermark);
+            return Row(
+                requested.PartitionIndex,
+                error,
+                error == ErrorCode.None ? outcome.LogStartOffset.Value : NoLowWatermark
+            );
         }
         catch (TimeoutException)
         {
@@ -99,24 +131,35 @@ internal sealed class DeleteRecordsHandler(
         }
     }
 
-    private ErrorCode Find(RequestContext context, string name, int index, out Partition? partition, out bool isCompactOnly)
+    private ErrorCode Find(
+        RequestContext context,
+        string name,
+        int index,
+        out Partition? partition,
+        out bool isCompactOnly
+    )
     {
         (partition, isCompactOnly) = (null, false);
-        if (!authorizer.AllowsTopic(context, AclOperation.Delete, name)) return ErrorCode.TopicAuthorizationFailed;
+        if (!authorizer.AllowsTopic(context, AclOperation.Delete, name))
+            return ErrorCode.TopicAuthorizationFailed;
         var image = cluster.Image;
-        if (!image.TryGetTopic(name, out var topic) || (uint)index >= (uint)topic.Partitions.Length) return ErrorCode.UnknownTopicOrPartition;
-        if (topic.IsInternal) return ErrorCode.InvalidTopicException;
+        if (!image.TryGetTopic(name, out var topic) || (uint)index >= (uint)topic.Partitions.Length)
+            return ErrorCode.UnknownTopicOrPartition;
+        if (topic.IsInternal)
+            return ErrorCode.InvalidTopicException;
         isCompactOnly = cluster.Configs.TopicSettings(image, topic).CleanupPolicy == CleanupPolicy.Compact;
-        if (!partitions.TryGet(topic.GroupOf(index), out partition)) return ErrorCode.NotLeaderOrFollower;
+        if (!partitions.TryGet(topic.GroupOf(index), out partition))
+            return ErrorCode.NotLeaderOrFollower;
         return Leadership.CheckLeader(partition.Status);
     }
 
-    private static ErrorCode ErrorOf(ReadStatus status) => status switch
-    {
-        ReadStatus.Ok => ErrorCode.None,
-        ReadStatus.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
-        ReadStatus.NotLeader or ReadStatus.NotYetServing => ErrorCode.NotLeaderOrFollower,
-        ReadStatus.Closed => ErrorCode.UnknownTopicOrPartition,
-        _ => ErrorCode.KafkaStorageError,
-    };
+    private static ErrorCode ErrorOf(ReadStatus status) =>
+        status switch
+        {
+            ReadStatus.Ok => ErrorCode.None,
+            ReadStatus.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
+            ReadStatus.NotLeader or ReadStatus.NotYetServing => ErrorCode.NotLeaderOrFollower,
+            ReadStatus.Closed => ErrorCode.UnknownTopicOrPartition,
+            _ => ErrorCode.KafkaStorageError,
+        };
 }

@@ -8,8 +8,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeAcls (key 29), versions 1-3.</summary>
 /// <remarks>
-/// v1 patterns; v2 flexible; v3 the User resource type. Without an authorizer it returns SECURITY_DISABLED (KP-85), which makes UIs hide their ACL
-/// page. A filter with an unknown enum value matches nothing, whereas DeleteAcls rejects it. Divergences from Kafka: none.
+/// v1 patterns; v2 flexible; v3 the User resource type. Without an authorizer it returns SECURITY_DISABLED (KP-85),
+/// which makes UIs hide their ACL page. A filter with an unknown enum value matches nothing, whereas DeleteAcls rejects
+/// it. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeAclsRequest, DescribeAclsResponse>
@@ -22,24 +23,33 @@ internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetada
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Describe))
             return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!authorizer.HasAcls) return Failed(context, ErrorCode.SecurityDisabled, NoAuthorizer);
+        if (!authorizer.HasAcls)
+            return Failed(context, ErrorCode.SecurityDisabled, NoAuthorizer);
         var filter = AccessRuleMapping.FilterOf(request);
-        var resources = cluster.Image.Acls.Where(filter.Includes).GroupBy(static rule => (rule.Resource, rule.Pattern, rule.Name));
+        var resources = cluster
+            .Image.Acls.Where(filter.Includes)
+            .GroupBy(static rule => (rule.Resource, rule.Pattern, rule.Name));
         return new DescribeAclsResponse
         {
-            Resources = [.. resources.Select(static rules => new DescribeAclsResponse.DescribeAclsResource
-            {
-                ResourceType = (sbyte)rules.Key.Resource,
-                PatternType = (sbyte)rules.Key.Pattern,
-                ResourceName = rules.Key.Name,
-                Acls = [.. rules.Select(AccessRuleMapping.DescribedRowOf)],
-            })],
+            Resources =
+            [
+                .. resources.Select(static rules => new DescribeAclsResponse.DescribeAclsResource
+                {
+                    ResourceType = (sbyte)rules.Key.Resource,
+                    PatternType = (sbyte)rules.Key.Pattern,
+                    ResourceName = rules.Key.Name,
+                    Acls = [.. rules.Select(AccessRuleMapping.DescribedRowOf)],
+                }),
+            ],
         };
     }
 
     /// <inheritdoc/>
-    protected override DescribeAclsResponse BuildErrorResponse(RequestContext context, DescribeAclsRequest request, ErrorCode error) =>
-        Failed(context, error, KafkaErrorMessages.Of(error));
+    protected override DescribeAclsResponse BuildErrorResponse(
+        RequestContext context,
+        DescribeAclsRequest request,
+        ErrorCode error
+    ) => Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static DescribeAclsResponse Failed(RequestContext context, ErrorCode error, string? message)
     {

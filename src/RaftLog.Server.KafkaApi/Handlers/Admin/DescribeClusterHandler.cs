@@ -7,7 +7,10 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeCluster (key 60), versions 0-2.</summary>
-/// <remarks>v1 endpoint type; v2 fenced brokers. Only brokers are described: there are no separate controllers. Divergences from Kafka: none.</remarks>
+/// <remarks>
+/// v1 endpoint type; v2 fenced brokers. Only brokers are described: there are no separate controllers. Divergences from
+/// Kafka: none.
+/// </remarks>
 internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeClusterRequest, DescribeClusterResponse>
 {
@@ -22,7 +25,11 @@ internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMet
         if (request.EndpointType == Controllers)
             return Failed(context, ErrorCode.MismatchedEndpointType, WrongEndpoint);
         if (request.EndpointType != Brokers)
-            return Failed(context, ErrorCode.UnsupportedEndpointType, $"Unsupported endpoint type {request.EndpointType}");
+            return Failed(
+                context,
+                ErrorCode.UnsupportedEndpointType,
+                $"Unsupported endpoint type {request.EndpointType}"
+            );
         var image = cluster.Image;
         var response = new DescribeClusterResponse
         {
@@ -31,24 +38,31 @@ internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMet
             ClusterAuthorizedOperations = OperationsOf(context, request),
             ControllerId = ReachableBrokers.ControllerOn(cluster, image, context.Client.Listener),
         };
-        foreach (var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener, request.IncludeFencedBrokers))
+        foreach (
+            var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener, request.IncludeFencedBrokers)
+        )
         {
-            response.Brokers.Add(new DescribeClusterResponse.DescribeClusterBroker
-            {
-                BrokerId = broker.Id.Value,
-                Host = endpoint.Host,
-                Port = endpoint.Port,
-                Rack = broker.Rack,
-                IsFenced = broker.IsFenced,
-            });
+            response.Brokers.Add(
+                new DescribeClusterResponse.DescribeClusterBroker
+                {
+                    BrokerId = broker.Id.Value,
+                    Host = endpoint.Host,
+                    Port = endpoint.Port,
+                    Rack = broker.Rack,
+                    IsFenced = broker.IsFenced,
+                }
+            );
         }
 
         return response;
     }
 
     /// <inheritdoc/>
-    protected override DescribeClusterResponse BuildErrorResponse(RequestContext context, DescribeClusterRequest request, ErrorCode error) =>
-        Failed(context, error, KafkaErrorMessages.Of(error));
+    protected override DescribeClusterResponse BuildErrorResponse(
+        RequestContext context,
+        DescribeClusterRequest request,
+        ErrorCode error
+    ) => Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static DescribeClusterResponse Failed(RequestContext context, ErrorCode error, string? message)
     {
@@ -59,7 +73,8 @@ internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMet
     /// <summary>Returns the authorized operations, or none if the client may not describe the cluster.</summary>
     private int OperationsOf(RequestContext context, DescribeClusterRequest request)
     {
-        if (!request.IncludeClusterAuthorizedOperations) return AuthorizedOperations.NotRequested;
+        if (!request.IncludeClusterAuthorizedOperations)
+            return AuthorizedOperations.NotRequested;
         return authorizer.AllowsCluster(context, AclOperation.Describe)
             ? AuthorizedOperations.OnCluster(authorizer, context)
             : 0;

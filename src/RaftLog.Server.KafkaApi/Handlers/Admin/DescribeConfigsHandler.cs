@@ -10,8 +10,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeConfigs (key 32), versions 1-4.</summary>
 /// <remarks>
-/// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 flexible. Divergences from Kafka:
-/// broker loggers, client metrics and groups have no configs.
+/// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 flexible.
+/// Divergences from Kafka: broker loggers, client metrics and groups have no configs.
 /// </remarks>
 internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
@@ -27,9 +27,18 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
         {
             var resource = ResourceOf(requested);
             var rejection = ConfigAccess.Check(authorizer, context, resource, AclOperation.DescribeConfigs);
-            var row = rejection == ErrorCode.None
-                ? RowOf(_describer.Describe(image, resource, requested.ConfigurationKeys, request.IncludeSynonyms, request.IncludeDocumentation))
-                : Failed(requested, rejection);
+            var row =
+                rejection == ErrorCode.None
+                    ? RowOf(
+                        _describer.Describe(
+                            image,
+                            resource,
+                            requested.ConfigurationKeys,
+                            request.IncludeSynonyms,
+                            request.IncludeDocumentation
+                        )
+                    )
+                    : Failed(requested, rejection);
             context.RecordError(row.ErrorCode);
             response.Results.Add(row);
         }
@@ -38,10 +47,15 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
     }
 
     /// <inheritdoc/>
-    protected override DescribeConfigsResponse BuildErrorResponse(RequestContext context, DescribeConfigsRequest request, ErrorCode error)
+    protected override DescribeConfigsResponse BuildErrorResponse(
+        RequestContext context,
+        DescribeConfigsRequest request,
+        ErrorCode error
+    )
     {
         var response = new DescribeConfigsResponse();
-        foreach (var requested in request.Resources) response.Results.Add(Failed(requested, error));
+        foreach (var requested in request.Resources)
+            response.Results.Add(Failed(requested, error));
         return response;
     }
 
@@ -49,7 +63,10 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
         new((ConfigResourceType)requested.ResourceType, requested.ResourceName);
 
     private static DescribeConfigsResponse.DescribeConfigsResult Failed(
-        DescribeConfigsRequest.DescribeConfigsResource requested, ErrorCode error) => new()
+        DescribeConfigsRequest.DescribeConfigsResource requested,
+        ErrorCode error
+    ) =>
+        new()
         {
             ErrorCode = error,
             ErrorMessage = KafkaErrorMessages.Of(error),
@@ -66,7 +83,8 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
             ResourceType = (sbyte)description.Resource.Type,
             ResourceName = description.Resource.Name,
         };
-        foreach (var config in description.Configs) row.Configs.Add(RowOf(config));
+        foreach (var config in description.Configs)
+            row.Configs.Add(RowOf(config));
         return row;
     }
 
@@ -84,12 +102,14 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
         };
         foreach (var synonym in config.Synonyms)
         {
-            row.Synonyms.Add(new DescribeConfigsResponse.DescribeConfigsSynonym
-            {
-                Name = synonym.Name,
-                Value = synonym.Value,
-                Source = (sbyte)synonym.Source,
-            });
+            row.Synonyms.Add(
+                new DescribeConfigsResponse.DescribeConfigsSynonym
+                {
+                    Name = synonym.Name,
+                    Value = synonym.Value,
+                    Source = (sbyte)synonym.Source,
+                }
+            );
         }
 
         return row;

@@ -8,7 +8,9 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeLogDirs (key 35), versions 1-4.</summary>
-/// <remarks>One directory per broker. v2 flexible; v3 top-level error; v4 total and usable bytes. Divergences from Kafka: none.</remarks>
+/// <remarks>
+/// One directory per broker. v2 flexible; v3 top-level error; v4 total and usable bytes. Divergences from Kafka: none.
+/// </remarks>
 internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirectories logDirectories)
     : SyncRequestHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
@@ -24,9 +26,13 @@ internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirecto
             TotalBytes = totalBytes,
             UsableBytes = usableBytes,
         };
-        var wanted = request.Topics?.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Topic, partition))).ToHashSet();
-        var replicas = logDirectories.Partitions
-            .Where(replica => wanted is null || wanted.Contains((replica.Name.Topic, replica.Name.Partition)))
+        var wanted = request
+            .Topics?.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Topic, partition)))
+            .ToHashSet();
+        var replicas = logDirectories
+            .Partitions.Where(replica =>
+                wanted is null || wanted.Contains((replica.Name.Topic, replica.Name.Partition))
+            )
             .OrderBy(static replica => replica.Name.Topic, StringComparer.Ordinal)
             .ThenBy(static replica => replica.Name.Partition);
         foreach (var replica in replicas)
@@ -40,7 +46,11 @@ internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirecto
     }
 
     /// <inheritdoc/>
-    protected override DescribeLogDirsResponse BuildErrorResponse(RequestContext context, DescribeLogDirsRequest request, ErrorCode error)
+    protected override DescribeLogDirsResponse BuildErrorResponse(
+        RequestContext context,
+        DescribeLogDirsRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
         return new DescribeLogDirsResponse { ErrorCode = context.Version >= 3 ? error : ErrorCode.None };

@@ -13,22 +13,27 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeQuorum (key 55), versions 0-2.</summary>
 /// <remarks>
-/// Returns the leader's view of the metadata group. The metadata log has no offsets, so log indexes are reported instead. v1 timestamps: the last
-/// fetch is the current time if the member responded within an election timeout, and the last catch-up is the current time if it is in sync;
-/// otherwise they are -1. v2 directory ids, error messages and endpoints. Divergences from Kafka: the endpoints are client listeners.
+/// Returns the leader's view of the metadata group. The metadata log has no offsets, so log indexes are reported
+/// instead. v1 timestamps: the last fetch is the current time if the member responded within an election timeout, and
+/// the last catch-up is the current time if it is in sync; otherwise they are -1. v2 directory ids, error messages and
+/// endpoints. Divergences from Kafka: the endpoints are client listeners.
 /// </remarks>
 internal sealed class DescribeQuorumHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
     IMetadataQuorum quorum,
     TimeProvider calendar,
-    ILogger logger)
-    : AsyncRequestHandler<DescribeQuorumRequest, DescribeQuorumResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<DescribeQuorumRequest, DescribeQuorumResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<DescribeQuorumResponse> ProcessAsync(RequestContext context, DescribeQuorumRequest request)
+    protected override async Task<DescribeQuorumResponse> ProcessAsync(
+        RequestContext context,
+        DescribeQuorumRequest request
+    )
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Describe)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe))
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var members = await quorum.DescribeMembersAsync();
         var status = quorum.Status;
         var response = new DescribeQuorumResponse();
@@ -40,12 +45,17 @@ internal sealed class DescribeQuorumHandler(
             response.Topics.Add(rows);
         }
 
-        if (context.Version >= 2) AddNodes(response, status.Configuration);
+        if (context.Version >= 2)
+            AddNodes(response, status.Configuration);
         return response;
     }
 
     /// <inheritdoc/>
-    protected override DescribeQuorumResponse BuildErrorResponse(RequestContext context, DescribeQuorumRequest request, ErrorCode error)
+    protected override DescribeQuorumResponse BuildErrorResponse(
+        RequestContext context,
+        DescribeQuorumRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
         return new DescribeQuorumResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
@@ -54,14 +64,26 @@ internal sealed class DescribeQuorumHandler(
     private static DescribeQuorumResponse.PartitionData Failed(RequestContext context, int partition, ErrorCode error)
     {
         context.RecordError(error);
-        return new() { PartitionIndex = partition, ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
+        return new()
+        {
+            PartitionIndex = partition,
+            ErrorCode = error,
+            ErrorMessage = KafkaErrorMessages.Of(error),
+        };
     }
 
     private DescribeQuorumResponse.PartitionData Describe(
-        RequestContext context, StateMachineReplicaStatus status, IReadOnlyList<PeerProgress> members, string topic, int partition)
+        RequestContext context,
+        StateMachineReplicaStatus status,
+        IReadOnlyList<PeerProgress> members,
+        string topic,
+        int partition
+    )
     {
-        if (topic != TopicNames.ClusterMetadata || partition != 0) return Failed(context, partition, ErrorCode.UnknownTopicOrPartition);
-        if (members.Count == 0 || status.Leader != cluster.SelfId) return Failed(context, partition, ErrorCode.NotLeaderOrFollower);
+        if (topic != TopicNames.ClusterMetadata || partition != 0)
+            return Failed(context, partition, ErrorCode.UnknownTopicOrPartition);
+        if (members.Count == 0 || status.Leader != cluster.SelfId)
+            return Failed(context, partition, ErrorCode.NotLeaderOrFollower);
         var row = new DescribeQuorumResponse.PartitionData
         {
             PartitionIndex = partition,
@@ -69,7 +91,8 @@ internal sealed class DescribeQuorumHandler(
             LeaderEpoch = status.Term.Value,
             HighWatermark = status.CommitIndex.Value + 1,
         };
-        foreach (var member in members) (member.IsVoter ? row.CurrentVoters : row.Observers).Add(RowOf(member, status.LastIndex));
+        foreach (var member in members)
+            (member.IsVoter ? row.CurrentVoters : row.Observers).Add(RowOf(member, status.LastIndex));
         return row;
     }
 
@@ -93,16 +116,19 @@ internal sealed class DescribeQuorumHandler(
         // During a joint phase both the incoming and the outgoing voters count.
         foreach (var voter in configuration.Voters.Union(configuration.OutgoingVoters))
         {
-            if (!brokers.TryGetValue(voter.Node.Value, out var broker)) continue;
+            if (!brokers.TryGetValue(voter.Node.Value, out var broker))
+                continue;
             var node = new DescribeQuorumResponse.Node { NodeId = voter.Node.Value };
             foreach (var endpoint in broker.Endpoints)
             {
-                node.Listeners.Add(new DescribeQuorumResponse.Listener
-                {
-                    Name = endpoint.Listener.ToUpperInvariant(),
-                    Host = endpoint.Host,
-                    Port = (ushort)endpoint.Port,
-                });
+                node.Listeners.Add(
+                    new DescribeQuorumResponse.Listener
+                    {
+                        Name = endpoint.Listener.ToUpperInvariant(),
+                        Host = endpoint.Host,
+                        Port = (ushort)endpoint.Port,
+                    }
+                );
             }
 
             response.Nodes.Add(node);

@@ -14,7 +14,10 @@ internal sealed class DescribeUserScramCredentialsHandler(IAuthorizer authorizer
     : SyncRequestHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
     /// <inheritdoc/>
-    protected override DescribeUserScramCredentialsResponse Process(RequestContext context, DescribeUserScramCredentialsRequest request)
+    protected override DescribeUserScramCredentialsResponse Process(
+        RequestContext context,
+        DescribeUserScramCredentialsRequest request
+    )
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Describe))
             return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
@@ -22,22 +25,37 @@ internal sealed class DescribeUserScramCredentialsHandler(IAuthorizer authorizer
         // A null or empty list means all users.
         var users = cluster.Image.Users;
         var rows = request.Users is { Count: > 0 } requested
-            ? requested.GroupBy(static user => user.Name, StringComparer.Ordinal).Select(names => Describe(names.Key, names.Count() > 1, users.GetValueOrDefault(names.Key)))
+            ? requested
+                .GroupBy(static user => user.Name, StringComparer.Ordinal)
+                .Select(names => Describe(names.Key, names.Count() > 1, users.GetValueOrDefault(names.Key)))
             : users.Values.Select(static user => Describe(user.Name, isRepeated: false, user));
         return new DescribeUserScramCredentialsResponse { Results = [.. rows] };
     }
 
     /// <inheritdoc/>
-    protected override DescribeUserScramCredentialsResponse BuildErrorResponse(RequestContext context, DescribeUserScramCredentialsRequest request, ErrorCode error)
+    protected override DescribeUserScramCredentialsResponse BuildErrorResponse(
+        RequestContext context,
+        DescribeUserScramCredentialsRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
-        return new DescribeUserScramCredentialsResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
+        return new DescribeUserScramCredentialsResponse
+        {
+            ErrorCode = error,
+            ErrorMessage = KafkaErrorMessages.Of(error),
+        };
     }
 
     private static Row Describe(string name, bool isRepeated, UserImage? user)
     {
-        if (isRepeated) return Fail(ErrorCode.DuplicateResource, "Cannot describe SCRAM credentials for the same user twice in a single request: ");
-        if (user is null) return Fail(ErrorCode.ResourceNotFound, "Attempt to describe a user credential that does not exist: ");
+        if (isRepeated)
+            return Fail(
+                ErrorCode.DuplicateResource,
+                "Cannot describe SCRAM credentials for the same user twice in a single request: "
+            );
+        if (user is null)
+            return Fail(ErrorCode.ResourceNotFound, "Attempt to describe a user credential that does not exist: ");
         var credentials = user.Credentials.Select(static row => new DescribeUserScramCredentialsResponse.CredentialInfo
         {
             Mechanism = (sbyte)row.Mechanism,
@@ -45,6 +63,12 @@ internal sealed class DescribeUserScramCredentialsHandler(IAuthorizer authorizer
         });
         return new Row { User = name, CredentialInfos = [.. credentials] };
 
-        Row Fail(ErrorCode error, string text) => new() { User = name, ErrorCode = error, ErrorMessage = text + name };
+        Row Fail(ErrorCode error, string text) =>
+            new()
+            {
+                User = name,
+                ErrorCode = error,
+                ErrorMessage = text + name,
+            };
     }
 }

@@ -14,16 +14,16 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>ConsumerGroupHeartbeat (key 68), versions 0-1.</summary>
 /// <remarks>
-/// Handles consumer group joins, heartbeats and leaves (KIP-848). v1 regular expressions and client-generated member ids (KIP-1082). Divergences from
-/// Kafka: see docs/reference/kafka-compatibility.md, Groups.
+/// Handles consumer group joins, heartbeats and leaves (KIP-848). v1 regular expressions and client-generated member
+/// ids (KIP-1082). Divergences from Kafka: see docs/reference/kafka-compatibility.md, Groups.
 /// </remarks>
 internal sealed class ConsumerGroupHeartbeatHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
     GroupCoordinator coordinator,
     PatternQueue patterns,
-    ILogger logger)
-    : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(coordinator)
+    ILogger logger
+) : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(coordinator)
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ConsumerGroupHeartbeatRequest request)
@@ -40,7 +40,10 @@ internal sealed class ConsumerGroupHeartbeatHandler(
             return;
         }
 
-        if (request.SubscribedTopicNames is { } names && names.Exists(name => !authorizer.AllowsTopic(context, AclOperation.Describe, name)))
+        if (
+            request.SubscribedTopicNames is { } names
+            && names.Exists(name => !authorizer.AllowsTopic(context, AclOperation.Describe, name))
+        )
         {
             Deny(context, request, ErrorCode.TopicAuthorizationFailed);
             return;
@@ -57,24 +60,33 @@ internal sealed class ConsumerGroupHeartbeatHandler(
     }
 
     /// <inheritdoc/>
-    protected override ConsumerGroupHeartbeatResponse BuildErrorResponse(RequestContext context, ConsumerGroupHeartbeatRequest request, ErrorCode error) =>
-        new() { ErrorCode = error };
+    protected override ConsumerGroupHeartbeatResponse BuildErrorResponse(
+        RequestContext context,
+        ConsumerGroupHeartbeatRequest request,
+        ErrorCode error
+    ) => new() { ErrorCode = error };
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(ConsumerGroupHeartbeatResponse response) => response.ErrorCode;
 
-    /// <summary>Matches the member's regular expression outside the coordinator's pump, then submits the heartbeat again.</summary>
+    /// <summary>
+    /// Matches the member's regular expression outside the coordinator's pump, then submits the heartbeat again.
+    /// </summary>
     private async Task MatchAsync(RequestContext context, ConsumerGroupHeartbeatRequest request, PatternLookup lookup)
     {
         try
         {
-            var allowed = lookup.Candidates.Where(name => authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit));
+            var allowed = lookup.Candidates.Where(name =>
+                authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit)
+            );
             var result = await patterns.MatchAsync(lookup.Pattern, allowed);
             if (result is { Problem: { } problem } && request.SubscribedTopicRegex is null)
                 GroupLog.StoredPatternRejected(logger, LoggedId.Of(request.GroupId), problem);
-            if (!context.IsCompleted) new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
+            if (!context.IsCompleted)
+                new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
         }
-#pragma warning disable CA1031 // This runs outside RequestDispatcher, so any exception has to become an error response here.
+        // This runs outside RequestDispatcher, so any exception has to become an error response here.
+#pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -83,8 +95,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(
         }
     }
 
-    private sealed class HeartbeatCall(ConsumerGroupHeartbeatHandler handler, RequestContext context, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup)
-        : GroupCall, IPendingWork
+    private sealed class HeartbeatCall(
+        ConsumerGroupHeartbeatHandler handler,
+        RequestContext context,
+        ConsumerGroupHeartbeatRequest request,
+        PatternLookup? lookup
+    ) : GroupCall, IPendingWork
     {
         public void Abandon()
         {
@@ -104,8 +120,10 @@ internal sealed class ConsumerGroupHeartbeatHandler(
 
         internal override void Respond(object response)
         {
-            if (response is PatternLookup needed) _ = handler.MatchAsync(context, request, needed);
-            else handler.Respond(context, (ConsumerGroupHeartbeatResponse)response);
+            if (response is PatternLookup needed)
+                _ = handler.MatchAsync(context, request, needed);
+            else
+                handler.Respond(context, (ConsumerGroupHeartbeatResponse)response);
         }
 
         internal override void Fail(ErrorCode error) => HandlerFailure.Respond(handler, context, request, error);

@@ -16,25 +16,45 @@ internal sealed class DeleteGroupsHandler(IAuthorizer authorizer, GroupCoordinat
     {
         // A group that is named twice is deleted once.
         List<string> groups = [.. request.GroupsNames.Distinct(StringComparer.Ordinal)];
-        var fanOut = new GroupFanOut<DeleteGroupsResponse.DeletableGroupResult>(coordinator, context, groups.Count, rows =>
-        {
-            foreach (var row in rows) context.RecordError(row.ErrorCode);
-            context.Respond(new DeleteGroupsResponse { Results = [.. rows] });
-        });
+        var fanOut = new GroupFanOut<DeleteGroupsResponse.DeletableGroupResult>(
+            coordinator,
+            context,
+            groups.Count,
+            rows =>
+            {
+                foreach (var row in rows)
+                    context.RecordError(row.ErrorCode);
+                context.Respond(new DeleteGroupsResponse { Results = [.. rows] });
+            }
+        );
         for (var i = 0; i < groups.Count; i++)
         {
             var groupId = groups[i];
             if (authorizer.AllowsGroup(context, AclOperation.Delete, groupId))
-                fanOut.AddCall(i, groupId, (machine, caller) => machine.DecideDelete(caller, groupId), error => Failed(groupId, error));
-            else fanOut.SetResult(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
+                fanOut.AddCall(
+                    i,
+                    groupId,
+                    (machine, caller) => machine.DecideDelete(caller, groupId),
+                    error => Failed(groupId, error)
+                );
+            else
+                fanOut.SetResult(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
         }
 
         fanOut.Start();
     }
 
     /// <inheritdoc/>
-    protected override DeleteGroupsResponse BuildErrorResponse(RequestContext context, DeleteGroupsRequest request, ErrorCode error) =>
-        new() { Results = [.. request.GroupsNames.Distinct(StringComparer.Ordinal).Select(group => Failed(group, error))] };
+    protected override DeleteGroupsResponse BuildErrorResponse(
+        RequestContext context,
+        DeleteGroupsRequest request,
+        ErrorCode error
+    ) =>
+        new()
+        {
+            Results = [.. request.GroupsNames.Distinct(StringComparer.Ordinal).Select(group => Failed(group, error))],
+        };
 
-    private static DeleteGroupsResponse.DeletableGroupResult Failed(string groupId, ErrorCode error) => new() { GroupId = groupId, ErrorCode = error };
+    private static DeleteGroupsResponse.DeletableGroupResult Failed(string groupId, ErrorCode error) =>
+        new() { GroupId = groupId, ErrorCode = error };
 }

@@ -7,13 +7,21 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
-/// <summary>Splits an offset commit: rejects unknown and unauthorized partitions, and keeps the rest for the coordinator.</summary>
+/// <summary>
+/// Splits an offset commit: rejects unknown and unauthorized partitions, and keeps the rest for the coordinator.
+/// </summary>
 internal sealed class FilteredOffsetCommit
 {
     private readonly OffsetCommitRequest _request;
     private readonly List<ErrorCode> _outcomes = [];
 
-    internal FilteredOffsetCommit(IAuthorizer authorizer, IClusterMetadata cluster, RequestContext context, OffsetCommitRequest request, bool hasTopicIds)
+    internal FilteredOffsetCommit(
+        IAuthorizer authorizer,
+        IClusterMetadata cluster,
+        RequestContext context,
+        OffsetCommitRequest request,
+        bool hasTopicIds
+    )
     {
         _request = request;
         Accepted = new OffsetCommitRequest
@@ -27,17 +35,25 @@ internal sealed class FilteredOffsetCommit
         foreach (var topic in request.Topics)
         {
             var error = Find(authorizer, cluster, context, topic, hasTopicIds, out var found);
-            var rows = new OffsetCommitRequest.Topic { Name = found?.Name ?? topic.Name, TopicId = found?.Id ?? topic.TopicId };
+            var rows = new OffsetCommitRequest.Topic
+            {
+                Name = found?.Name ?? topic.Name,
+                TopicId = found?.Id ?? topic.TopicId,
+            };
             foreach (var partition in topic.Partitions)
             {
-                var outcome = error == ErrorCode.None && (uint)partition.PartitionIndex >= (uint)found!.Partitions.Length // not null without an error
-                    ? ErrorCode.UnknownTopicOrPartition
-                    : error;
+                // not null without an error
+                var outcome =
+                    error == ErrorCode.None && (uint)partition.PartitionIndex >= (uint)found!.Partitions.Length
+                        ? ErrorCode.UnknownTopicOrPartition
+                        : error;
                 _outcomes.Add(outcome);
-                if (outcome == ErrorCode.None) rows.Partitions.Add(partition);
+                if (outcome == ErrorCode.None)
+                    rows.Partitions.Add(partition);
             }
 
-            if (rows.Partitions.Count > 0) Accepted.Topics.Add(rows);
+            if (rows.Partitions.Count > 0)
+                Accepted.Topics.Add(rows);
         }
     }
 
@@ -45,13 +61,16 @@ internal sealed class FilteredOffsetCommit
     internal OffsetCommitRequest Accepted { get; }
 
     /// <summary>Builds a response with the same error for every partition.</summary>
-    internal static OffsetCommitResponse ErrorResponse(OffsetCommitRequest request, ErrorCode error) => ResponseTo(request, _ => error);
+    internal static OffsetCommitResponse ErrorResponse(OffsetCommitRequest request, ErrorCode error) =>
+        ResponseTo(request, _ => error);
 
     /// <summary>Merges the local rejections with the coordinator's results, in request order.</summary>
     internal OffsetCommitResponse Merge(OffsetCommitResponse? decided)
     {
         using var rest = (decided?.Topics ?? []).SelectMany(static topic => topic.Partitions).GetEnumerator();
-        return ResponseTo(_request, index => _outcomes[index] == ErrorCode.None && rest.MoveNext() ? rest.Current.ErrorCode : _outcomes[index]);
+        return ResponseTo(_request, index =>
+            _outcomes[index] == ErrorCode.None && rest.MoveNext() ? rest.Current.ErrorCode : _outcomes[index]
+        );
     }
 
     private static OffsetCommitResponse ResponseTo(OffsetCommitRequest request, Func<int, ErrorCode> outcomeAt)
@@ -62,19 +81,36 @@ internal sealed class FilteredOffsetCommit
         {
             var rows = new OffsetCommitResponse.Topic { Name = topic.Name, TopicId = topic.TopicId };
             foreach (var partition in topic.Partitions)
-                rows.Partitions.Add(new OffsetCommitResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcomeAt(index++) });
+                rows.Partitions.Add(
+                    new OffsetCommitResponse.Partition
+                    {
+                        PartitionIndex = partition.PartitionIndex,
+                        ErrorCode = outcomeAt(index++),
+                    }
+                );
             response.Topics.Add(rows);
         }
 
         return response;
     }
 
-    private static ErrorCode Find(IAuthorizer authorizer, IClusterMetadata cluster, RequestContext context, OffsetCommitRequest.Topic requested, bool byId, out TopicImage? topic)
+    private static ErrorCode Find(
+        IAuthorizer authorizer,
+        IClusterMetadata cluster,
+        RequestContext context,
+        OffsetCommitRequest.Topic requested,
+        bool byId,
+        out TopicImage? topic
+    )
     {
         var image = cluster.Image;
-        var isKnown = byId ? image.TryGetTopic(requested.TopicId, out topic) : image.TryGetTopic(requested.Name, out topic);
-        if (!isKnown && byId) return ErrorCode.UnknownTopicId;
-        if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? requested.Name)) return ErrorCode.TopicAuthorizationFailed;
+        var isKnown = byId
+            ? image.TryGetTopic(requested.TopicId, out topic)
+            : image.TryGetTopic(requested.Name, out topic);
+        if (!isKnown && byId)
+            return ErrorCode.UnknownTopicId;
+        if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? requested.Name))
+            return ErrorCode.TopicAuthorizationFailed;
         return isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
     }
 }

@@ -17,20 +17,69 @@ internal static class GroupApis
         var groups = services.Groups;
         return
         [
-            Row(ApiKey.OffsetCommit, new OffsetCommitHandler(authorizer, cluster, groups), OnGroup(Read), OnTopic(Read)),
-            Row(ApiKey.OffsetFetch, new OffsetFetchHandler(authorizer, cluster, groups), OnGroup(Describe), OnTopic(Describe)),
-            Row(ApiKey.FindCoordinator, new FindCoordinatorHandler(authorizer, cluster, services.Leadership, groups, services.Transactions, services.Time, services.Logger), OnGroup(Describe), new AccessCheck(Describe, AclResource.TransactionalId)),
+            Row(
+                ApiKey.OffsetCommit,
+                new OffsetCommitHandler(authorizer, cluster, groups),
+                OnGroup(Read),
+                OnTopic(Read)
+            ),
+            Row(
+                ApiKey.OffsetFetch,
+                new OffsetFetchHandler(authorizer, cluster, groups),
+                OnGroup(Describe),
+                OnTopic(Describe)
+            ),
+            Row(
+                ApiKey.FindCoordinator,
+                new FindCoordinatorHandler(
+                    authorizer,
+                    cluster,
+                    services.Leadership,
+                    groups,
+                    services.Transactions,
+                    services.Time,
+                    services.Logger
+                ),
+                OnGroup(Describe),
+                new AccessCheck(Describe, AclResource.TransactionalId)
+            ),
             Row(ApiKey.JoinGroup, new JoinGroupHandler(authorizer, groups), OnGroup(Read)),
             Row(ApiKey.Heartbeat, new HeartbeatHandler(authorizer, groups), OnGroup(Read)),
             Row(ApiKey.LeaveGroup, new LeaveGroupHandler(authorizer, groups), OnGroup(Read)),
             Row(ApiKey.SyncGroup, new SyncGroupHandler(authorizer, groups), OnGroup(Read)),
             Row(ApiKey.DescribeGroups, new DescribeGroupsHandler(authorizer, groups), OnGroup(Describe)),
-            Row(ApiKey.ListGroups, new ListGroupsHandler(authorizer, groups), new AccessCheck(Describe, AclResource.Cluster), OnGroup(Describe)),
-            Row(ApiKey.TxnOffsetCommit, new TxnOffsetCommitHandler(authorizer, cluster, groups, services.Transactions), new(Write, AclResource.TransactionalId), OnGroup(Read), OnTopic(Read)),
+            Row(
+                ApiKey.ListGroups,
+                new ListGroupsHandler(authorizer, groups),
+                new AccessCheck(Describe, AclResource.Cluster),
+                OnGroup(Describe)
+            ),
+            Row(
+                ApiKey.TxnOffsetCommit,
+                new TxnOffsetCommitHandler(authorizer, cluster, groups, services.Transactions),
+                new(Write, AclResource.TransactionalId),
+                OnGroup(Read),
+                OnTopic(Read)
+            ),
             Row(ApiKey.DeleteGroups, new DeleteGroupsHandler(authorizer, groups), OnGroup(Delete)),
-            Row(ApiKey.OffsetDelete, new OffsetDeleteHandler(authorizer, cluster, groups), OnGroup(Delete), OnTopic(Read)),
-            Row(ApiKey.ConsumerGroupHeartbeat, new ConsumerGroupHeartbeatHandler(authorizer, cluster, groups, services.Patterns, services.Logger), OnGroup(Read), OnTopic(Describe)),
-            Row(ApiKey.ConsumerGroupDescribe, new ConsumerGroupDescribeHandler(authorizer, groups), OnGroup(Describe), OnTopic(Describe)),
+            Row(
+                ApiKey.OffsetDelete,
+                new OffsetDeleteHandler(authorizer, cluster, groups),
+                OnGroup(Delete),
+                OnTopic(Read)
+            ),
+            Row(
+                ApiKey.ConsumerGroupHeartbeat,
+                new ConsumerGroupHeartbeatHandler(authorizer, cluster, groups, services.Patterns, services.Logger),
+                OnGroup(Read),
+                OnTopic(Describe)
+            ),
+            Row(
+                ApiKey.ConsumerGroupDescribe,
+                new ConsumerGroupDescribeHandler(authorizer, groups),
+                OnGroup(Describe),
+                OnTopic(Describe)
+            ),
         ];
     }
 

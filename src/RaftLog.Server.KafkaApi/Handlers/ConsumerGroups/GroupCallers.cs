@@ -10,5 +10,10 @@ internal static class GroupCallers
 {
     /// <summary>The client, with its address in Kafka's form.</summary>
     internal static GroupCaller Caller(IRequestHandle handle, RequestContext context) =>
-        new(handle, context.Version, context.ClientId, "/" + ClientIdentity.NormalizeAddress(context.Client.Address.Address));
+        new(
+            handle,
+            context.Version,
+            context.ClientId,
+            "/" + ClientIdentity.NormalizeAddress(context.Client.Address.Address)
+        );
 }

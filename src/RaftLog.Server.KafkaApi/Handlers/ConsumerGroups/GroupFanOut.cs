@@ -7,13 +7,20 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
-/// <summary>Fans a multi-group request out to each group's coordinator, and responds when all results have arrived.</summary>
+/// <summary>
+/// Fans a multi-group request out to each group's coordinator, and responds when all results have arrived.
+/// </summary>
 /// <typeparam name="TRow">The response row for one group.</typeparam>
 /// <param name="groups">Routes calls to the coordinators.</param>
 /// <param name="context">The request.</param>
 /// <param name="count">The number of response rows.</param>
 /// <param name="respond">Sends the response, given all rows in request order.</param>
-internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext context, int count, Action<TRow[]> respond) : IPendingWork
+internal sealed class GroupFanOut<TRow>(
+    GroupCoordinator groups,
+    RequestContext context,
+    int count,
+    Action<TRow[]> respond
+) : IPendingWork
     where TRow : class
 {
     private readonly TRow?[] _rows = new TRow?[count];
@@ -29,11 +36,16 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
         string groupId,
         Func<GroupMachine, GroupCaller, GroupDecision> decide,
         Func<ErrorCode, TRow> errorRow,
-        Func<TRow, TRow>? finish = null) => _calls.Add(new Call(this, index, groupId, null, decide, errorRow, finish));
+        Func<TRow, TRow>? finish = null
+    ) => _calls.Add(new Call(this, index, groupId, null, decide, errorRow, finish));
 
     /// <summary>Adds a call that gets a row from a coordinator shard.</summary>
-    internal void AddCall(int index, CoordinatorShard shard, Func<GroupMachine, GroupCaller, GroupDecision> decide, Func<ErrorCode, TRow> errorRow) =>
-        _calls.Add(new Call(this, index, null, shard, decide, errorRow, null));
+    internal void AddCall(
+        int index,
+        CoordinatorShard shard,
+        Func<GroupMachine, GroupCaller, GroupDecision> decide,
+        Func<ErrorCode, TRow> errorRow
+    ) => _calls.Add(new Call(this, index, null, shard, decide, errorRow, null));
 
     /// <summary>Posts the calls. Every row must already be set or have a call.</summary>
     internal void Start()
@@ -41,8 +53,10 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
         context.SetPendingWork(this);
         foreach (var call in _calls)
         {
-            if (call.Shard is { } shard) shard.Post(call);
-            else groups.Post(call.GroupId!, call); // a call has a shard or a group id
+            if (call.Shard is { } shard)
+                shard.Post(call);
+            else
+                groups.Post(call.GroupId!, call); // a call has a shard or a group id
         }
 
         Release();
@@ -57,17 +71,20 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
     /// <inheritdoc/>
     public void CompleteEarly()
     {
-        foreach (var call in _calls) call.Fail(ErrorCode.NotCoordinator);
+        foreach (var call in _calls)
+            call.Fail(ErrorCode.NotCoordinator);
     }
 
     private void Set(int index, TRow row)
     {
-        if (Interlocked.CompareExchange(ref _rows[index], row, null) is null) Release();
+        if (Interlocked.CompareExchange(ref _rows[index], row, null) is null)
+            Release();
     }
 
     private void Release()
     {
-        if (Interlocked.Decrement(ref _remaining) == 0) respond(_rows!); // all rows are set
+        if (Interlocked.Decrement(ref _remaining) == 0)
+            respond(_rows!); // all rows are set
     }
 
     private sealed class Call(
@@ -77,15 +94,18 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
         CoordinatorShard? shard,
         Func<GroupMachine, GroupCaller, GroupDecision> decide,
         Func<ErrorCode, TRow> errorRow,
-        Func<TRow, TRow>? finish) : GroupCall
+        Func<TRow, TRow>? finish
+    ) : GroupCall
     {
         internal string? GroupId => groupId;
 
         internal CoordinatorShard? Shard => shard;
 
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, fanOut.Context));
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
+            decide(machine, GroupCallers.Caller(this, fanOut.Context));
 
-        internal override void Respond(object response) => fanOut.Set(index, finish is null ? (TRow)response : finish((TRow)response));
+        internal override void Respond(object response) =>
+            fanOut.Set(index, finish is null ? (TRow)response : finish((TRow)response));
 
         internal override void Fail(ErrorCode error) => fanOut.Set(index, errorRow(error));
     }

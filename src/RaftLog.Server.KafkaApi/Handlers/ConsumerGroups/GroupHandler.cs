@@ -9,8 +9,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>Base class for handlers of group coordinator requests.</summary>
 /// <remarks>
-/// A request is posted to the shard's mailbox before the handler returns. Requests pipelined after a waiting join are therefore processed
-/// immediately; only their responses wait.
+/// A request is posted to the shard's mailbox before the handler returns. Requests pipelined after a waiting join are
+/// therefore processed immediately; only their responses wait.
 /// </remarks>
 internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coordinator)
     : RequestHandler<TRequest, TResponse>
@@ -18,7 +18,12 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
     where TResponse : class, IKafkaMessage<TResponse>
 {
     /// <summary>Decides a request about one group.</summary>
-    protected delegate GroupDecision Decide(GroupMachine machine, in GroupCaller caller, TRequest request, in DecisionTime now);
+    protected delegate GroupDecision Decide(
+        GroupMachine machine,
+        in GroupCaller caller,
+        TRequest request,
+        in DecisionTime now
+    );
 
     /// <summary>The group coordinator.</summary>
     protected GroupCoordinator Groups => coordinator;
@@ -30,8 +35,10 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
     protected void Deny(RequestContext context, TRequest request, ErrorCode error)
     {
         context.RecordError(error);
-        if (BuildErrorResponse(context, request, error) is { } response) context.Respond(response);
-        else context.CloseConnection();
+        if (BuildErrorResponse(context, request, error) is { } response)
+            context.Respond(response);
+        else
+            context.CloseConnection();
     }
 
     /// <summary>Submits the request to the group's coordinator and responds with the result.</summary>
@@ -39,7 +46,9 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
     /// <param name="groupId">The group id.</param>
     /// <param name="groupRequest">The request, or the part that the handler has not already rejected.</param>
     /// <param name="decide">The decision to run on the coordinator.</param>
-    /// <param name="finish">Builds the client's response from the coordinator's result, which is null if the coordinator was skipped.</param>
+    /// <param name="finish">
+    /// Builds the client's response from the coordinator's result, which is null if the coordinator was skipped.
+    /// </param>
     /// <param name="isNeeded">False to skip the coordinator because nothing is left to decide.</param>
     /// <param name="appendsNothing">See <see cref="ShardCall.AppendsNothing"/>.</param>
     protected void PostToCoordinator(
@@ -49,7 +58,8 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
         Decide decide,
         Func<TResponse?, TResponse>? finish = null,
         bool isNeeded = true,
-        bool appendsNothing = false)
+        bool appendsNothing = false
+    )
     {
         var call = new Call(this, context, groupRequest, decide, finish, appendsNothing);
         if (isNeeded)
@@ -75,21 +85,26 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
         TRequest groupRequest,
         Decide decide,
         Func<TResponse?, TResponse>? finish,
-        bool appendsNothing) : GroupCall, IPendingWork
+        bool appendsNothing
+    ) : GroupCall, IPendingWork
     {
         internal override bool AppendsNothing => appendsNothing;
 
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, context), groupRequest, now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
+            decide(machine, GroupCallers.Caller(this, context), groupRequest, now);
 
         internal override void Respond(object response) =>
             handler.Respond(context, finish is null ? (TResponse)response : finish((TResponse)response));
 
         internal override void Fail(ErrorCode error)
         {
-            if (!context.IsCompleted) handler.Fail(context, groupRequest, finish, error);
+            if (!context.IsCompleted)
+                handler.Fail(context, groupRequest, finish, error);
         }
 
-        /// <summary>A member whose connection broke stays a member until its session ends, because it may be reconnecting.</summary>
+        /// <summary>
+        /// A member whose connection broke stays a member until its session ends, because it may be reconnecting.
+        /// </summary>
         public void Abandon()
         {
             // Nothing to release: the coordinator's response is discarded.
@@ -100,10 +115,17 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
     }
 
     /// <summary>Responds with the coordinator's error, merged with the handler's own results.</summary>
-    private void Fail(RequestContext context, TRequest groupRequest, Func<TResponse?, TResponse>? finish, ErrorCode error)
+    private void Fail(
+        RequestContext context,
+        TRequest groupRequest,
+        Func<TResponse?, TResponse>? finish,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
-        if (BuildErrorResponse(context, groupRequest, error) is { } response) context.Respond(finish is null ? response : finish(response));
-        else context.CloseConnection();
+        if (BuildErrorResponse(context, groupRequest, error) is { } response)
+            context.Respond(finish is null ? response : finish(response));
+        else
+            context.CloseConnection();
     }
 }

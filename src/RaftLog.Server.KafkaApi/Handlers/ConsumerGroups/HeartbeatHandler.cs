@@ -26,13 +26,20 @@ internal sealed class HeartbeatHandler(IAuthorizer authorizer, GroupCoordinator 
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, HeartbeatRequest requested, in DecisionTime now) => machine.DecideHeartbeat(caller, requested, now),
-            appendsNothing: true);
+            static (GroupMachine machine, in GroupCaller caller, HeartbeatRequest requested, in DecisionTime now) =>
+                machine.DecideHeartbeat(caller, requested, now),
+            appendsNothing: true
+        );
     }
 
     /// <inheritdoc/>
-    protected override HeartbeatResponse BuildErrorResponse(RequestContext context, HeartbeatRequest request, ErrorCode error) =>
-        // As in Kafka, a loading coordinator reports no error: it knows of no rebalance, so the member keeps its generation.
+    protected override HeartbeatResponse BuildErrorResponse(
+        RequestContext context,
+        HeartbeatRequest request,
+        ErrorCode error
+    ) =>
+        // As in Kafka, a loading coordinator reports no error: it knows of no rebalance, so the member keeps its
+        // generation.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.None : error };
 
     /// <inheritdoc/>

@@ -10,9 +10,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>JoinGroup (key 11), versions 0-9.</summary>
 /// <remarks>
-/// Responds when the next generation's members are known. v1 rebalance timeout; v4 MEMBER_ID_REQUIRED (KIP-394); v5 static members (KIP-345); v6
-/// flexible; v7 protocol type; v8 reason; v9 skip assignment (KIP-814). Divergences from Kafka: a member's second join fails its first with
-/// REBALANCE_IN_PROGRESS, whereas Kafka never responds to the first.
+/// Responds when the next generation's members are known. v1 rebalance timeout; v4 MEMBER_ID_REQUIRED (KIP-394); v5
+/// static members (KIP-345); v6 flexible; v7 protocol type; v8 reason; v9 skip assignment (KIP-814). Divergences from
+/// Kafka: a member's second join fails its first with REBALANCE_IN_PROGRESS, whereas Kafka never responds to the first.
 /// </remarks>
 internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<JoinGroupRequest, JoinGroupResponse>(coordinator)
@@ -29,17 +29,30 @@ internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator 
         }
 
         // Copy the metadata: the group retains it, and the frame's buffer is reused after this returns.
-        foreach (var protocol in request.Protocols) protocol.Metadata = protocol.Metadata.ToArray();
+        foreach (var protocol in request.Protocols)
+            protocol.Metadata = protocol.Metadata.ToArray();
         PostToCoordinator(
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, JoinGroupRequest requested, in DecisionTime now) => machine.DecideJoin(caller, requested, now));
+            static (GroupMachine machine, in GroupCaller caller, JoinGroupRequest requested, in DecisionTime now) =>
+                machine.DecideJoin(caller, requested, now)
+        );
     }
 
     /// <inheritdoc/>
-    protected override JoinGroupResponse BuildErrorResponse(RequestContext context, JoinGroupRequest request, ErrorCode error) =>
-        new() { ErrorCode = error, MemberId = request.MemberId, GenerationId = NoGeneration, ProtocolName = "" };
+    protected override JoinGroupResponse BuildErrorResponse(
+        RequestContext context,
+        JoinGroupRequest request,
+        ErrorCode error
+    ) =>
+        new()
+        {
+            ErrorCode = error,
+            MemberId = request.MemberId,
+            GenerationId = NoGeneration,
+            ProtocolName = "",
+        };
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(JoinGroupResponse response) => response.ErrorCode;

@@ -9,7 +9,9 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>LeaveGroup (key 13), versions 0-5.</summary>
-/// <remarks>v3 multiple members, with per-member errors; v4 flexible; v5 reason. Divergences from Kafka: none.</remarks>
+/// <remarks>
+/// v3 multiple members, with per-member errors; v4 flexible; v5 reason. Divergences from Kafka: none.
+/// </remarks>
 internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(coordinator)
 {
@@ -26,15 +28,23 @@ internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, LeaveGroupRequest requested, in DecisionTime now) => machine.DecideLeave(caller, requested, now));
+            static (GroupMachine machine, in GroupCaller caller, LeaveGroupRequest requested, in DecisionTime now) =>
+                machine.DecideLeave(caller, requested, now)
+        );
     }
 
     /// <inheritdoc/>
-    protected override LeaveGroupResponse BuildErrorResponse(RequestContext context, LeaveGroupRequest request, ErrorCode error) => new() { ErrorCode = error };
+    protected override LeaveGroupResponse BuildErrorResponse(
+        RequestContext context,
+        LeaveGroupRequest request,
+        ErrorCode error
+    ) => new() { ErrorCode = error };
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(LeaveGroupResponse response) =>
         response.ErrorCode != ErrorCode.None
             ? response.ErrorCode
-            : response.Members.Select(static member => member.ErrorCode).FirstOrDefault(static error => error != ErrorCode.None);
+            : response
+                .Members.Select(static member => member.ErrorCode)
+                .FirstOrDefault(static error => error != ErrorCode.None);
 }

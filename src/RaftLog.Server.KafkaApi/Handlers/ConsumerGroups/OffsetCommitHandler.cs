@@ -11,14 +11,14 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>OffsetCommit (key 8), versions 2-10.</summary>
 /// <remarks>
-/// v2-4 per-request retention time; v6 leader epochs; v7 static members; v8 flexible; v10 topic ids. An empty group id is allowed, for old clients.
-/// Divergences from Kafka: none.
+/// v2-4 per-request retention time; v6 leader epochs; v7 static members; v8 flexible; v10 topic ids. An empty group id
+/// is allowed, for old clients. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class OffsetCommitHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
-    GroupCoordinator coordinator)
-    : GroupHandler<OffsetCommitRequest, OffsetCommitResponse>(coordinator)
+    GroupCoordinator coordinator
+) : GroupHandler<OffsetCommitRequest, OffsetCommitResponse>(coordinator)
 {
     private const short TopicIdsFromVersion = 10;
 
@@ -31,23 +31,35 @@ internal sealed class OffsetCommitHandler(
             return;
         }
 
-        var commit = new FilteredOffsetCommit(authorizer, cluster, context, request, hasTopicIds: context.Version >= TopicIdsFromVersion);
+        var commit = new FilteredOffsetCommit(
+            authorizer,
+            cluster,
+            context,
+            request,
+            hasTopicIds: context.Version >= TopicIdsFromVersion
+        );
         PostToCoordinator(
             context,
             request.GroupId,
             commit.Accepted,
-            static (GroupMachine machine, in GroupCaller caller, OffsetCommitRequest requested, in DecisionTime now) => machine.DecideOffsetCommit(caller, requested, now),
+            static (GroupMachine machine, in GroupCaller caller, OffsetCommitRequest requested, in DecisionTime now) =>
+                machine.DecideOffsetCommit(caller, requested, now),
             commit.Merge,
-            isNeeded: commit.Accepted.Topics.Count > 0);
+            isNeeded: commit.Accepted.Topics.Count > 0
+        );
     }
 
     /// <inheritdoc/>
-    protected override OffsetCommitResponse BuildErrorResponse(RequestContext context, OffsetCommitRequest request, ErrorCode error) =>
-        FilteredOffsetCommit.ErrorResponse(request, error);
+    protected override OffsetCommitResponse BuildErrorResponse(
+        RequestContext context,
+        OffsetCommitRequest request,
+        ErrorCode error
+    ) => FilteredOffsetCommit.ErrorResponse(request, error);
 
     /// <inheritdoc/>
-    protected override ErrorCode ErrorOf(OffsetCommitResponse response) => response.Topics
-        .SelectMany(static topic => topic.Partitions)
-        .Select(static row => row.ErrorCode)
-        .FirstOrDefault(static error => error != ErrorCode.None);
+    protected override ErrorCode ErrorOf(OffsetCommitResponse response) =>
+        response
+            .Topics.SelectMany(static topic => topic.Partitions)
+            .Select(static row => row.ErrorCode)
+            .FirstOrDefault(static error => error != ErrorCode.None);
 }

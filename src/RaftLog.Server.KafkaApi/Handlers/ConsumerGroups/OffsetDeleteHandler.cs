@@ -10,12 +10,14 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>OffsetDelete (key 47), version 0.</summary>
-/// <remarks>Offsets of topics that the group subscribes to cannot be deleted (KIP-496). Divergences from Kafka: none.</remarks>
+/// <remarks>
+/// Offsets of topics that the group subscribes to cannot be deleted (KIP-496). Divergences from Kafka: none.
+/// </remarks>
 internal sealed class OffsetDeleteHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
-    GroupCoordinator coordinator)
-    : GroupHandler<OffsetDeleteRequest, OffsetDeleteResponse>(coordinator)
+    GroupCoordinator coordinator
+) : GroupHandler<OffsetDeleteRequest, OffsetDeleteResponse>(coordinator)
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, OffsetDeleteRequest request)
@@ -30,26 +32,38 @@ internal sealed class OffsetDeleteHandler(
             context,
             request.GroupId,
             Accepted(context, request, out var outcomes),
-            static (GroupMachine machine, in GroupCaller caller, OffsetDeleteRequest requested, in DecisionTime _) => machine.DecideOffsetDelete(caller, requested),
+            static (GroupMachine machine, in GroupCaller caller, OffsetDeleteRequest requested, in DecisionTime _) =>
+                machine.DecideOffsetDelete(caller, requested),
             result => Merge(request, outcomes, result),
-            isNeeded: true);
+            isNeeded: true
+        );
     }
 
     /// <inheritdoc/>
-    protected override OffsetDeleteResponse BuildErrorResponse(RequestContext context, OffsetDeleteRequest request, ErrorCode error) => new() { ErrorCode = error };
+    protected override OffsetDeleteResponse BuildErrorResponse(
+        RequestContext context,
+        OffsetDeleteRequest request,
+        ErrorCode error
+    ) => new() { ErrorCode = error };
 
     /// <inheritdoc/>
-    protected override ErrorCode ErrorOf(OffsetDeleteResponse response) => response.ErrorCode != ErrorCode.None
-        ? response.ErrorCode
-        : response.Topics
-            .SelectMany(static topic => topic.Partitions)
-            .Select(static row => row.ErrorCode)
-            .FirstOrDefault(static error => error != ErrorCode.None);
+    protected override ErrorCode ErrorOf(OffsetDeleteResponse response) =>
+        response.ErrorCode != ErrorCode.None
+            ? response.ErrorCode
+            : response
+                .Topics.SelectMany(static topic => topic.Partitions)
+                .Select(static row => row.ErrorCode)
+                .FirstOrDefault(static error => error != ErrorCode.None);
 
-    private static OffsetDeleteResponse Merge(OffsetDeleteRequest request, ErrorCode[] outcomes, OffsetDeleteResponse? decided)
+    private static OffsetDeleteResponse Merge(
+        OffsetDeleteRequest request,
+        ErrorCode[] outcomes,
+        OffsetDeleteResponse? decided
+    )
     {
         // A group-level error replaces the per-partition results.
-        if (decided is null || decided.ErrorCode != ErrorCode.None) return decided ?? new OffsetDeleteResponse();
+        if (decided is null || decided.ErrorCode != ErrorCode.None)
+            return decided ?? new OffsetDeleteResponse();
         var rest = decided.Topics.SelectMany(static topic => topic.Partitions).GetEnumerator();
         var response = new OffsetDeleteResponse();
         var index = 0;
@@ -59,8 +73,15 @@ internal sealed class OffsetDeleteHandler(
             foreach (var partition in topic.Partitions)
             {
                 var outcome = outcomes[index++];
-                if (outcome == ErrorCode.None && rest.MoveNext()) outcome = rest.Current.ErrorCode;
-                rows.Partitions.Add(new OffsetDeleteResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcome });
+                if (outcome == ErrorCode.None && rest.MoveNext())
+                    outcome = rest.Current.ErrorCode;
+                rows.Partitions.Add(
+                    new OffsetDeleteResponse.Partition
+                    {
+                        PartitionIndex = partition.PartitionIndex,
+                        ErrorCode = outcome,
+                    }
+                );
             }
 
             response.Topics.Add(rows);
@@ -81,14 +102,17 @@ internal sealed class OffsetDeleteHandler(
             var rows = new OffsetDeleteRequest.Topic { Name = topic.Name };
             foreach (var partition in topic.Partitions)
             {
-                var outcome = !isAllowed ? ErrorCode.TopicAuthorizationFailed
+                var outcome =
+                    !isAllowed ? ErrorCode.TopicAuthorizationFailed
                     : (uint)partition.PartitionIndex >= (uint)partitions ? ErrorCode.UnknownTopicOrPartition
                     : ErrorCode.None;
                 errors.Add(outcome);
-                if (outcome == ErrorCode.None) rows.Partitions.Add(partition);
+                if (outcome == ErrorCode.None)
+                    rows.Partitions.Add(partition);
             }
 
-            if (rows.Partitions.Count > 0) accepted.Topics.Add(rows);
+            if (rows.Partitions.Count > 0)
+                accepted.Topics.Add(rows);
         }
 
         outcomes = [.. errors];

@@ -10,9 +10,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>OffsetFetch (key 9), versions 1-10.</summary>
 /// <remarks>
-/// v2 all topics, group errors; v5 leader epochs; v6 flexible; v7 require_stable (KIP-447); v8 multiple groups; v9 member epochs (KIP-848); v10 topic
-/// ids. In v1 a group error is set on every partition, because those clients treat an empty response as "no offset" (KP-66). Divergences from Kafka:
-/// none.
+/// v2 all topics, group errors; v5 leader epochs; v6 flexible; v7 require_stable (KIP-447); v8 multiple groups; v9
+/// member epochs (KIP-848); v10 topic ids. In v1 a group error is set on every partition, because those clients treat
+/// an empty response as "no offset" (KP-66). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadata cluster, GroupCoordinator coordinator)
     : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>
@@ -26,14 +26,20 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
     protected override void Handle(RequestContext context, OffsetFetchRequest request)
     {
         var requested = GroupsOf(context, request);
-        var fanOut = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, requested.Count, rows => Respond(context, request, rows));
-        for (var i = 0; i < requested.Count; i++) AddGroup(context, fanOut, i, requested[i], request.RequireStable);
+        var fanOut = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, requested.Count, rows =>
+            Respond(context, request, rows)
+        );
+        for (var i = 0; i < requested.Count; i++)
+            AddGroup(context, fanOut, i, requested[i], request.RequireStable);
         fanOut.Start();
     }
 
     /// <inheritdoc/>
-    protected override OffsetFetchResponse BuildErrorResponse(RequestContext context, OffsetFetchRequest request, ErrorCode error) =>
-        ResponseOf(context, request, [.. GroupsOf(context, request).Select(group => Failed(group, error))]);
+    protected override OffsetFetchResponse BuildErrorResponse(
+        RequestContext context,
+        OffsetFetchRequest request,
+        ErrorCode error
+    ) => ResponseOf(context, request, [.. GroupsOf(context, request).Select(group => Failed(group, error))]);
 
     /// <summary>Returns the requested groups. Before v8 there is a single group, in top-level fields.</summary>
     private static List<OffsetFetchRequest.Group> GroupsOf(RequestContext context, OffsetFetchRequest request) =>
@@ -44,71 +50,90 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
                 new OffsetFetchRequest.Group
                 {
                     GroupId = request.GroupId,
-                    Topics = request.Topics?.Select(static topic => new OffsetFetchRequest.TopicsRow
-                    {
-                        Name = topic.Name,
-                        PartitionIndexes = topic.PartitionIndexes,
-                    }).ToList(),
+                    Topics = request
+                        .Topics?.Select(static topic => new OffsetFetchRequest.TopicsRow
+                        {
+                            Name = topic.Name,
+                            PartitionIndexes = topic.PartitionIndexes,
+                        })
+                        .ToList(),
                 },
             ];
 
-    private static OffsetFetchResponse.Group Failed(OffsetFetchRequest.Group group, ErrorCode error) => new()
-    {
-        GroupId = group.GroupId,
-        ErrorCode = error,
-    };
+    private static OffsetFetchResponse.Group Failed(OffsetFetchRequest.Group group, ErrorCode error) =>
+        new() { GroupId = group.GroupId, ErrorCode = error };
 
-    private static OffsetFetchResponse.TopicsRow FailedTopic(OffsetFetchRequest.TopicsRow topic, ErrorCode error) => new()
-    {
-        Name = topic.Name,
-        TopicId = topic.TopicId,
-        Partitions =
-        [
-            .. topic.PartitionIndexes.Select(partition => new OffsetFetchResponse.Partitions
-            {
-                PartitionIndex = partition,
-                CommittedOffset = NoOffset,
-                Metadata = "",
-                ErrorCode = error,
-            }),
-        ],
-    };
+    private static OffsetFetchResponse.TopicsRow FailedTopic(OffsetFetchRequest.TopicsRow topic, ErrorCode error) =>
+        new()
+        {
+            Name = topic.Name,
+            TopicId = topic.TopicId,
+            Partitions =
+            [
+                .. topic.PartitionIndexes.Select(partition => new OffsetFetchResponse.Partitions
+                {
+                    PartitionIndex = partition,
+                    CommittedOffset = NoOffset,
+                    Metadata = "",
+                    ErrorCode = error,
+                }),
+            ],
+        };
 
-    private static OffsetFetchResponse ResponseOf(RequestContext context, OffsetFetchRequest request, OffsetFetchResponse.Group[] rows)
+    private static OffsetFetchResponse ResponseOf(
+        RequestContext context,
+        OffsetFetchRequest request,
+        OffsetFetchResponse.Group[] rows
+    )
     {
-        if (context.Version >= SeveralGroupsFromVersion) return new OffsetFetchResponse { Groups = [.. rows] };
+        if (context.Version >= SeveralGroupsFromVersion)
+            return new OffsetFetchResponse { Groups = [.. rows] };
         var group = rows[0];
         var topics = group.Topics;
         if (group.ErrorCode != ErrorCode.None && context.Version < GroupErrorsFromVersion)
         {
-            topics = [.. GroupsOf(context, request)[0].Topics!.Select(topic => FailedTopic(topic, group.ErrorCode))]; // not nullable in v1
+            // not nullable in v1
+            topics = [.. GroupsOf(context, request)[0].Topics!.Select(topic => FailedTopic(topic, group.ErrorCode))];
         }
 
         return new OffsetFetchResponse
         {
             ErrorCode = context.Version >= GroupErrorsFromVersion ? group.ErrorCode : ErrorCode.None,
-            Topics = [.. topics.Select(static topic => new OffsetFetchResponse.Topic
-            {
-                Name = topic.Name,
-                Partitions = [.. topic.Partitions.Select(static row => new OffsetFetchResponse.Partition
+            Topics =
+            [
+                .. topics.Select(static topic => new OffsetFetchResponse.Topic
                 {
-                    PartitionIndex = row.PartitionIndex,
-                    CommittedOffset = row.CommittedOffset,
-                    CommittedLeaderEpoch = row.CommittedLeaderEpoch,
-                    Metadata = row.Metadata,
-                    ErrorCode = row.ErrorCode,
-                })],
-            })],
+                    Name = topic.Name,
+                    Partitions =
+                    [
+                        .. topic.Partitions.Select(static row => new OffsetFetchResponse.Partition
+                        {
+                            PartitionIndex = row.PartitionIndex,
+                            CommittedOffset = row.CommittedOffset,
+                            CommittedLeaderEpoch = row.CommittedLeaderEpoch,
+                            Metadata = row.Metadata,
+                            ErrorCode = row.ErrorCode,
+                        }),
+                    ],
+                }),
+            ],
         };
     }
 
     private static void Respond(RequestContext context, OffsetFetchRequest request, OffsetFetchResponse.Group[] rows)
     {
-        foreach (var row in rows) context.RecordError(row.ErrorCode);
+        foreach (var row in rows)
+            context.RecordError(row.ErrorCode);
         context.Respond(ResponseOf(context, request, rows));
     }
 
-    private void AddGroup(RequestContext context, GroupFanOut<OffsetFetchResponse.Group> fanOut, int index, OffsetFetchRequest.Group group, bool requireStable)
+    private void AddGroup(
+        RequestContext context,
+        GroupFanOut<OffsetFetchResponse.Group> fanOut,
+        int index,
+        OffsetFetchRequest.Group group,
+        bool requireStable
+    )
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId))
         {
@@ -130,14 +155,20 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
             group.GroupId,
             (machine, caller) => machine.DecideOffsetFetch(caller, accepted, requireStable),
             error => Failed(group, error),
-            row => Finish(context, image, group, rejected, row));
+            row => Finish(context, image, group, rejected, row)
+        );
     }
 
     /// <summary>
-    /// Returns the topics to pass to the coordinator, with names resolved. Unknown ids and unauthorized topics go into <c>refused</c>.
+    /// Returns the topics to pass to the coordinator, with names resolved. Unknown ids and unauthorized topics go into
+    /// <c>refused</c>.
     /// </summary>
     private List<OffsetFetchRequest.TopicsRow> Accepted(
-        RequestContext context, MetadataImage image, List<OffsetFetchRequest.TopicsRow> requested, Dictionary<int, OffsetFetchResponse.TopicsRow> rejected)
+        RequestContext context,
+        MetadataImage image,
+        List<OffsetFetchRequest.TopicsRow> requested,
+        Dictionary<int, OffsetFetchResponse.TopicsRow> rejected
+    )
     {
         var accepted = new List<OffsetFetchRequest.TopicsRow>();
         for (var i = 0; i < requested.Count; i++)
@@ -154,42 +185,59 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
                 name = topic.Name;
             }
 
-            if (MayDescribe(context, name)) accepted.Add(new OffsetFetchRequest.TopicsRow { Name = name, TopicId = requested[i].TopicId, PartitionIndexes = requested[i].PartitionIndexes });
-            else rejected.Add(i, FailedTopic(requested[i], ErrorCode.TopicAuthorizationFailed));
+            if (MayDescribe(context, name))
+                accepted.Add(
+                    new OffsetFetchRequest.TopicsRow
+                    {
+                        Name = name,
+                        TopicId = requested[i].TopicId,
+                        PartitionIndexes = requested[i].PartitionIndexes,
+                    }
+                );
+            else
+                rejected.Add(i, FailedTopic(requested[i], ErrorCode.TopicAuthorizationFailed));
         }
 
         return accepted;
     }
 
     /// <summary>
-    /// Merges the coordinator's results with the local rejections in request order. For an all-topics request, omits unauthorized topics instead.
+    /// Merges the coordinator's results with the local rejections in request order. For an all-topics request, omits
+    /// unauthorized topics instead.
     /// </summary>
     private OffsetFetchResponse.Group Finish(
         RequestContext context,
         MetadataImage image,
         OffsetFetchRequest.Group requested,
         Dictionary<int, OffsetFetchResponse.TopicsRow> rejected,
-        OffsetFetchResponse.Group decided)
+        OffsetFetchResponse.Group decided
+    )
     {
-        if (decided.ErrorCode != ErrorCode.None) return decided;
+        if (decided.ErrorCode != ErrorCode.None)
+            return decided;
         if (requested.Topics is null)
         {
             decided.Topics.RemoveAll(topic => !MayDescribe(context, topic.Name, OnDenial.Omit));
-            if (context.Version < TopicIdsFromVersion) return decided;
+            if (context.Version < TopicIdsFromVersion)
+                return decided;
 
             // Omit deleted topics: they have no id, and this version cannot return names.
-            foreach (var topic in decided.Topics) topic.TopicId = image.TryGetTopic(topic.Name, out var found) ? found.Id : Guid.Empty;
+            foreach (var topic in decided.Topics)
+                topic.TopicId = image.TryGetTopic(topic.Name, out var found) ? found.Id : Guid.Empty;
             decided.Topics.RemoveAll(static topic => topic.TopicId == Guid.Empty);
             return decided;
         }
 
-        if (rejected.Count == 0) return decided;
+        if (rejected.Count == 0)
+            return decided;
         var rest = decided.Topics.GetEnumerator();
         var topics = new List<OffsetFetchResponse.TopicsRow>();
         for (var i = 0; i < requested.Topics.Count; i++)
         {
-            if (rejected.TryGetValue(i, out var row)) topics.Add(row);
-            else if (rest.MoveNext()) topics.Add(rest.Current);
+            if (rejected.TryGetValue(i, out var row))
+                topics.Add(row);
+            else if (rest.MoveNext())
+                topics.Add(rest.Current);
         }
 
         decided.Topics = topics;

@@ -10,8 +10,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>SyncGroup (key 14), versions 0-5.</summary>
 /// <remarks>
-/// Responds when the leader's assignment is stored. v3 static members; v4 flexible; v5 protocol type and name are verified (KIP-559). Divergences
-/// from Kafka: a member's second sync fails its first with REBALANCE_IN_PROGRESS.
+/// Responds when the leader's assignment is stored. v3 static members; v4 flexible; v5 protocol type and name are
+/// verified (KIP-559). Divergences from Kafka: a member's second sync fails its first with REBALANCE_IN_PROGRESS.
 /// </remarks>
 internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<SyncGroupRequest, SyncGroupResponse>(coordinator)
@@ -26,17 +26,25 @@ internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator 
         }
 
         // Copy the assignments: the group retains them, and the frame's buffer is reused.
-        foreach (var row in request.Assignments) row.Assignment = row.Assignment.ToArray();
+        foreach (var row in request.Assignments)
+            row.Assignment = row.Assignment.ToArray();
         PostToCoordinator(
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, SyncGroupRequest requested, in DecisionTime now) => machine.DecideSync(caller, requested, now));
+            static (GroupMachine machine, in GroupCaller caller, SyncGroupRequest requested, in DecisionTime now) =>
+                machine.DecideSync(caller, requested, now)
+        );
     }
 
     /// <inheritdoc/>
-    protected override SyncGroupResponse BuildErrorResponse(RequestContext context, SyncGroupRequest request, ErrorCode error) =>
-        // A loading coordinator has lost the rebalance state, so the member must rejoin. Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here.
+    protected override SyncGroupResponse BuildErrorResponse(
+        RequestContext context,
+        SyncGroupRequest request,
+        ErrorCode error
+    ) =>
+        // A loading coordinator has lost the rebalance state, so the member must rejoin. Clients do not expect
+        // COORDINATOR_LOAD_IN_PROGRESS here.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.RebalanceInProgress : error };
 
     /// <inheritdoc/>

@@ -14,15 +14,15 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>TxnOffsetCommit (key 28), versions 0-5.</summary>
 /// <remarks>
-/// v2 leader epochs; v3 flexible, and identifies the consumer for fencing (KIP-447); v4 TRANSACTION_ABORTABLE; v5 adds the group's offsets partition
-/// to the transaction, replacing AddOffsetsToTxn (KIP-890). Divergences from Kafka: none.
+/// v2 leader epochs; v3 flexible, and identifies the consumer for fencing (KIP-447); v4 TRANSACTION_ABORTABLE; v5 adds
+/// the group's offsets partition to the transaction, replacing AddOffsetsToTxn (KIP-890). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class TxnOffsetCommitHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
     GroupCoordinator groups,
-    TransactionService transactions)
-    : GroupHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(groups)
+    TransactionService transactions
+) : GroupHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(groups)
 {
     private const short AddsPartitionFromVersion = 5;
 
@@ -48,52 +48,70 @@ internal sealed class TxnOffsetCommitHandler(
     }
 
     /// <inheritdoc/>
-    protected override TxnOffsetCommitResponse BuildErrorResponse(RequestContext context, TxnOffsetCommitRequest request, ErrorCode error) =>
-        ResponseOf(FilteredOffsetCommit.ErrorResponse(CommitOf(request), error));
+    protected override TxnOffsetCommitResponse BuildErrorResponse(
+        RequestContext context,
+        TxnOffsetCommitRequest request,
+        ErrorCode error
+    ) => ResponseOf(FilteredOffsetCommit.ErrorResponse(CommitOf(request), error));
 
     /// <inheritdoc/>
-    protected override ErrorCode ErrorOf(TxnOffsetCommitResponse response) => response.Topics
-        .SelectMany(static topic => topic.Partitions)
-        .FirstOrDefault(static row => row.ErrorCode != ErrorCode.None)?.ErrorCode ?? ErrorCode.None;
+    protected override ErrorCode ErrorOf(TxnOffsetCommitResponse response) =>
+        response
+            .Topics.SelectMany(static topic => topic.Partitions)
+            .FirstOrDefault(static row => row.ErrorCode != ErrorCode.None)
+            ?.ErrorCode
+        ?? ErrorCode.None;
 
-    private static OffsetCommitRequest CommitOf(TxnOffsetCommitRequest request) => new()
-    {
-        GroupId = request.GroupId,
-        GenerationIdOrMemberEpoch = request.GenerationId,
-        MemberId = request.MemberId,
-        GroupInstanceId = request.GroupInstanceId,
-        Topics = request.Topics.ConvertAll(static topic => new OffsetCommitRequest.Topic
+    private static OffsetCommitRequest CommitOf(TxnOffsetCommitRequest request) =>
+        new()
         {
-            Name = topic.Name,
-            Partitions = topic.Partitions.ConvertAll(static row => new OffsetCommitRequest.Partition
+            GroupId = request.GroupId,
+            GenerationIdOrMemberEpoch = request.GenerationId,
+            MemberId = request.MemberId,
+            GroupInstanceId = request.GroupInstanceId,
+            Topics = request.Topics.ConvertAll(static topic => new OffsetCommitRequest.Topic
             {
-                PartitionIndex = row.PartitionIndex,
-                CommittedOffset = row.CommittedOffset,
-                CommittedLeaderEpoch = row.CommittedLeaderEpoch,
-                CommittedMetadata = row.CommittedMetadata,
+                Name = topic.Name,
+                Partitions = topic.Partitions.ConvertAll(static row => new OffsetCommitRequest.Partition
+                {
+                    PartitionIndex = row.PartitionIndex,
+                    CommittedOffset = row.CommittedOffset,
+                    CommittedLeaderEpoch = row.CommittedLeaderEpoch,
+                    CommittedMetadata = row.CommittedMetadata,
+                }),
             }),
-        }),
-    };
+        };
 
-    private static TxnOffsetCommitResponse ResponseOf(OffsetCommitResponse response) => new()
-    {
-        Topics = response.Topics.ConvertAll(static topic => new TxnOffsetCommitResponse.Topic
+    private static TxnOffsetCommitResponse ResponseOf(OffsetCommitResponse response) =>
+        new()
         {
-            Name = topic.Name,
-            Partitions = topic.Partitions.ConvertAll(
-                static row => new TxnOffsetCommitResponse.Partition { PartitionIndex = row.PartitionIndex, ErrorCode = row.ErrorCode }),
-        }),
-    };
+            Topics = response.Topics.ConvertAll(static topic => new TxnOffsetCommitResponse.Topic
+            {
+                Name = topic.Name,
+                Partitions = topic.Partitions.ConvertAll(static row => new TxnOffsetCommitResponse.Partition
+                {
+                    PartitionIndex = row.PartitionIndex,
+                    ErrorCode = row.ErrorCode,
+                }),
+            }),
+        };
 
     private ErrorCode Check(RequestContext context, TxnOffsetCommitRequest request)
     {
-        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId)) return ErrorCode.TransactionalIdAuthorizationFailed;
-        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId)) return ErrorCode.GroupAuthorizationFailed;
+        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
+            return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
+            return ErrorCode.GroupAuthorizationFailed;
         return request.GroupId.Length == 0 ? ErrorCode.InvalidGroupId : ErrorCode.None;
     }
 
-    private sealed class Commit(TxnOffsetCommitHandler handler, TransactionService transactions, RequestContext context, TxnOffsetCommitRequest request, FilteredOffsetCommit commit)
-        : TransactionalCommit(request.TransactionalId, request.ProducerId, request.ProducerEpoch), IPendingWork
+    private sealed class Commit(
+        TxnOffsetCommitHandler handler,
+        TransactionService transactions,
+        RequestContext context,
+        TxnOffsetCommitRequest request,
+        FilteredOffsetCommit commit
+    ) : TransactionalCommit(request.TransactionalId, request.ProducerId, request.ProducerEpoch), IPendingWork
     {
         public void Abandon()
         {
@@ -102,17 +120,25 @@ internal sealed class TxnOffsetCommitHandler(
 
         public void CompleteEarly() => Fail(ErrorCode.NotCoordinator);
 
-        internal override Task<ErrorCode> VerifyAsync(TopicPartition partition) => transactions.JoinAsync(
-            TransactionalId, ProducerId, ProducerEpoch, [partition], adds: context.Version >= AddsPartitionFromVersion);
+        internal override Task<ErrorCode> VerifyAsync(TopicPartition partition) =>
+            transactions.JoinAsync(
+                TransactionalId,
+                ProducerId,
+                ProducerEpoch,
+                [partition],
+                adds: context.Version >= AddsPartitionFromVersion
+            );
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
             machine.DecideTransactionalCommit(GroupCallers.Caller(this, context), commit.Accepted, now);
 
-        internal override void Respond(object response) => handler.Respond(context, ResponseOf(commit.Merge((OffsetCommitResponse)response)));
+        internal override void Respond(object response) =>
+            handler.Respond(context, ResponseOf(commit.Merge((OffsetCommitResponse)response)));
 
         internal override void Fail(ErrorCode error)
         {
-            if (!context.IsCompleted) Respond(FilteredOffsetCommit.ErrorResponse(commit.Accepted, error));
+            if (!context.IsCompleted)
+                Respond(FilteredOffsetCommit.ErrorResponse(commit.Accepted, error));
         }
     }
 }

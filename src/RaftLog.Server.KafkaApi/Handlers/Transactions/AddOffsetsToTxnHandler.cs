@@ -13,33 +13,47 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>AddOffsetsToTxn (key 25), versions 0-4.</summary>
 /// <remarks>
-/// Adds the group's <c>__consumer_offsets</c> partition to the transaction (KP-51). v2 PRODUCER_FENCED; v3 flexible; v4 TRANSACTION_ABORTABLE.
-/// Divergences from Kafka: the request waits for the previous transaction to complete.
+/// Adds the group's <c>__consumer_offsets</c> partition to the transaction (KP-51). v2 PRODUCER_FENCED; v3 flexible; v4
+/// TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits for the previous transaction to complete.
 /// </remarks>
 internal sealed class AddOffsetsToTxnHandler(
     IAuthorizer authorizer,
     GroupCoordinator groups,
     TransactionService transactions,
-    ILogger logger)
-    : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<AddOffsetsToTxnResponse> ProcessAsync(RequestContext context, AddOffsetsToTxnRequest request)
+    protected override async Task<AddOffsetsToTxnResponse> ProcessAsync(
+        RequestContext context,
+        AddOffsetsToTxnRequest request
+    )
     {
-        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId)) return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
-        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId)) return BuildErrorResponse(context, request, ErrorCode.GroupAuthorizationFailed);
+        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
+            return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
+            return BuildErrorResponse(context, request, ErrorCode.GroupAuthorizationFailed);
 
         // Producers look for the group's coordinator only after this, so the topic may have to be created.
         var (offsetsPartitions, error) = await groups.LocateAsync([request.GroupId]);
-        if (error != ErrorCode.None) return BuildErrorResponse(context, request, error);
+        if (error != ErrorCode.None)
+            return BuildErrorResponse(context, request, error);
         var partition = new TopicPartition(TopicNames.ConsumerOffsets, offsetsPartitions[0].Partition);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
-        var response = await transactions.Coordinator.DecideAsync(new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true));
-        return response.Error == ErrorCode.None ? new AddOffsetsToTxnResponse() : BuildErrorResponse(context, request, response.Error);
+        var response = await transactions.Coordinator.DecideAsync(
+            new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true)
+        );
+        return response.Error == ErrorCode.None
+            ? new AddOffsetsToTxnResponse()
+            : BuildErrorResponse(context, request, response.Error);
     }
 
     /// <inheritdoc/>
-    protected override AddOffsetsToTxnResponse BuildErrorResponse(RequestContext context, AddOffsetsToTxnRequest request, ErrorCode error)
+    protected override AddOffsetsToTxnResponse BuildErrorResponse(
+        RequestContext context,
+        AddOffsetsToTxnRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
         return new AddOffsetsToTxnResponse { ErrorCode = error };

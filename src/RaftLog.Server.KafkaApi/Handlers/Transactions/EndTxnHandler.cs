@@ -11,30 +11,44 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>EndTxn (key 26), versions 0-5.</summary>
 /// <remarks>
-/// Responds once the commit or abort decision is committed; markers are written afterwards (KP-45). v2 PRODUCER_FENCED; v3 flexible; v4
-/// TRANSACTION_ABORTABLE; v5 protocol v2 (KIP-890). Divergences from Kafka: a retry succeeds while markers are still being written. In v5, committing
-/// a timed-out transaction returns TRANSACTION_ABORTABLE, so the producer can recover.
+/// Responds once the commit or abort decision is committed; markers are written afterwards (KP-45). v2 PRODUCER_FENCED;
+/// v3 flexible; v4 TRANSACTION_ABORTABLE; v5 protocol v2 (KIP-890). Divergences from Kafka: a retry succeeds while
+/// markers are still being written. In v5, committing a timed-out transaction returns TRANSACTION_ABORTABLE, so the
+/// producer can recover.
 /// </remarks>
 internal sealed class EndTxnHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
     TransactionService transactions,
-    ILogger logger)
-    : AsyncRequestHandler<EndTxnRequest, EndTxnResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<EndTxnRequest, EndTxnResponse>(logger)
 {
     private const short ProtocolV2FromVersion = 5;
 
     /// <inheritdoc/>
     protected override async Task<EndTxnResponse> ProcessAsync(RequestContext context, EndTxnRequest request)
     {
-        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId)) return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
+            return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
-        var end = new EndTransaction(request.TransactionalId, producer, request.Committed, context.Version >= ProtocolV2FromVersion);
+        var end = new EndTransaction(
+            request.TransactionalId,
+            producer,
+            request.Committed,
+            context.Version >= ProtocolV2FromVersion
+        );
 
         // Never resubmit a protocol v1 request: after waiting for the controller, it could end a later transaction.
-        var (error, next) = await (end.IsProtocolV2 ? Producers.DecideAsync(cluster, transactions, end) : transactions.Coordinator.DecideAsync(end));
-        if (error != ErrorCode.None) return BuildErrorResponse(context, request, error);
-        return end.IsProtocolV2 ? new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch } : new EndTxnResponse();
+        var (error, next) = await (
+            end.IsProtocolV2
+                ? Producers.DecideAsync(cluster, transactions, end)
+                : transactions.Coordinator.DecideAsync(end)
+        );
+        if (error != ErrorCode.None)
+            return BuildErrorResponse(context, request, error);
+        return end.IsProtocolV2
+            ? new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch }
+            : new EndTxnResponse();
     }
 
     /// <inheritdoc/>

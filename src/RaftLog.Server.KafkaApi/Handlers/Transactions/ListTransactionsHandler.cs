@@ -10,19 +10,22 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>ListTransactions (key 66), versions 0-2.</summary>
 /// <remarks>
-/// Lists the transactional ids that this broker coordinates; clients query every broker (KIP-664). v1 duration filter (KIP-994); v2 id pattern filter
-/// (KIP-1152). Divergences from Kafka: the cost of matching a pattern is bounded.
+/// Lists the transactional ids that this broker coordinates; clients query every broker (KIP-664). v1 duration filter
+/// (KIP-994); v2 id pattern filter (KIP-1152). Divergences from Kafka: the cost of matching a pattern is bounded.
 /// </remarks>
 internal sealed class ListTransactionsHandler(
     IAuthorizer authorizer,
     TransactionService transactions,
     PatternQueue patterns,
     TimeProvider calendar,
-    ILogger logger)
-    : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(logger)
+    ILogger logger
+) : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<ListTransactionsResponse> ProcessAsync(RequestContext context, ListTransactionsRequest request)
+    protected override async Task<ListTransactionsResponse> ProcessAsync(
+        RequestContext context,
+        ListTransactionsRequest request
+    )
     {
         // Filtering every id is too much work for a socket's thread.
         await Task.Yield();
@@ -31,25 +34,50 @@ internal sealed class ListTransactionsHandler(
         var nowMs = calendar.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var (ids, error) in await transactions.Coordinator.ListAsync())
         {
-            // Ignore NOT_COORDINATOR: the new leader lists those ids. Any other error, such as a loading shard, would make the list incomplete.
-            if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return BuildErrorResponse(context, request, error);
+            // Ignore NOT_COORDINATOR: the new leader lists those ids. Any other error, such as a loading shard, would
+            // make the list incomplete.
+            if (error is not (ErrorCode.None or ErrorCode.NotCoordinator))
+                return BuildErrorResponse(context, request, error);
             foreach (var (id, stored) in ids ?? [])
             {
-                if (authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnDenial.Omit) && filter.Matches(stored, nowMs))
-                    response.TransactionStates.Add(new() { TransactionalId = id, ProducerId = stored.Producer.Id, TransactionState = stored.Status.ToString() });
+                if (
+                    authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnDenial.Omit)
+                    && filter.Matches(stored, nowMs)
+                )
+                    response.TransactionStates.Add(
+                        new()
+                        {
+                            TransactionalId = id,
+                            ProducerId = stored.Producer.Id,
+                            TransactionState = stored.Status.ToString(),
+                        }
+                    );
             }
         }
 
-        if (request.TransactionalIdPattern is not { Length: > 0 } pattern) return response;
-        var result = await patterns.MatchAsync(pattern, response.TransactionStates.Select(static row => row.TransactionalId));
-        if (result is not { Problem: null }) return BuildErrorResponse(context, request, result is null ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.InvalidRegularExpression);
+        if (request.TransactionalIdPattern is not { Length: > 0 } pattern)
+            return response;
+        var result = await patterns.MatchAsync(
+            pattern,
+            response.TransactionStates.Select(static row => row.TransactionalId)
+        );
+        if (result is not { Problem: null })
+            return BuildErrorResponse(
+                context,
+                request,
+                result is null ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.InvalidRegularExpression
+            );
         var matches = result.Names.ToHashSet(StringComparer.Ordinal);
         response.TransactionStates.RemoveAll(row => !matches.Contains(row.TransactionalId));
         return response;
     }
 
     /// <inheritdoc/>
-    protected override ListTransactionsResponse BuildErrorResponse(RequestContext context, ListTransactionsRequest request, ErrorCode error)
+    protected override ListTransactionsResponse BuildErrorResponse(
+        RequestContext context,
+        ListTransactionsRequest request,
+        ErrorCode error
+    )
     {
         context.RecordError(error);
         return new ListTransactionsResponse { ErrorCode = error };

@@ -14,19 +14,28 @@ internal static class Producers
     /// True if transactions are enabled and the client may write with this transactional id. Otherwise callers return
     /// TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
     /// </summary>
-    internal static bool MayUseTransactionalId(IAuthorizer authorizer, TransactionService transactions, RequestContext context, string transactionalId) =>
-        transactions.IsEnabled && authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
+    internal static bool MayUseTransactionalId(
+        IAuthorizer authorizer,
+        TransactionService transactions,
+        RequestContext context,
+        string transactionalId
+    ) =>
+        transactions.IsEnabled
+        && authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
 
     /// <summary>
-    /// Allocates a producer id. Controller failures (failover, full disk, timeout) become COORDINATOR_LOAD_IN_PROGRESS, which Kafka also returns when
-    /// it has no ids and which every client retries. Java producers before 4.0 treat unexpected codes here as fatal.
+    /// Allocates a producer id. Controller failures (failover, full disk, timeout) become COORDINATOR_LOAD_IN_PROGRESS,
+    /// which Kafka also returns when it has no ids and which every client retries. Java producers before 4.0 treat
+    /// unexpected codes here as fatal.
     /// </summary>
     internal static async Task<(long ProducerId, ErrorCode Error)> NextIdAsync(IClusterMetadata cluster)
     {
         try
         {
             var next = await cluster.NextProducerIdAsync(CancellationToken.None);
-            return next.Error is ErrorCode.None or ErrorCode.UnknownServerError ? next : (ProducerIdentity.NoId, ErrorCode.CoordinatorLoadInProgress);
+            return next.Error is ErrorCode.None or ErrorCode.UnknownServerError
+                ? next
+                : (ProducerIdentity.NoId, ErrorCode.CoordinatorLoadInProgress);
         }
         catch (Exception e) when (e is MetadataUnavailableException or TimeoutException)
         {
@@ -35,15 +44,23 @@ internal static class Producers
     }
 
     /// <summary>
-    /// Submits a request that may need a new producer id to the coordinator. Few requests need an id, so it is allocated only after the coordinator
-    /// defers the request. Other requests therefore do not depend on the controller.
+    /// Submits a request that may need a new producer id to the coordinator. Few requests need an id, so it is
+    /// allocated only after the coordinator defers the request. Other requests therefore do not depend on the
+    /// controller.
     /// </summary>
-    internal static async Task<TransactionResponse> DecideAsync(IClusterMetadata cluster, TransactionService transactions, TransactionRequest request)
+    internal static async Task<TransactionResponse> DecideAsync(
+        IClusterMetadata cluster,
+        TransactionService transactions,
+        TransactionRequest request
+    )
     {
         var coordinator = transactions.Coordinator;
         var response = await coordinator.DecideAsync(request);
-        if (response.Error != ErrorCode.CoordinatorLoadInProgress) return response;
+        if (response.Error != ErrorCode.CoordinatorLoadInProgress)
+            return response;
         var (spare, error) = await NextIdAsync(cluster);
-        return error == ErrorCode.None ? await coordinator.DecideAsync(request with { SpareProducerId = spare }) : TransactionResponse.Rejected(error);
+        return error == ErrorCode.None
+            ? await coordinator.DecideAsync(request with { SpareProducerId = spare })
+            : TransactionResponse.Rejected(error);
     }
 }

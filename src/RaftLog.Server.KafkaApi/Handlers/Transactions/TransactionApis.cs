@@ -18,12 +18,37 @@ internal static class TransactionApis
         var transactions = services.Transactions;
         return
         [
-            Row(ApiKey.AddPartitionsToTxn, new AddPartitionsToTxnHandler(authorizer, cluster, transactions, logger), OnId(Write), new(Write, AclResource.Topic), new(ClusterAction, AclResource.Cluster)),
-            Row(ApiKey.AddOffsetsToTxn, new AddOffsetsToTxnHandler(authorizer, services.Groups, transactions, logger), OnId(Write), new(Read, AclResource.Group)),
+            Row(
+                ApiKey.AddPartitionsToTxn,
+                new AddPartitionsToTxnHandler(authorizer, cluster, transactions, logger),
+                OnId(Write),
+                new(Write, AclResource.Topic),
+                new(ClusterAction, AclResource.Cluster)
+            ),
+            Row(
+                ApiKey.AddOffsetsToTxn,
+                new AddOffsetsToTxnHandler(authorizer, services.Groups, transactions, logger),
+                OnId(Write),
+                new(Read, AclResource.Group)
+            ),
             Row(ApiKey.EndTxn, new EndTxnHandler(authorizer, cluster, transactions, logger), OnId(Write)),
-            Row(ApiKey.WriteTxnMarkers, new WriteTxnMarkersHandler(authorizer, cluster, transactions, services.Calendar, logger), new(Alter, AclResource.Cluster), new(ClusterAction, AclResource.Cluster)),
-            Row(ApiKey.DescribeTransactions, new DescribeTransactionsHandler(authorizer, transactions, logger), OnId(Describe), new(Describe, AclResource.Topic)),
-            Row(ApiKey.ListTransactions, new ListTransactionsHandler(authorizer, transactions, services.Patterns, services.Calendar, logger), OnId(Describe)),
+            Row(
+                ApiKey.WriteTxnMarkers,
+                new WriteTxnMarkersHandler(authorizer, cluster, transactions, services.Calendar, logger),
+                new(Alter, AclResource.Cluster),
+                new(ClusterAction, AclResource.Cluster)
+            ),
+            Row(
+                ApiKey.DescribeTransactions,
+                new DescribeTransactionsHandler(authorizer, transactions, logger),
+                OnId(Describe),
+                new(Describe, AclResource.Topic)
+            ),
+            Row(
+                ApiKey.ListTransactions,
+                new ListTransactionsHandler(authorizer, transactions, services.Patterns, services.Calendar, logger),
+                OnId(Describe)
+            ),
         ];
     }
 

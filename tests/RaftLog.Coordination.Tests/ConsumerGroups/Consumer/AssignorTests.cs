@@ -13,68 +13,93 @@ public sealed class AssignorTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Every_partition_of_every_subscribed_topic_goes_to_one_of_its_readers(string name) => Cases(isEqual: false).ForAll(input =>
-    {
-        var targets = BuiltInAssignors.Find(name)!.Assign(input); // built in
-
-        CheckComplete(input, targets);
-    });
-
-    [Fact]
-    public void Equal_subscriptions_come_to_loads_that_differ_by_one_at_most() => Cases(isEqual: true).ForAll(static input =>
-    {
-        var loads = new UniformAssignor().Assign(input).Select(static target => target.Count).ToList();
-
-        Assert.InRange(loads.Max() - loads.Min(), 0, 1);
-    });
-
-    [Fact]
-    public void No_single_move_would_make_uniform_more_equal() => Cases(isEqual: false).ForAll(static input =>
-    {
-        var targets = new UniformAssignor().Assign(input);
-
-        for (var from = 0; from < targets.Count; from++)
-        {
-            foreach (var partition in targets[from].Partitions)
+    public void Every_partition_of_every_subscribed_topic_goes_to_one_of_its_readers(string name) =>
+        Cases(isEqual: false)
+            .ForAll(input =>
             {
-                for (var to = 0; to < targets.Count; to++)
+                var targets = BuiltInAssignors.Find(name)!.Assign(input); // built in
+
+                CheckComplete(input, targets);
+            });
+
+    [Fact]
+    public void Equal_subscriptions_come_to_loads_that_differ_by_one_at_most() =>
+        Cases(isEqual: true)
+            .ForAll(static input =>
+            {
+                var loads = new UniformAssignor().Assign(input).Select(static target => target.Count).ToList();
+
+                Assert.InRange(loads.Max() - loads.Min(), 0, 1);
+            });
+
+    [Fact]
+    public void No_single_move_would_make_uniform_more_equal() =>
+        Cases(isEqual: false)
+            .ForAll(static input =>
+            {
+                var targets = new UniformAssignor().Assign(input);
+
+                for (var from = 0; from < targets.Count; from++)
                 {
-                    if (input.Members[to].Topics.Contains(partition.TopicId)) Assert.True(targets[from].Count - targets[to].Count < 2);
+                    foreach (var partition in targets[from].Partitions)
+                    {
+                        for (var to = 0; to < targets.Count; to++)
+                        {
+                            if (input.Members[to].Topics.Contains(partition.TopicId))
+                                Assert.True(targets[from].Count - targets[to].Count < 2);
+                        }
+                    }
                 }
-            }
-        }
-    });
+            });
 
     [Fact]
-    public void Uniform_changes_nothing_when_nothing_has_changed() => Cases(isEqual: false).ForAll(static input =>
-    {
-        var targets = new UniformAssignor().Assign(input);
+    public void Uniform_changes_nothing_when_nothing_has_changed() =>
+        Cases(isEqual: false)
+            .ForAll(static input =>
+            {
+                var targets = new UniformAssignor().Assign(input);
 
-        Assert.Equal(targets, new UniformAssignor().Assign(After(input, targets)));
-    });
-
-    [Fact]
-    public void With_uniform_only_what_a_new_member_gets_changes_hands() => Cases(isEqual: true).ForAll(static input =>
-    {
-        var before = new UniformAssignor().Assign(input);
-        List<AssignorMember> members = [.. After(input, before).Members, new AssignorMember("z", null, input.Members[0].Topics, PartitionSet.Empty)];
-
-        var after = new UniformAssignor().Assign(input with { Members = members });
-
-        for (var i = 0; i < before.Count; i++) Assert.True(after[i].IsSubsetOf(before[i]));
-        Assert.Equal(before.Sum(static target => target.Count) / members.Count, after[^1].Count);
-    });
+                Assert.Equal(targets, new UniformAssignor().Assign(After(input, targets)));
+            });
 
     [Fact]
-    public void With_uniform_the_others_keep_what_they_have_when_a_member_goes() => Cases(isEqual: true).ForAll(static input =>
-    {
-        if (input.Members.Count < 2) return;
-        var before = new UniformAssignor().Assign(input);
+    public void With_uniform_only_what_a_new_member_gets_changes_hands() =>
+        Cases(isEqual: true)
+            .ForAll(static input =>
+            {
+                var before = new UniformAssignor().Assign(input);
+                List<AssignorMember> members =
+                [
+                    .. After(input, before).Members,
+                    new AssignorMember("z", null, input.Members[0].Topics, PartitionSet.Empty),
+                ];
 
-        var after = new UniformAssignor().Assign(input with { Members = [.. After(input, before).Members.Skip(1)] });
+                var after = new UniformAssignor().Assign(input with { Members = members });
 
-        for (var i = 1; i < before.Count; i++) Assert.True(before[i].IsSubsetOf(after[i - 1]));
-    });
+                for (var i = 0; i < before.Count; i++)
+                    Assert.True(after[i].IsSubsetOf(before[i]));
+                Assert.Equal(before.Sum(static target => target.Count) / members.Count, after[^1].Count);
+            });
+
+    [Fact]
+    public void With_uniform_the_others_keep_what_they_have_when_a_member_goes() =>
+        Cases(isEqual: true)
+            .ForAll(static input =>
+            {
+                if (input.Members.Count < 2)
+                    return;
+                var before = new UniformAssignor().Assign(input);
+
+                var after = new UniformAssignor().Assign(
+                    input with
+                    {
+                        Members = [.. After(input, before).Members.Skip(1)],
+                    }
+                );
+
+                for (var i = 1; i < before.Count; i++)
+                    Assert.True(before[i].IsSubsetOf(after[i - 1]));
+            });
 
     [Fact]
     public void Range_gives_neighbours_and_the_first_ones_more()
@@ -83,10 +108,14 @@ public sealed class AssignorTests
         Guid[] topics = t.CompareTo(u) < 0 ? [t, u] : [u, t];
         AssignorMember[] members =
         [
-            new("1", "c", topics, PartitionSet.Empty), new("2", null, topics, PartitionSet.Empty), new("3", "b", topics, PartitionSet.Empty),
+            new("1", "c", topics, PartitionSet.Empty),
+            new("2", null, topics, PartitionSet.Empty),
+            new("3", "b", topics, PartitionSet.Empty),
         ];
 
-        var targets = new RangeAssignor().Assign(new AssignorInput(members, new Dictionary<Guid, int> { [t] = 5, [u] = 5 }));
+        var targets = new RangeAssignor().Assign(
+            new AssignorInput(members, new Dictionary<Guid, int> { [t] = 5, [u] = 5 })
+        );
 
         // In the order of their names: 2, b, c.
         Assert.Equal(TestTopics.Set("t", 4).Union(TestTopics.Set("u", 4)), targets[0]);
@@ -99,7 +128,10 @@ public sealed class AssignorTests
     {
         var topics = Enumerable.Range(0, 100).Select(static i => TestTopics.IdOf($"t{i}")).Order().ToArray();
         var counts = topics.ToDictionary(static topic => topic, static _ => 100);
-        var members = Enumerable.Range(0, 1000).Select(i => new AssignorMember($"m{i:D4}", null, topics, PartitionSet.Empty)).ToList();
+        var members = Enumerable
+            .Range(0, 1000)
+            .Select(i => new AssignorMember($"m{i:D4}", null, topics, PartitionSet.Empty))
+            .ToList();
         var clock = System.Diagnostics.Stopwatch.StartNew();
 
         var targets = new UniformAssignor().Assign(new AssignorInput(members, counts));
@@ -109,26 +141,60 @@ public sealed class AssignorTests
     }
 
     private static AssignorInput After(AssignorInput input, IReadOnlyList<PartitionSet> targets) =>
-        input with { Members = [.. input.Members.Select((member, i) => member with { CurrentAssignment = targets[i] })] };
+        input with
+        {
+            Members = [.. input.Members.Select((member, i) => member with { CurrentAssignment = targets[i] })],
+        };
 
-    /// <summary>Members with subscriptions, and with what earlier targets may have left them: too much, twice, or no longer theirs.</summary>
+    /// <summary>
+    /// Members with subscriptions, and with what earlier targets may have left them: too much, twice, or no longer
+    /// theirs.
+    /// </summary>
     private static Gen<AssignorInput> Cases(bool isEqual)
     {
-        var member = Gen.Select(Gen.Int[1, (1 << TopicsMax) - 1], Gen.Select(Gen.Int[0, TopicsMax - 1], Gen.Int[0, 12]).Array[0, 12]);
-        return Gen.Select(member.Array[1, 8], Gen.Int[0, 12].Array[TopicsMax]).Select((members, counts) =>
-        {
-            var ids = Enumerable.Range(0, TopicsMax).Select(static i => TestTopics.IdOf($"topic-{i}")).ToArray();
-            var input = members.Select((row, i) => new AssignorMember(
-                $"m{i}",
-                null,
-                [.. Subscribed(isEqual ? members[0].Item1 : row.Item1).Select(topic => ids[topic]).Order()],
-                PartitionSet.Of(row.Item2.Select(had => new TopicIdPartition(ids[had.Item1], had.Item2))))).ToList();
-            var subscribed = input.SelectMany(static row => row.Topics).ToHashSet();
-            return new AssignorInput(input, Enumerable.Range(0, TopicsMax).Where(topic => subscribed.Contains(ids[topic])).ToDictionary(topic => ids[topic], topic => counts[topic]));
-        });
+        var member = Gen.Select(
+            Gen.Int[1, (1 << TopicsMax) - 1],
+            Gen.Select(Gen.Int[0, TopicsMax - 1], Gen.Int[0, 12]).Array[0, 12]
+        );
+        return Gen.Select(member.Array[1, 8], Gen.Int[0, 12].Array[TopicsMax])
+            .Select(
+                (members, counts) =>
+                {
+                    var ids = Enumerable
+                        .Range(0, TopicsMax)
+                        .Select(static i => TestTopics.IdOf($"topic-{i}"))
+                        .ToArray();
+                    var input = members
+                        .Select(
+                            (row, i) =>
+                                new AssignorMember(
+                                    $"m{i}",
+                                    null,
+                                    [
+                                        .. Subscribed(isEqual ? members[0].Item1 : row.Item1)
+                                            .Select(topic => ids[topic])
+                                            .Order(),
+                                    ],
+                                    PartitionSet.Of(
+                                        row.Item2.Select(had => new TopicIdPartition(ids[had.Item1], had.Item2))
+                                    )
+                                )
+                        )
+                        .ToList();
+                    var subscribed = input.SelectMany(static row => row.Topics).ToHashSet();
+                    return new AssignorInput(
+                        input,
+                        Enumerable
+                            .Range(0, TopicsMax)
+                            .Where(topic => subscribed.Contains(ids[topic]))
+                            .ToDictionary(topic => ids[topic], topic => counts[topic])
+                    );
+                }
+            );
     }
 
-    private static IEnumerable<int> Subscribed(int bits) => Enumerable.Range(0, TopicsMax).Where(topic => (bits >> topic & 1) == 1);
+    private static IEnumerable<int> Subscribed(int bits) =>
+        Enumerable.Range(0, TopicsMax).Where(topic => (bits >> topic & 1) == 1);
 
     private static void CheckComplete(AssignorInput input, IReadOnlyList<PartitionSet> targets)
     {

@@ -9,28 +9,49 @@ namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 /// <summary>What members of consumer groups ask of a bench.</summary>
 internal static class ConsumerHarnessExtensions
 {
-    internal static ConsumerGroup Consumers(this GroupHarness bench) => Assert.IsType<ConsumerGroup>(bench.Machine.Find(GroupHarness.Group));
+    internal static ConsumerGroup Consumers(this GroupHarness bench) =>
+        Assert.IsType<ConsumerGroup>(bench.Machine.Find(GroupHarness.Group));
 
     /// <summary>Sends a heartbeat, and matches its regular expression as the broker does.</summary>
     /// <remarks><c>match</c> replaces the matching.</remarks>
     internal static ConsumerGroupHeartbeatResponse Ask(
-        this GroupHarness bench, ConsumerGroupHeartbeatRequest request, short version = 1, Func<PatternLookup, PatternResult?>? match = null)
+        this GroupHarness bench,
+        ConsumerGroupHeartbeatRequest request,
+        short version = 1,
+        Func<PatternLookup, PatternResult?>? match = null
+    )
     {
         return bench.Ask(Decide, version).Is<ConsumerGroupHeartbeatResponse>();
 
         GroupDecision Decide(GroupCaller caller)
         {
             var decision = bench.Machine.DecideConsumerHeartbeat(caller, request, lookup: null, bench.Now);
-            if (decision.Responses is not [(_, PatternLookup lookup)]) return decision;
+            if (decision.Responses is not [(_, PatternLookup lookup)])
+                return decision;
             Assert.Empty(decision.Records);
-            return bench.Machine.DecideConsumerHeartbeat(caller, request, lookup with { Result = match is null ? Match(lookup) : match(lookup) }, bench.Now);
+            return bench.Machine.DecideConsumerHeartbeat(
+                caller,
+                request,
+                lookup with
+                {
+                    Result = match is null ? Match(lookup) : match(lookup),
+                },
+                bench.Now
+            );
         }
     }
 
-    internal static PatternResult Match(PatternLookup lookup, long stepsMax = long.MaxValue) => PatternResult.Of(lookup.Pattern, lookup.Candidates, stepsMax);
+    internal static PatternResult Match(PatternLookup lookup, long stepsMax = long.MaxValue) =>
+        PatternResult.Of(lookup.Pattern, lookup.Candidates, stepsMax);
 
     internal static ConsumerGroupHeartbeatRequest JoinOf(
-        string memberId, string[]? topics = null, string? pattern = null, string? instanceId = null, string? assignor = null) => new()
+        string memberId,
+        string[]? topics = null,
+        string? pattern = null,
+        string? instanceId = null,
+        string? assignor = null
+    ) =>
+        new()
         {
             GroupId = GroupHarness.Group,
             MemberId = memberId,
@@ -44,7 +65,13 @@ internal static class ConsumerHarnessExtensions
 
     /// <summary>Joins; succeeds.</summary>
     internal static ConsumerGroupHeartbeatResponse JoinConsumer(
-        this GroupHarness bench, string memberId, string[]? topics = null, string? pattern = null, string? instanceId = null, string? assignor = null)
+        this GroupHarness bench,
+        string memberId,
+        string[]? topics = null,
+        string? pattern = null,
+        string? instanceId = null,
+        string? assignor = null
+    )
     {
         var response = bench.Ask(JoinOf(memberId, topics, pattern, instanceId, assignor));
         Assert.Equal((ErrorCode.None, null), (response.ErrorCode, response.ErrorMessage));
@@ -52,33 +79,62 @@ internal static class ConsumerHarnessExtensions
         return response;
     }
 
-    internal static ConsumerGroupHeartbeatRequest BeatOf(string memberId, int epoch, PartitionSet? owned = null, string? instanceId = null) => new()
-    {
-        GroupId = GroupHarness.Group,
-        MemberId = memberId,
-        MemberEpoch = epoch,
-        InstanceId = instanceId,
-        TopicPartitions = owned is null ? null : RowsOf(owned),
-    };
+    internal static ConsumerGroupHeartbeatRequest BeatOf(
+        string memberId,
+        int epoch,
+        PartitionSet? owned = null,
+        string? instanceId = null
+    ) =>
+        new()
+        {
+            GroupId = GroupHarness.Group,
+            MemberId = memberId,
+            MemberEpoch = epoch,
+            InstanceId = instanceId,
+            TopicPartitions = owned is null ? null : RowsOf(owned),
+        };
 
     internal static List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow> RowsOf(PartitionSet owned) =>
-    [
-        .. owned.ByTopic().Select(static topic => new ConsumerGroupHeartbeatRequest.TopicPartitionsRow { TopicId = topic.TopicId, Partitions = topic.Partitions }),
-    ];
+        [
+            .. owned
+                .ByTopic()
+                .Select(static topic => new ConsumerGroupHeartbeatRequest.TopicPartitionsRow
+                {
+                    TopicId = topic.TopicId,
+                    Partitions = topic.Partitions,
+                }),
+        ];
 
-    internal static ConsumerGroupHeartbeatResponse Beat(this GroupHarness bench, string memberId, int epoch, PartitionSet? owned = null, string? instanceId = null) =>
-        bench.Ask(BeatOf(memberId, epoch, owned, instanceId));
+    internal static ConsumerGroupHeartbeatResponse Beat(
+        this GroupHarness bench,
+        string memberId,
+        int epoch,
+        PartitionSet? owned = null,
+        string? instanceId = null
+    ) => bench.Ask(BeatOf(memberId, epoch, owned, instanceId));
 
     /// <summary>What an answer assigns; null when it leaves that as it was.</summary>
-    internal static PartitionSet? Assigned(this ConsumerGroupHeartbeatResponse response) => response.Assignment is not { } assignment
-        ? null
-        : PartitionSet.Of(assignment.TopicPartitions.SelectMany(static topic => topic.Partitions.Select(partition => new TopicIdPartition(topic.TopicId, partition))));
+    internal static PartitionSet? Assigned(this ConsumerGroupHeartbeatResponse response) =>
+        response.Assignment is not { } assignment
+            ? null
+            : PartitionSet.Of(
+                assignment.TopicPartitions.SelectMany(static topic =>
+                    topic.Partitions.Select(partition => new TopicIdPartition(topic.TopicId, partition))
+                )
+            );
 
     internal static ConsumerGroupDescribeResponse.DescribedGroup DescribeConsumers(this GroupHarness bench) =>
-        bench.Ask(caller => bench.Machine.DecideConsumerDescribe(caller, GroupHarness.Group)).Is<ConsumerGroupDescribeResponse.DescribedGroup>();
+        bench
+            .Ask(caller => bench.Machine.DecideConsumerDescribe(caller, GroupHarness.Group))
+            .Is<ConsumerGroupDescribeResponse.DescribedGroup>();
 
     /// <summary>Two members that share four partitions of <c>t</c>, both at epoch 2.</summary>
-    internal static (PartitionSet First, PartitionSet Second) TwoShare(this GroupHarness bench, string first = "a", string second = "b", string? instanceOfSecond = null)
+    internal static (PartitionSet First, PartitionSet Second) TwoShare(
+        this GroupHarness bench,
+        string first = "a",
+        string second = "b",
+        string? instanceOfSecond = null
+    )
     {
         bench.Topics = TestTopics.View(("t", 4));
         var all = bench.JoinConsumer(first).Assigned()!; // a join's answer has one

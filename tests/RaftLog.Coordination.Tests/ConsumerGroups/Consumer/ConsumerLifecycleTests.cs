@@ -13,10 +13,16 @@ public sealed class ConsumerLifecycleTests
     [InlineData("uniform")]
     [InlineData("range")]
     public void No_partition_is_read_by_two_members_and_all_are_read_in_the_end(string assignor) =>
-        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9]).Array[1, Steps].ForAll(steps =>
-        {
-            var life = new ConsumerModelRun(assignor);
-            foreach (var (kind, which) in steps) life.Step(kind, which);
-            life.Settle();
-        }, runs: 40);
+        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9])
+            .Array[1, Steps]
+            .ForAll(
+                steps =>
+                {
+                    var life = new ConsumerModelRun(assignor);
+                    foreach (var (kind, which) in steps)
+                        life.Step(kind, which);
+                    life.Settle();
+                },
+                runs: 40
+            );
 }

@@ -10,27 +10,40 @@ public sealed class ConsumerMemberTests
 {
     private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
 
-    public static TheoryData<string, Action<ConsumerGroupHeartbeatRequest>, ErrorCode> WrongRequests => new()
-    {
-        { "no group", static request => request.GroupId = "", ErrorCode.InvalidRequest },
-        { "no member", static request => request.MemberId = "", ErrorCode.InvalidRequest },
-        { "empty instance", static request => request.InstanceId = "", ErrorCode.InvalidRequest },
-        { "empty rack", static request => request.RackId = "", ErrorCode.InvalidRequest },
-        { "no timeout", static request => request.RebalanceTimeoutMs = -1, ErrorCode.InvalidRequest },
-        { "unsaid partitions", static request => request.TopicPartitions = null, ErrorCode.InvalidRequest },
-        { "partitions", static request => request.TopicPartitions = RowsOf(TestTopics.Set("t", 0)), ErrorCode.InvalidRequest },
-        { "no subscription", static request => request.SubscribedTopicNames = null, ErrorCode.InvalidRequest },
-        { "unknown epoch", static request => request.MemberEpoch = -3, ErrorCode.InvalidRequest },
-        { "away without a name", static request => request.MemberEpoch = -2, ErrorCode.InvalidRequest },
-        { "unknown assignor", static request => request.ServerAssignor = "sticky", ErrorCode.UnsupportedAssignor },
-        { "no expression", static request => request.SubscribedTopicRegex = "t[", ErrorCode.InvalidRegularExpression },
-        { "unknown member", static request => request.MemberEpoch = 5, ErrorCode.UnknownMemberId },
-        { "unknown leaver", static request => request.MemberEpoch = -1, ErrorCode.UnknownMemberId },
-    };
+    public static TheoryData<string, Action<ConsumerGroupHeartbeatRequest>, ErrorCode> WrongRequests =>
+        new()
+        {
+            { "no group", static request => request.GroupId = "", ErrorCode.InvalidRequest },
+            { "no member", static request => request.MemberId = "", ErrorCode.InvalidRequest },
+            { "empty instance", static request => request.InstanceId = "", ErrorCode.InvalidRequest },
+            { "empty rack", static request => request.RackId = "", ErrorCode.InvalidRequest },
+            { "no timeout", static request => request.RebalanceTimeoutMs = -1, ErrorCode.InvalidRequest },
+            { "unsaid partitions", static request => request.TopicPartitions = null, ErrorCode.InvalidRequest },
+            {
+                "partitions",
+                static request => request.TopicPartitions = RowsOf(TestTopics.Set("t", 0)),
+                ErrorCode.InvalidRequest
+            },
+            { "no subscription", static request => request.SubscribedTopicNames = null, ErrorCode.InvalidRequest },
+            { "unknown epoch", static request => request.MemberEpoch = -3, ErrorCode.InvalidRequest },
+            { "away without a name", static request => request.MemberEpoch = -2, ErrorCode.InvalidRequest },
+            { "unknown assignor", static request => request.ServerAssignor = "sticky", ErrorCode.UnsupportedAssignor },
+            {
+                "no expression",
+                static request => request.SubscribedTopicRegex = "t[",
+                ErrorCode.InvalidRegularExpression
+            },
+            { "unknown member", static request => request.MemberEpoch = 5, ErrorCode.UnknownMemberId },
+            { "unknown leaver", static request => request.MemberEpoch = -1, ErrorCode.UnknownMemberId },
+        };
 
     [Theory]
     [MemberData(nameof(WrongRequests))]
-    public void Invalid_input_is_rejected_without_side_effects(string what, Action<ConsumerGroupHeartbeatRequest> spoil, ErrorCode expected)
+    public void Invalid_input_is_rejected_without_side_effects(
+        string what,
+        Action<ConsumerGroupHeartbeatRequest> spoil,
+        ErrorCode expected
+    )
     {
         var request = JoinOf("a");
         spoil(request);
@@ -50,20 +63,29 @@ public sealed class ConsumerMemberTests
 
         Assert.Equal((ErrorCode.None, 1), (response.ErrorCode, response.MemberEpoch));
         Assert.Equal(2, _bench.JoinConsumer("b").MemberEpoch);
-        Assert.Equal(ErrorCode.None, _bench.Beat(response.MemberId!, 1, TestTopics.Set("t", 0, 1, 2, 3)).ErrorCode); // was made
+        // was made
+        Assert.Equal(ErrorCode.None, _bench.Beat(response.MemberId!, 1, TestTopics.Set("t", 0, 1, 2, 3)).ErrorCode);
     }
 
     [Fact]
     public void A_member_that_subscribes_to_nothing_is_a_member()
     {
-        Assert.Equal((1, 0), (_bench.JoinConsumer("a", []).MemberEpoch, _bench.Consumers().Find("a")!.Current.Assigned.Count));
+        Assert.Equal(
+            (1, 0),
+            (_bench.JoinConsumer("a", []).MemberEpoch, _bench.Consumers().Find("a")!.Current.Assigned.Count)
+        );
         Assert.Equal("Stable", _bench.Consumers().StateName);
     }
 
     [Fact]
     public void A_full_group_takes_nobody_else()
     {
-        var bench = new GroupHarness(new CoordinatorSettings { Consumer = new ConsumerGroupSettings { MembersMax = 1 } }) { Topics = TestTopics.View(("t", 4)) };
+        var bench = new GroupHarness(
+            new CoordinatorSettings { Consumer = new ConsumerGroupSettings { MembersMax = 1 } }
+        )
+        {
+            Topics = TestTopics.View(("t", 4)),
+        };
         bench.JoinConsumer("a");
 
         Assert.Equal(ErrorCode.GroupMaxSizeReached, bench.Ask(JoinOf("b")).ErrorCode);
@@ -127,29 +149,46 @@ public sealed class ConsumerMemberTests
     [InlineData("a", 2, 8, ErrorCode.UnsupportedVersion)]
     [InlineData("x", 2, 9, ErrorCode.UnknownMemberId)]
     [InlineData("", -1, 9, ErrorCode.UnknownMemberId)]
-    public void Offsets_are_committed_by_members_at_their_epoch(string memberId, int epoch, short version, ErrorCode expected)
+    public void Offsets_are_committed_by_members_at_their_epoch(
+        string memberId,
+        int epoch,
+        short version,
+        ErrorCode expected
+    )
     {
         _bench.TwoShare();
 
         Assert.Equal(expected, _bench.Commit(7, memberId, epoch, version: version));
     }
 
-    /// <summary>KIP-1251: between the heartbeat that raised its epoch and its answer, a member commits with the epoch it knows.</summary>
+    /// <summary>
+    /// KIP-1251: between the heartbeat that raised its epoch and its answer, a member commits with the epoch it knows.
+    /// </summary>
     [Fact]
     public void A_commit_that_crosses_a_heartbeat_counts_for_what_the_member_has_kept()
     {
         var (kept, others) = _bench.TwoShare();
         _bench.Failover();
 
-        Assert.All(kept.Partitions.ToArray(), p => Assert.Equal(ErrorCode.None, _bench.Commit(7, "a", 1, version: 9, partition: p.Partition)));
-        Assert.All(others.Partitions.ToArray(), p => Assert.Equal(ErrorCode.StaleMemberEpoch, _bench.Commit(8, "a", 1, version: 9, partition: p.Partition)));
+        Assert.All(kept.Partitions.ToArray(), p =>
+            Assert.Equal(ErrorCode.None, _bench.Commit(7, "a", 1, version: 9, partition: p.Partition))
+        );
+        Assert.All(others.Partitions.ToArray(), p =>
+            Assert.Equal(ErrorCode.StaleMemberEpoch, _bench.Commit(8, "a", 1, version: 9, partition: p.Partition))
+        );
 
         // What comes back to it begins with the epoch at which it does.
         _bench.Beat("b", -1);
         Assert.Equal(3, _bench.Beat("a", 2, kept).MemberEpoch);
-        Assert.All(kept.Partitions.ToArray(), p => Assert.Equal(ErrorCode.None, _bench.Commit(9, "a", 2, version: 9, partition: p.Partition)));
-        Assert.All(others.Partitions.ToArray(), p => Assert.Equal(ErrorCode.StaleMemberEpoch, _bench.Commit(9, "a", 2, version: 9, partition: p.Partition)));
-        Assert.All(others.Partitions.ToArray(), p => Assert.Equal(ErrorCode.None, _bench.Commit(9, "a", 3, version: 9, partition: p.Partition)));
+        Assert.All(kept.Partitions.ToArray(), p =>
+            Assert.Equal(ErrorCode.None, _bench.Commit(9, "a", 2, version: 9, partition: p.Partition))
+        );
+        Assert.All(others.Partitions.ToArray(), p =>
+            Assert.Equal(ErrorCode.StaleMemberEpoch, _bench.Commit(9, "a", 2, version: 9, partition: p.Partition))
+        );
+        Assert.All(others.Partitions.ToArray(), p =>
+            Assert.Equal(ErrorCode.None, _bench.Commit(9, "a", 3, version: 9, partition: p.Partition))
+        );
     }
 
     [Theory]
@@ -157,12 +196,24 @@ public sealed class ConsumerMemberTests
     [InlineData("a", 1, ErrorCode.StaleMemberEpoch)]
     [InlineData("x", 2, ErrorCode.UnknownMemberId)]
     [InlineData(null, -1, ErrorCode.None)]
-    public void Offsets_are_read_by_members_at_their_epoch_and_by_who_is_none(string? memberId, int epoch, ErrorCode expected)
+    public void Offsets_are_read_by_members_at_their_epoch_and_by_who_is_none(
+        string? memberId,
+        int epoch,
+        ErrorCode expected
+    )
     {
         _bench.TwoShare();
-        var request = new OffsetFetchRequest.Group { GroupId = GroupHarness.Group, MemberId = memberId, MemberEpoch = epoch, Topics = null };
+        var request = new OffsetFetchRequest.Group
+        {
+            GroupId = GroupHarness.Group,
+            MemberId = memberId,
+            MemberEpoch = epoch,
+            Topics = null,
+        };
 
-        var response = _bench.Ask(caller => _bench.Machine.DecideOffsetFetch(caller, request, false)).Is<OffsetFetchResponse.Group>();
+        var response = _bench
+            .Ask(caller => _bench.Machine.DecideOffsetFetch(caller, request, false))
+            .Is<OffsetFetchResponse.Group>();
 
         Assert.Equal(expected, response.ErrorCode);
     }
@@ -188,7 +239,9 @@ public sealed class ConsumerMemberTests
     [Fact]
     public void Offsets_of_topics_nobody_reads_expire_and_an_empty_group_goes_with_them()
     {
-        var bench = new GroupHarness(new CoordinatorSettings { OffsetsRetentionMs = 60_000, RetentionCheckMs = 10_000 });
+        var bench = new GroupHarness(
+            new CoordinatorSettings { OffsetsRetentionMs = 60_000, RetentionCheckMs = 10_000 }
+        );
         bench.TwoShare();
         bench.Commit(7, "a", 2, version: 9);
         bench.Commit(8, "a", 2, version: 9, topic: "other");
@@ -217,14 +270,25 @@ public sealed class ConsumerMemberTests
 
         var described = _bench.DescribeConsumers();
 
-        Assert.Equal(("Reconciling", 2, 2, "uniform"), (described.GroupState, described.GroupEpoch, described.AssignmentEpoch, described.AssignorName));
+        Assert.Equal(
+            ("Reconciling", 2, 2, "uniform"),
+            (described.GroupState, described.GroupEpoch, described.AssignmentEpoch, described.AssignorName)
+        );
         var member = described.Members[0];
-        Assert.Equal(("a", 1, (sbyte)1, "client", "/10.0.0.7"), (member.MemberId, member.MemberEpoch, member.MemberType, member.ClientId, member.ClientHost));
+        Assert.Equal(
+            ("a", 1, (sbyte)1, "client", "/10.0.0.7"),
+            (member.MemberId, member.MemberEpoch, member.MemberType, member.ClientId, member.ClientHost)
+        );
         Assert.Equal(kept.ByTopic().Single().Partitions, Assert.Single(member.Assignment.TopicPartitions).Partitions);
         Assert.Equal("t", Assert.Single(member.TargetAssignment.TopicPartitions).TopicName);
         Assert.Empty(described.Members[1].Assignment.TopicPartitions);
-        var listed = Assert.Single(_bench.Ask(caller => _bench.Machine.DecideList(caller)).Is<List<ListGroupsResponse.ListedGroup>>());
-        Assert.Equal(("Reconciling", "consumer", "consumer"), (listed.GroupState, listed.GroupType, listed.ProtocolType));
+        var listed = Assert.Single(
+            _bench.Ask(caller => _bench.Machine.DecideList(caller)).Is<List<ListGroupsResponse.ListedGroup>>()
+        );
+        Assert.Equal(
+            ("Reconciling", "consumer", "consumer"),
+            (listed.GroupState, listed.GroupType, listed.ProtocolType)
+        );
         Assert.Equal((ErrorCode.GroupIdNotFound, "Dead"), (_bench.Describe().ErrorCode, _bench.Describe().GroupState));
     }
 
@@ -233,8 +297,12 @@ public sealed class ConsumerMemberTests
     {
         Assert.Equal((ErrorCode.GroupIdNotFound, "Group g not found."), Shown(_bench.DescribeConsumers()));
         _bench.StableGroup();
-        Assert.Equal((ErrorCode.GroupIdNotFound, "Group g is not a consumer group."), Shown(_bench.DescribeConsumers()));
+        Assert.Equal(
+            (ErrorCode.GroupIdNotFound, "Group g is not a consumer group."),
+            Shown(_bench.DescribeConsumers())
+        );
 
-        static (ErrorCode, string?) Shown(ConsumerGroupDescribeResponse.DescribedGroup row) => (row.ErrorCode, row.ErrorMessage);
+        static (ErrorCode, string?) Shown(ConsumerGroupDescribeResponse.DescribedGroup row) =>
+            (row.ErrorCode, row.ErrorMessage);
     }
 }

@@ -5,7 +5,9 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>A client of the consumer protocol, as the protocol asks clients to behave: what it was told, and what it holds.</summary>
+/// <summary>
+/// A client of the consumer protocol, as the protocol asks clients to behave: what it was told, and what it holds.
+/// </summary>
 internal sealed class ModelClient
 {
     internal required string Id { get; init; }
@@ -34,24 +36,36 @@ internal sealed class ModelClient
 }
 
 /// <summary>
-/// One life of a consumer group: clients that join, read, change their minds, fall silent, restart under their static names and lose answers;
-/// topics that come, grow and go; coordinators that fail. What must hold after every step is in <see cref="Check"/>, what must come of it in
-/// <see cref="Settle"/>; neither knows how the coordinator decides.
+/// One life of a consumer group: clients that join, read, change their minds, fall silent, restart under their static
+/// names and lose answers; topics that come, grow and go; coordinators that fail. What must hold after every step is in
+/// <see cref="Check"/>, what must come of it in <see cref="Settle"/>; neither knows how the coordinator decides.
 /// </summary>
 internal sealed class ConsumerModelRun
 {
-    private static readonly string[][] Subscriptions = [["t"], ["t", "u"], ["u", "v"], ["w"]];
+    private static readonly string[][] Subscriptions =
+    [
+        ["t"],
+        ["t", "u"],
+        ["u", "v"],
+        ["w"],
+    ];
 
     private readonly GroupHarness _bench;
     private readonly List<ModelClient> _clients = [];
-    private readonly SortedDictionary<string, (int Partitions, int Life)> _topics = new(StringComparer.Ordinal) { ["t"] = (4, 0), ["u"] = (3, 0) };
+    private readonly SortedDictionary<string, (int Partitions, int Life)> _topics = new(StringComparer.Ordinal)
+    {
+        ["t"] = (4, 0),
+        ["u"] = (3, 0),
+    };
     private readonly SortedDictionary<int, long> _committed = [];
     private int _ids;
     private long _commits;
 
     internal ConsumerModelRun(string assignor)
     {
-        _bench = new GroupHarness(new CoordinatorSettings { Consumer = new ConsumerGroupSettings { Assignors = [assignor] } });
+        _bench = new GroupHarness(
+            new CoordinatorSettings { Consumer = new ConsumerGroupSettings { Assignors = [assignor] } }
+        );
         ShowTopics();
     }
 
@@ -59,50 +73,92 @@ internal sealed class ConsumerModelRun
     {
         switch (kind)
         {
-            case < 12: Join(which); break;
-            case < 62: Beat(Pick(which), isLost: kind % 7 == 0, adopts: kind % 5 != 0); break;
-            case < 66: Resubscribe(Pick(which), which); break;
-            case < 70: Leave(Pick(which)); break;
-            case < 74: Die(Pick(which)); break;
-            case < 79: Restart(which); break;
-            case < 84: ChangeTopics(which); break;
-            case < 88: Commit(Pick(which), which); break;
-            case < 95: Pass(which switch { < 5 => 1000, < 8 => 10_000, _ => 50_000 }); break;
-            default: _bench.Failover(); break;
+            case < 12:
+                Join(which);
+                break;
+            case < 62:
+                Beat(Pick(which), isLost: kind % 7 == 0, adopts: kind % 5 != 0);
+                break;
+            case < 66:
+                Resubscribe(Pick(which), which);
+                break;
+            case < 70:
+                Leave(Pick(which));
+                break;
+            case < 74:
+                Die(Pick(which));
+                break;
+            case < 79:
+                Restart(which);
+                break;
+            case < 84:
+                ChangeTopics(which);
+                break;
+            case < 88:
+                Commit(Pick(which), which);
+                break;
+            case < 95:
+                Pass(
+                    which switch
+                    {
+                        < 5 => 1000,
+                        < 8 => 10_000,
+                        _ => 50_000,
+                    }
+                );
+                break;
+            default:
+                _bench.Failover();
+                break;
         }
 
         Check();
     }
 
-    /// <summary>Everybody who is left comes often enough: all that is subscribed is read, each partition by one, and nothing more happens.</summary>
+    /// <summary>
+    /// Everybody who is left comes often enough: all that is subscribed is read, each partition by one, and nothing
+    /// more happens.
+    /// </summary>
     internal void Settle()
     {
         Pass(100_000);
         for (var round = 0; round < 12; round++)
         {
-            foreach (var client in _clients.Where(static client => client.IsAlive).ToList()) Beat(client, isLost: false, adopts: true);
+            foreach (var client in _clients.Where(static client => client.IsAlive).ToList())
+                Beat(client, isLost: false, adopts: true);
             Check();
         }
 
         var alive = _clients.Where(static client => client.IsAlive).ToList();
-        if (alive.Count == 0) return;
+        if (alive.Count == 0)
+            return;
         Assert.Equal(ConsumerGroupState.Stable, _bench.Consumers().State);
         var records = _bench.Log.Count;
-        foreach (var client in alive) Beat(client, isLost: false, adopts: true);
+        foreach (var client in alive)
+            Beat(client, isLost: false, adopts: true);
         Assert.Equal(records, _bench.Log.Count);
 
         Assert.Equal(alive.Count, _bench.Consumers().MembersCount);
-        var read = alive.Select(static client => client.Held).Aggregate(PartitionSet.Empty, static (all, held) => all.Union(held));
-        Assert.Equal(PartitionSet.Of(alive.SelectMany(SubscribedBy).Distinct(StringComparer.Ordinal).SelectMany(PartitionsOf)), read);
+        var read = alive
+            .Select(static client => client.Held)
+            .Aggregate(PartitionSet.Empty, static (all, held) => all.Union(held));
+        Assert.Equal(
+            PartitionSet.Of(alive.SelectMany(SubscribedBy).Distinct(StringComparer.Ordinal).SelectMany(PartitionsOf)),
+            read
+        );
         Assert.Equal(read.Count, alive.Sum(static client => client.Held.Count));
-        Assert.All(alive, client => Assert.Empty(client.Held.Except(PartitionSet.Of(SubscribedBy(client).SelectMany(PartitionsOf))).Partitions.ToArray()));
+        Assert.All(alive, client =>
+            Assert.Empty(
+                client.Held.Except(PartitionSet.Of(SubscribedBy(client).SelectMany(PartitionsOf))).Partitions.ToArray()
+            )
+        );
         _bench.Failover();
         Assert.Equal(ConsumerGroupState.Stable, _bench.Consumers().State);
     }
 
     /// <summary>
-    /// Checks that no two members own the same partition: it is handed over only after its previous owner has confirmed or left the group. Members
-    /// own only partitions assigned to them. Offsets match the latest commits.
+    /// Checks that no two members own the same partition: it is handed over only after its previous owner has confirmed
+    /// or left the group. Members own only partitions assigned to them. Offsets match the latest commits.
     /// </summary>
     private void Check()
     {
@@ -111,16 +167,25 @@ internal sealed class ConsumerModelRun
         foreach (var client in _clients)
         {
             // Who was dropped and has not heard of it reads on, but its commits are refused.
-            if (group?.Find(client.Id) is not { } member) continue;
+            if (group?.Find(client.Id) is not { } member)
+                continue;
             foreach (var partition in client.Held.Partitions)
             {
-                Assert.True(held.TryAdd(partition, client.Id), $"{client.Id} and {held.GetValueOrDefault(partition)} hold the same partition.");
+                Assert.True(
+                    held.TryAdd(partition, client.Id),
+                    $"{client.Id} and {held.GetValueOrDefault(partition)} hold the same partition."
+                );
             }
 
-            if (client.Epoch > 0) Assert.True(client.Held.IsSubsetOf(member.Current.Assigned.Union(member.Current.PendingRevocation)), $"{client.Id} holds what is not its own.");
+            if (client.Epoch > 0)
+                Assert.True(
+                    client.Held.IsSubsetOf(member.Current.Assigned.Union(member.Current.PendingRevocation)),
+                    $"{client.Id} holds what is not its own."
+                );
         }
 
-        foreach (var (partition, offset) in _committed) Assert.Equal(offset, _bench.FetchOne(partition: partition).CommittedOffset);
+        foreach (var (partition, offset) in _committed)
+            Assert.Equal(offset, _bench.FetchOne(partition: partition).CommittedOffset);
     }
 
     private ModelClient? Pick(int which)
@@ -131,22 +196,38 @@ internal sealed class ConsumerModelRun
 
     private void Join(int which)
     {
-        if (_clients.Count(static client => client.IsAlive) >= 6) return;
+        if (_clients.Count(static client => client.IsAlive) >= 6)
+            return;
         var instance = which % 3 == 0 ? $"i{which}" : null;
-        if (instance is not null && _clients.Exists(client => client.IsAlive && client.Instance == instance)) return;
-        var client = new ModelClient { Id = $"c{++_ids}", Instance = instance, Topics = Subscriptions[which % 3], Pattern = which == 7 ? "[uvw]" : null };
+        if (instance is not null && _clients.Exists(client => client.IsAlive && client.Instance == instance))
+            return;
+        var client = new ModelClient
+        {
+            Id = $"c{++_ids}",
+            Instance = instance,
+            Topics = Subscriptions[which % 3],
+            Pattern = which == 7 ? "[uvw]" : null,
+        };
         _clients.Add(client);
         Beat(client, isLost: which == 8, adopts: true);
     }
 
     private void Beat(ModelClient? client, bool isLost, bool adopts)
     {
-        if (client is null) return;
+        if (client is null)
+            return;
 
-        // A client that missed a response does not act on an older one: those partitions may now belong to another member.
-        if (adopts) client.Held = client.IsUnsure ? client.Held.Intersect(client.Told) : client.Told;
+        // A client that missed a response does not act on an older one: those partitions may now belong to another
+        // member.
+        if (adopts)
+            client.Held = client.IsUnsure ? client.Held.Intersect(client.Told) : client.Told;
         var saysAll = client.Epoch == 0 || client.IsUnsure;
-        var request = ConsumerHarnessExtensions.BeatOf(client.Id, client.Epoch, client.Epoch == 0 ? PartitionSet.Empty : client.Held, client.Instance);
+        var request = ConsumerHarnessExtensions.BeatOf(
+            client.Id,
+            client.Epoch,
+            client.Epoch == 0 ? PartitionSet.Empty : client.Held,
+            client.Instance
+        );
         if (saysAll || client.HasNews)
         {
             request.RebalanceTimeoutMs = 20_000;
@@ -156,7 +237,8 @@ internal sealed class ConsumerModelRun
 
         var response = _bench.Ask(request);
         client.IsUnsure = isLost;
-        if (isLost) return;
+        if (isLost)
+            return;
         client.HasNews = false;
         Hear(client, response, saysAll);
     }
@@ -167,23 +249,34 @@ internal sealed class ConsumerModelRun
         {
             case ErrorCode.None:
                 client.Epoch = response.MemberEpoch;
-                if (response.Assigned() is { } assigned) client.Told = assigned;
-                else Assert.False(saidAll);
+                if (response.Assigned() is { } assigned)
+                    client.Told = assigned;
+                else
+                    Assert.False(saidAll);
                 break;
             case ErrorCode.UnreleasedInstanceId:
                 // Its former self was killed: it waits for that session to end.
                 Assert.Equal(0, client.Epoch);
                 break;
             default:
-                Assert.Contains(response.ErrorCode, new[] { ErrorCode.UnknownMemberId, ErrorCode.FencedMemberEpoch, ErrorCode.FencedInstanceId });
-                (client.Epoch, client.Told, client.Held, client.HasNews) = (0, PartitionSet.Empty, PartitionSet.Empty, false);
+                Assert.Contains(
+                    response.ErrorCode,
+                    new[] { ErrorCode.UnknownMemberId, ErrorCode.FencedMemberEpoch, ErrorCode.FencedInstanceId }
+                );
+                (client.Epoch, client.Told, client.Held, client.HasNews) = (
+                    0,
+                    PartitionSet.Empty,
+                    PartitionSet.Empty,
+                    false
+                );
                 break;
         }
     }
 
     private static void Resubscribe(ModelClient? client, int which)
     {
-        if (client is null) return;
+        if (client is null)
+            return;
         client.Topics = Subscriptions[which % Subscriptions.Length];
         client.Pattern = which % 4 == 3 ? "[uv]" : null;
         client.HasNews = true;
@@ -191,14 +284,16 @@ internal sealed class ConsumerModelRun
 
     private void Leave(ModelClient? client)
     {
-        if (client is null) return;
+        if (client is null)
+            return;
         _bench.Beat(client.Id, -1, instanceId: client.Instance);
         Die(client);
     }
 
     private static void Die(ModelClient? client)
     {
-        if (client is null) return;
+        if (client is null)
+            return;
         (client.IsAlive, client.Held, client.Told) = (false, PartitionSet.Empty, PartitionSet.Empty);
     }
 
@@ -206,11 +301,18 @@ internal sealed class ConsumerModelRun
     private void Restart(int which)
     {
         var named = _clients.Where(static client => client is { IsAlive: true, Instance: not null }).ToList();
-        if (named.Count == 0) return;
+        if (named.Count == 0)
+            return;
         var client = named[which % named.Count];
         _bench.Beat(client.Id, -2, instanceId: client.Instance);
         Die(client);
-        var again = new ModelClient { Id = $"c{++_ids}", Instance = client.Instance, Topics = client.Topics, Pattern = client.Pattern };
+        var again = new ModelClient
+        {
+            Id = $"c{++_ids}",
+            Instance = client.Instance,
+            Topics = client.Topics,
+            Pattern = client.Pattern,
+        };
         _clients.Add(again);
         Beat(again, isLost: which == 9, adopts: true);
     }
@@ -218,37 +320,70 @@ internal sealed class ConsumerModelRun
     private void ChangeTopics(int which)
     {
         var name = "tuvw".Substring(which % 4, 1);
-        if (!_topics.TryGetValue(name, out var topic)) _topics[name] = (2, which);
-        else if (which < 8 || name == "t") _topics[name] = (Math.Min(topic.Partitions + 1, 9), topic.Life);
-        else _topics.Remove(name);
+        if (!_topics.TryGetValue(name, out var topic))
+            _topics[name] = (2, which);
+        else if (which < 8 || name == "t")
+            _topics[name] = (Math.Min(topic.Partitions + 1, 9), topic.Life);
+        else
+            _topics.Remove(name);
         ShowTopics();
     }
 
     private void Commit(ModelClient? client, int which)
     {
-        if (client is null || client.Epoch == 0) return;
+        if (client is null || client.Epoch == 0)
+            return;
         var member = (_bench.Machine.Find(GroupHarness.Group) as ConsumerGroup)?.Find(client.Id);
-        var expected = member is null ? ErrorCode.UnknownMemberId : MayCommit(member, client, which % 3) ? ErrorCode.None : ErrorCode.StaleMemberEpoch;
-        if (_bench.Machine.Find(GroupHarness.Group) is null) expected = ErrorCode.GroupIdNotFound;
-        var outcome = _bench.Commit(++_commits, client.Id, client.Epoch, client.Instance, version: 9, partition: which % 3);
-        if (_bench.Machine.Find(GroupHarness.Group) is ConsumerGroup) Assert.Equal(expected, outcome);
-        if (outcome == ErrorCode.None) _committed[which % 3] = _commits;
+        var expected =
+            member is null ? ErrorCode.UnknownMemberId
+            : MayCommit(member, client, which % 3) ? ErrorCode.None
+            : ErrorCode.StaleMemberEpoch;
+        if (_bench.Machine.Find(GroupHarness.Group) is null)
+            expected = ErrorCode.GroupIdNotFound;
+        var outcome = _bench.Commit(
+            ++_commits,
+            client.Id,
+            client.Epoch,
+            client.Instance,
+            version: 9,
+            partition: which % 3
+        );
+        if (_bench.Machine.Find(GroupHarness.Group) is ConsumerGroup)
+            Assert.Equal(expected, outcome);
+        if (outcome == ErrorCode.None)
+            _committed[which % 3] = _commits;
     }
 
     /// <summary>At its epoch whatever it likes; at an earlier one what it has had since.</summary>
     private static bool MayCommit(ConsumerMember member, ModelClient client, int partition) =>
         member.Current.Epoch == client.Epoch
-        || (member.Current.Epoch > client.Epoch && member.Current.Since.Find(new TopicIdPartition(TestTopics.IdOf("t"), partition)) <= client.Epoch);
+        || (
+            member.Current.Epoch > client.Epoch
+            && member.Current.Since.Find(new TopicIdPartition(TestTopics.IdOf("t"), partition)) <= client.Epoch
+        );
 
     private void Pass(long ms) => _bench.Advance(ms);
 
-    private void ShowTopics() => _bench.Topics = _bench.Topics.Next(TestTopics.Image(
-        _topics.Select(static row => (row.Key, row.Value.Partitions, TestTopics.IdOf(row.Key, row.Value.Life), false))));
+    private void ShowTopics() =>
+        _bench.Topics = _bench.Topics.Next(
+            TestTopics.Image(
+                _topics.Select(static row =>
+                    (row.Key, row.Value.Partitions, TestTopics.IdOf(row.Key, row.Value.Life), false)
+                )
+            )
+        );
 
     private IEnumerable<string> SubscribedBy(ModelClient client) =>
-        client.Topics.Concat(_topics.Keys.Where(name => client.Pattern is { } pattern && pattern.Contains(name, StringComparison.Ordinal)));
+        client.Topics.Concat(
+            _topics.Keys.Where(name =>
+                client.Pattern is { } pattern && pattern.Contains(name, StringComparison.Ordinal)
+            )
+        );
 
-    private IEnumerable<TopicIdPartition> PartitionsOf(string name) => !_topics.TryGetValue(name, out var topic)
-        ? []
-        : Enumerable.Range(0, topic.Partitions).Select(partition => new TopicIdPartition(TestTopics.IdOf(name, topic.Life), partition));
+    private IEnumerable<TopicIdPartition> PartitionsOf(string name) =>
+        !_topics.TryGetValue(name, out var topic)
+            ? []
+            : Enumerable
+                .Range(0, topic.Partitions)
+                .Select(partition => new TopicIdPartition(TestTopics.IdOf(name, topic.Life), partition));
 }

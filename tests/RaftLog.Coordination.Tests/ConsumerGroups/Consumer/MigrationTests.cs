@@ -22,13 +22,18 @@ public sealed class MigrationTests
 
         Assert.Equal((generation + 1, 0), (joined.MemberEpoch, joined.Assigned()!.Count));
         var described = _bench.DescribeConsumers();
-        Assert.Equal([.. members.Append("new").Order(StringComparer.Ordinal)], described.Members.Select(static member => member.MemberId));
+        Assert.Equal(
+            [.. members.Append("new").Order(StringComparer.Ordinal)],
+            described.Members.Select(static member => member.MemberId)
+        );
         Assert.Equal(2, described.Members.Count(static member => member.MemberType == 0));
         _bench.Failover();
 
         // The classic members read on, and are told to join again.
         Assert.Equal(ErrorCode.None, _bench.Commit(7, members[0], generation));
-        Assert.All(members, member => Assert.Equal(ErrorCode.RebalanceInProgress, _bench.Heartbeat(member, generation)));
+        Assert.All(members, member =>
+            Assert.Equal(ErrorCode.RebalanceInProgress, _bench.Heartbeat(member, generation))
+        );
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Beat(members[0], generation).ErrorCode);
     }
 
@@ -42,7 +47,10 @@ public sealed class MigrationTests
         {
             // Eager members hold nothing when they join.
             var join = _bench.Join(member).Join;
-            Assert.Equal((ErrorCode.None, "consumer", "range", ""), (join.ErrorCode, join.ProtocolType, join.ProtocolName, join.Leader));
+            Assert.Equal(
+                (ErrorCode.None, "consumer", "range", ""),
+                (join.ErrorCode, join.ProtocolType, join.ProtocolName, join.Leader)
+            );
             Assert.Empty(join.Members);
             Assert.Equal(ErrorCode.None, Sync(member, join.GenerationId).ErrorCode);
             Assert.Equal(ErrorCode.None, _bench.Heartbeat(member, join.GenerationId));
@@ -87,14 +95,21 @@ public sealed class MigrationTests
     {
         var members = ClassicGroup(_bench);
         _bench.JoinConsumer("new");
-        var generations = members.ToDictionary(static member => member, member => _bench.Join(member).Join.GenerationId);
-        foreach (var member in members) Sync(member, generations[member]);
+        var generations = members.ToDictionary(
+            static member => member,
+            member => _bench.Join(member).Join.GenerationId
+        );
+        foreach (var member in members)
+            Sync(member, generations[member]);
         _bench.Commit(7, members[0], generations[members[0]]);
 
         Assert.Equal(-1, _bench.Beat("new", -1).MemberEpoch);
 
         Assert.Equal(ClassicGroupState.PreparingRebalance, _bench.State);
-        Assert.Equal([.. members.Order(StringComparer.Ordinal)], _bench.Live.Members.Select(static member => member.Id));
+        Assert.Equal(
+            [.. members.Order(StringComparer.Ordinal)],
+            _bench.Live.Members.Select(static member => member.Id)
+        );
         Assert.Contains(GroupRebalanceReason.Downgraded, _bench.Rebalances);
         var joins = members.Select(member => _bench.Join(member)).ToList();
         Assert.All(joins, static join => Assert.Equal(ErrorCode.None, join.Join.ErrorCode));
@@ -109,12 +124,15 @@ public sealed class MigrationTests
         var members = ClassicGroup(_bench);
         _bench.JoinConsumer("new");
         var epoch = _bench.Consumers().Epoch;
-        foreach (var member in members) Sync(member, _bench.Join(member).Join.GenerationId);
+        foreach (var member in members)
+            Sync(member, _bench.Join(member).Join.GenerationId);
         for (var i = 0; i < 6; i++)
         {
             _bench.Advance(8000);
-            if (_bench.Machine.Find(GroupHarness.Group) is not ConsumerGroup) break;
-            foreach (var member in members) _bench.Heartbeat(member, epoch);
+            if (_bench.Machine.Find(GroupHarness.Group) is not ConsumerGroup)
+                break;
+            foreach (var member in members)
+                _bench.Heartbeat(member, epoch);
         }
 
         Assert.Equal(2, _bench.Live.MembersCount);
@@ -226,7 +244,8 @@ public sealed class MigrationTests
     [Fact]
     public void A_static_member_that_restarts_with_the_new_protocol_takes_the_place_of_its_former_self()
     {
-        foreach (var instance in (string[])["i", "k"]) _bench.Join(instanceId: instance);
+        foreach (var instance in (string[])["i", "k"])
+            _bench.Join(instanceId: instance);
 
         Assert.Equal(ErrorCode.None, _bench.JoinConsumer("new", instanceId: "i").ErrorCode);
         Assert.Equal(ErrorCode.None, _bench.JoinConsumer("newer", instanceId: "k").ErrorCode);
@@ -265,7 +284,10 @@ public sealed class MigrationTests
     [Fact]
     public void The_policy_decides_which_way_groups_go()
     {
-        var settings = new CoordinatorSettings { Consumer = new ConsumerGroupSettings { IsUpgradeEnabled = false, IsDowngradeEnabled = false } };
+        var settings = new CoordinatorSettings
+        {
+            Consumer = new ConsumerGroupSettings { IsUpgradeEnabled = false, IsDowngradeEnabled = false },
+        };
         var bench = new GroupHarness(settings) { Topics = TestTopics.View(("t", 4)) };
         ClassicGroup(bench);
 
@@ -310,7 +332,10 @@ public sealed class MigrationTests
             ProtocolName = assignor,
             Assignments = [new() { MemberId = member, Assignment = Assignment(new byte[] { 1, 2, 3 }, 0, 1, 2, 3) }],
         };
-        Assert.Equal(ErrorCode.None, _bench.Ask(caller => _bench.Machine.DecideSync(caller, request, _bench.Now), 5).Sync.ErrorCode);
+        Assert.Equal(
+            ErrorCode.None,
+            _bench.Ask(caller => _bench.Machine.DecideSync(caller, request, _bench.Now), 5).Sync.ErrorCode
+        );
 
         Assert.Equal(expected, _bench.Ask(JoinOf("new")).ErrorCode);
     }
@@ -341,7 +366,14 @@ public sealed class MigrationTests
             ProtocolName = "range",
             Assignments =
             [
-                .. joins.Select(static (join, i) => new SyncGroupRequest.AssignmentRow { MemberId = join.MemberId, Assignment = Assignment(2 * i, (2 * i) + 1) }),
+                .. joins.Select(
+                    static (join, i) =>
+                        new SyncGroupRequest.AssignmentRow
+                        {
+                            MemberId = join.MemberId,
+                            Assignment = Assignment(2 * i, (2 * i) + 1),
+                        }
+                ),
             ],
         };
         bench.Ask(caller => bench.Machine.DecideSync(caller, request, bench.Now), 5);
@@ -351,19 +383,37 @@ public sealed class MigrationTests
 
     private static byte[] Assignment(params int[] partitions) => Assignment((ReadOnlyMemory<byte>?)null, partitions);
 
-    private static byte[] Assignment(ReadOnlyMemory<byte>? userData, params int[] partitions) => EmbeddedConsumerProtocol.WriteAssignment(
-        new ConsumerProtocolAssignment { AssignedPartitions = [new() { Topic = "t", Partitions = [.. partitions] }], UserData = userData }, new byte[] { 0, 1 });
+    private static byte[] Assignment(ReadOnlyMemory<byte>? userData, params int[] partitions) =>
+        EmbeddedConsumerProtocol.WriteAssignment(
+            new ConsumerProtocolAssignment
+            {
+                AssignedPartitions = [new() { Topic = "t", Partitions = [.. partitions] }],
+                UserData = userData,
+            },
+            new byte[] { 0, 1 }
+        );
 
     private SyncGroupResponse Sync(string memberId, int generation)
     {
-        var request = new SyncGroupRequest { GroupId = GroupHarness.Group, MemberId = memberId, GenerationId = generation, ProtocolType = "consumer", ProtocolName = "range" };
+        var request = new SyncGroupRequest
+        {
+            GroupId = GroupHarness.Group,
+            MemberId = memberId,
+            GenerationId = generation,
+            ProtocolType = "consumer",
+            ProtocolName = "range",
+        };
         return _bench.Ask(caller => _bench.Machine.DecideSync(caller, request, _bench.Now), 5).Sync;
     }
 
     private JoinGroupResponse JoinHolding(string memberId, PartitionSet held)
     {
         var request = GroupHarness.JoinRequest(memberId);
-        request.Protocols[0].Metadata = GroupHarness.Subscription(1, ["t"], held.ByTopic().SelectMany(static row => row.Partitions));
+        request.Protocols[0].Metadata = GroupHarness.Subscription(
+            1,
+            ["t"],
+            held.ByTopic().SelectMany(static row => row.Partitions)
+        );
         var join = _bench.Join(request).Join;
         Assert.Equal(ErrorCode.None, join.ErrorCode);
         return join;

@@ -27,7 +27,10 @@ public sealed class ReconciliationTests
         var all = _bench.JoinConsumer("a").Assigned()!;
 
         var joined = _bench.JoinConsumer("b");
-        Assert.Equal((2, 0, "Reconciling"), (joined.MemberEpoch, joined.Assigned()!.Count, _bench.Consumers().StateName));
+        Assert.Equal(
+            (2, 0, "Reconciling"),
+            (joined.MemberEpoch, joined.Assigned()!.Count, _bench.Consumers().StateName)
+        );
         var revoking = _bench.Beat("a", 1, all);
         var kept = revoking.Assigned()!;
         Assert.Equal((1, 2), (revoking.MemberEpoch, kept.Count));
@@ -67,7 +70,11 @@ public sealed class ReconciliationTests
         var records = _bench.Log.Count;
 
         var decision = _bench.Machine.DecideConsumerHeartbeat(
-            new GroupCaller(new RecordedRequest(), 1, "client", "/10.0.0.7"), BeatOf("a", 2), lookup: null, _bench.Now);
+            new GroupCaller(new RecordedRequest(), 1, "client", "/10.0.0.7"),
+            BeatOf("a", 2),
+            lookup: null,
+            _bench.Now
+        );
 
         Assert.True(decision.RespondsImmediately);
         Assert.Equal((0, records), (decision.Records.Count, _bench.Log.Count));
@@ -83,7 +90,8 @@ public sealed class ReconciliationTests
         for (var second = 0; second < 60; second += 5)
         {
             _bench.Advance(5000);
-            if (second < 55) _bench.Beat("a", 1, all);
+            if (second < 55)
+                _bench.Beat("a", 1, all);
             _bench.Beat("b", 2);
         }
 

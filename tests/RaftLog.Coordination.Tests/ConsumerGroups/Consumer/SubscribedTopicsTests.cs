@@ -37,7 +37,10 @@ public sealed class SubscribedTopicsTests
     [Theory]
     [InlineData("u", null)]
     [InlineData(null, "u.*")]
-    public void A_member_that_waits_for_its_topic_comes_often_until_it_has_something_to_read(string? topic, string? pattern)
+    public void A_member_that_waits_for_its_topic_comes_often_until_it_has_something_to_read(
+        string? topic,
+        string? pattern
+    )
     {
         _bench.Topics = TestTopics.View(("t", 1));
         var joined = _bench.JoinConsumer("a", topics: topic is null ? null : [topic], pattern: pattern);
@@ -69,7 +72,10 @@ public sealed class SubscribedTopicsTests
         _bench.Topics = _bench.Topics.Next(TestTopics.Image([("t", 1, reborn, false)]));
         Assert.Equal(PartitionSet.Empty, _bench.Beat("a", 1, had).Assigned());
 
-        Assert.Equal(PartitionSet.Of([new TopicIdPartition(reborn, 0)]), _bench.Beat("a", 1, PartitionSet.Empty).Assigned());
+        Assert.Equal(
+            PartitionSet.Of([new TopicIdPartition(reborn, 0)]),
+            _bench.Beat("a", 1, PartitionSet.Empty).Assigned()
+        );
     }
 
     [Fact]
@@ -92,11 +98,14 @@ public sealed class SubscribedTopicsTests
     [Fact]
     public void A_regular_expression_stands_for_the_topics_it_matches_and_no_internal_ones()
     {
-        _bench.Topics = TopicView.Empty.Next(TestTopics.Image(
-        [
-            ("orders-a", 1, TestTopics.IdOf("orders-a"), false), ("orders-b", 2, TestTopics.IdOf("orders-b"), false),
-            ("more-orders-c", 1, TestTopics.IdOf("more-orders-c"), false), ("orders-internal", 1, TestTopics.IdOf("orders-internal"), true),
-        ]));
+        _bench.Topics = TopicView.Empty.Next(
+            TestTopics.Image([
+                ("orders-a", 1, TestTopics.IdOf("orders-a"), false),
+                ("orders-b", 2, TestTopics.IdOf("orders-b"), false),
+                ("more-orders-c", 1, TestTopics.IdOf("more-orders-c"), false),
+                ("orders-internal", 1, TestTopics.IdOf("orders-internal"), true),
+            ])
+        );
 
         var assigned = _bench.JoinConsumer("a", pattern: "orders-.*").Assigned();
 
@@ -114,7 +123,10 @@ public sealed class SubscribedTopicsTests
 
         _bench.Topics = TestTopics.View(("orders-a", 1), ("orders-b", 1));
 
-        Assert.Equal(TestTopics.Set("orders-a", 0).Union(TestTopics.Set("orders-b", 0)), _bench.Beat("a", 1).Assigned());
+        Assert.Equal(
+            TestTopics.Set("orders-a", 0).Union(TestTopics.Set("orders-b", 0)),
+            _bench.Beat("a", 1).Assigned()
+        );
         _bench.Failover();
         Assert.Equal(2, _bench.Beat("a", 2).MemberEpoch);
     }
@@ -132,7 +144,9 @@ public sealed class SubscribedTopicsTests
 
         Assert.Equal(TestTopics.Set("orders-a", 0), joined.Assigned());
         Assert.Equal(2, _bench.Beat("a", 1).Assigned()!.Count);
-        _bench.Ask(BeatOf("a", 2), match: static _ => throw new InvalidOperationException("The topics have not changed."));
+        _bench.Ask(BeatOf("a", 2), match: static _ =>
+            throw new InvalidOperationException("The topics have not changed.")
+        );
     }
 
     [Theory]
@@ -145,7 +159,9 @@ public sealed class SubscribedTopicsTests
         _bench.Failover();
 
         var stored = _bench.Ask(BeatOf("a", 1), match: lookup => isBusy ? null : Match(lookup, stepsMax: 1));
-        var added = _bench.Ask(JoinOf("b", pattern: "o.*"), match: lookup => isBusy ? null : Match(lookup, stepsMax: 1));
+        var added = _bench.Ask(JoinOf("b", pattern: "o.*"), match: lookup =>
+            isBusy ? null : Match(lookup, stepsMax: 1)
+        );
 
         Assert.Equal((ErrorCode.None, 1), (stored.ErrorCode, stored.MemberEpoch));
         Assert.True(_bench.Consumers().IsSubscribedTo("orders-a"));
@@ -164,7 +180,9 @@ public sealed class SubscribedTopicsTests
         Assert.Equal(TestTopics.Set("t", 0), _bench.Ask(change).Assigned());
 
         Assert.Empty(_bench.Consumers().Patterns);
-        Assert.Contains(_bench.Log, static row => GroupRecordCodec.Read(row.Key, row.Value) is ResolvedPatternRecord { Resolved: null });
+        Assert.Contains(_bench.Log, static row =>
+            GroupRecordCodec.Read(row.Key, row.Value) is ResolvedPatternRecord { Resolved: null }
+        );
     }
 
     [Fact]

@@ -9,20 +9,25 @@ namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 /// <summary>Topics for assignors, as images that a cluster might have.</summary>
 internal static class TestTopics
 {
-    private static readonly ImmutableArray<ReplicaIdentity> Somewhere = [new ReplicaIdentity(new NodeId(1), new Guid(1, 0, 0, new byte[8]))];
+    private static readonly ImmutableArray<ReplicaIdentity> Somewhere =
+    [
+        new ReplicaIdentity(new NodeId(1), new Guid(1, 0, 0, new byte[8])),
+    ];
 
     /// <summary>An id that is the same for the same name and life.</summary>
     internal static Guid IdOf(string name, int life = 0)
     {
         var bytes = new byte[16];
         var hash = 17;
-        foreach (var unit in name) hash = unchecked((hash * 31) + unit);
+        foreach (var unit in name)
+            hash = unchecked((hash * 31) + unit);
         BinaryPrimitives.WriteInt32BigEndian(bytes, hash);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(12), life + 1);
         return new Guid(bytes, bigEndian: true);
     }
 
-    internal static TopicView View(params (string Name, int Partitions)[] topics) => TopicView.Empty.Next(Image(topics));
+    internal static TopicView View(params (string Name, int Partitions)[] topics) =>
+        TopicView.Empty.Next(Image(topics));
 
     internal static MetadataImage Image(params (string Name, int Partitions)[] topics) =>
         Image(topics.Select(static topic => (topic.Name, topic.Partitions, IdOf(topic.Name), false)));
@@ -36,12 +41,21 @@ internal static class TestTopics
                 Id = topic.Id,
                 Name = topic.Name,
                 IsInternal = topic.IsInternal,
-                Partitions = [.. Enumerable.Range(0, topic.Partitions).Select(static index => new PartitionImage(index, Somewhere))],
+                Partitions =
+                [
+                    .. Enumerable
+                        .Range(0, topic.Partitions)
+                        .Select(static index => new PartitionImage(index, Somewhere)),
+                ],
             }),
         ];
         return MetadataImage.Empty with
         {
-            TopicsByName = images.ToImmutableSortedDictionary(static topic => topic.Name, static topic => topic, StringComparer.Ordinal),
+            TopicsByName = images.ToImmutableSortedDictionary(
+                static topic => topic.Name,
+                static topic => topic,
+                StringComparer.Ordinal
+            ),
             TopicsById = images.ToImmutableDictionary(static topic => topic.Id),
         };
     }

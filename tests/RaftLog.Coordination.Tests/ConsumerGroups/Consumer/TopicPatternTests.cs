@@ -75,7 +75,8 @@ public sealed class TopicPatternTests
     public void Syntax_that_RE2_lacks_is_rejected(string text) => Assert.NotNull(ProblemOf(text));
 
     [Fact]
-    public void An_expression_that_would_backtrack_for_ever_does_not() => Assert.Null(PatternResult.Of("(a+)+b", [new string('a', 249)], stepsMax: 2500).Problem);
+    public void An_expression_that_would_backtrack_for_ever_does_not() =>
+        Assert.Null(PatternResult.Of("(a+)+b", [new string('a', 249)], stepsMax: 2500).Problem);
 
     [Fact]
     public void Length_and_nesting_are_limited()
@@ -108,14 +109,20 @@ public sealed class TopicPatternTests
 
             var result = PatternResult.Of(text, names, long.MaxValue);
 
-            Assert.True(result.Problem is null && names.Where(name => reference.IsMatch(name)).SequenceEqual(result.Names), text);
+            Assert.True(
+                result.Problem is null && names.Where(name => reference.IsMatch(name)).SequenceEqual(result.Names),
+                text
+            );
         }
 
         string Expression(int depth) => Term(depth) + Pick("", "", "", "|", "|", "^", "$", @"\b", "(?i)") + Term(depth);
 
         string Term(int depth) =>
-            (depth > 0 && random.Next(3) == 0 ? $"({Expression(depth - 1)})" : Pick("a", "b", ".", "[^b]", "[a-b-]", @"\d", @"\W", @"[\D]"))
-            + Pick("", "", "*", "+", "?", "{2}", "{0}", "{0,2}", "{1,3}", "{2,}");
+            (
+                depth > 0 && random.Next(3) == 0
+                    ? $"({Expression(depth - 1)})"
+                    : Pick("a", "b", ".", "[^b]", "[a-b-]", @"\d", @"\W", @"[\D]")
+            ) + Pick("", "", "*", "+", "?", "{2}", "{0}", "{0,2}", "{1,3}", "{2,}");
 
         string Pick(params string[] choices) => choices[random.Next(choices.Length)];
     }
@@ -124,7 +131,8 @@ public sealed class TopicPatternTests
     public void Random_text_is_matched_or_rejected_without_an_exception()
     {
         var random = new Random(1);
-        for (var i = 0; i < 2000; i++) ProblemOf(random.GetString(@"()[]{}\\?*|^:,-<>01aipxPQE", random.Next(10)));
+        for (var i = 0; i < 2000; i++)
+            ProblemOf(random.GetString(@"()[]{}\\?*|^:,-<>01aipxPQE", random.Next(10)));
     }
 
     private static string? ProblemOf(string text) => PatternResult.Of(text, ["a", ""], long.MaxValue).Problem;

@@ -14,13 +14,26 @@ internal static class Corruption
     /// <summary>The file, position and length of the batch that starts at an offset.</summary>
     internal static (string Path, long Position, int Length) Locate(SimulatedDisk disk, string folder, long offset)
     {
-        foreach (var path in disk.ListFiles(folder).Where(static name => name.EndsWith(".log", StringComparison.Ordinal)).Select(name => $"{folder}/{name}"))
+        foreach (
+            var path in disk.ListFiles(folder)
+                .Where(static name => name.EndsWith(".log", StringComparison.Ordinal))
+                .Select(name => $"{folder}/{name}")
+        )
         {
             var bytes = ReadAll(disk, path);
-            for (var position = SegmentHeaderBytes; position + PartitionLog.EntryHeaderBytes <= bytes.Length && bytes[position + 8] != 0;)
+            for (
+                var position = SegmentHeaderBytes;
+                position + PartitionLog.EntryHeaderBytes <= bytes.Length && bytes[position + 8] != 0;
+
+            )
             {
-                var length = PartitionLog.EntryHeaderBytes + BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(position + 12));
-                if (bytes[position + 9] == (byte)EntryKind.Data && BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(position + 24)) == offset) return (path, position, length);
+                var length =
+                    PartitionLog.EntryHeaderBytes + BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(position + 12));
+                if (
+                    bytes[position + 9] == (byte)EntryKind.Data
+                    && BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(position + 24)) == offset
+                )
+                    return (path, position, length);
                 position += length;
             }
         }
@@ -47,7 +60,8 @@ internal static class Corruption
     internal static void Scrub(TestNode node)
     {
         var replica = node.Partition().Replica;
-        foreach (var corruption in Find(replica.Store)) replica.ReportCorruption(corruption);
+        foreach (var corruption in Find(replica.Store))
+            replica.ReportCorruption(corruption);
     }
 
     /// <summary>The corrupt ranges in a log's files, whatever its cache holds.</summary>

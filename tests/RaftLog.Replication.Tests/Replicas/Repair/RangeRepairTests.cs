@@ -17,7 +17,9 @@ public sealed class RangeRepairTests : IDisposable
 {
     private const int Batches = 80;
 
-    private readonly ReplicationTestCluster _cluster = new(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
+    private readonly ReplicationTestCluster _cluster = new(
+        options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) }
+    );
 
     public void Dispose() => _cluster.Dispose();
 
@@ -37,14 +39,27 @@ public sealed class RangeRepairTests : IDisposable
         var (path, position, _) = Locate(node.Disk, FolderOf(node), 30);
         switch (kind)
         {
-            case "payload": node.Disk.FlipBit(path, position + 200, 1); break;
-            case "entry header": node.Disk.FlipBit(path, position + 13, 1); break;
-            case "zeroed sector": node.Disk.ZeroSector(path, position / 512); break;
-            case "unreadable sector": node.Disk.LoseSector(path, position / 512); break;
-            case "segment header": node.Disk.FlipBit(path, 50, 1); break;
-            case "whole segment": node.Disk.DeleteFile(path); break;
+            case "payload":
+                node.Disk.FlipBit(path, position + 200, 1);
+                break;
+            case "entry header":
+                node.Disk.FlipBit(path, position + 13, 1);
+                break;
+            case "zeroed sector":
+                node.Disk.ZeroSector(path, position / 512);
+                break;
+            case "unreadable sector":
+                node.Disk.LoseSector(path, position / 512);
+                break;
+            case "segment header":
+                node.Disk.FlipBit(path, 50, 1);
+                break;
+            case "whole segment":
+                node.Disk.DeleteFile(path);
+                break;
             default:
-                using (var file = node.Disk.Open(path, DiskOpenMode.ReadWrite)) file.SetLength(position + 70);
+                using (var file = node.Disk.Open(path, DiskOpenMode.ReadWrite))
+                    file.SetLength(position + 70);
                 break;
         }
 
@@ -80,11 +95,13 @@ public sealed class RangeRepairTests : IDisposable
     public void A_leader_that_nobody_can_relieve_fetches_the_entry_that_a_new_replica_waits_for()
     {
         OpenAndFill();
-        foreach (var node in _cluster.Nodes) node.Kill(isNoticed: true);
+        foreach (var node in _cluster.Nodes)
+            node.Kill(isNoticed: true);
         Corrupt(1, 10);
         Corrupt(2, 40);
         _cluster[3].Disk.DeleteDirectory(FolderOf(_cluster[3]));
-        foreach (var node in _cluster.Nodes) node.Start();
+        foreach (var node in _cluster.Nodes)
+            node.Start();
 
         _cluster.RunUntil(() => IsWhole(_cluster[3]), 15_000, "the third replica is full");
 
@@ -98,13 +115,17 @@ public sealed class RangeRepairTests : IDisposable
     {
         OpenAndFill();
         var (path, position, _) = Locate(_cluster[1].Disk, FolderOf(_cluster[1]), 10);
-        foreach (var node in _cluster.Nodes) node.Kill(isNoticed: true);
-        using (var file = _cluster[1].Disk.Open(path, DiskOpenMode.ReadWrite)) file.Write(new byte[1500], position);
+        foreach (var node in _cluster.Nodes)
+            node.Kill(isNoticed: true);
+        using (var file = _cluster[1].Disk.Open(path, DiskOpenMode.ReadWrite))
+            file.Write(new byte[1500], position);
         Corrupt(2, 11);
         Corrupt(3, 12);
-        foreach (var node in _cluster.Nodes) node.Start();
+        foreach (var node in _cluster.Nodes)
+            node.Start();
 
-        foreach (var node in _cluster.Nodes) Scrub(node);
+        foreach (var node in _cluster.Nodes)
+            Scrub(node);
 
         AllHeal();
     }
@@ -113,14 +134,16 @@ public sealed class RangeRepairTests : IDisposable
     public void Only_the_entries_that_no_replica_has_are_lost_and_discarded()
     {
         OpenAndFill();
-        for (var offset = 15; offset >= 10; offset--) Corrupt(1, offset);
+        for (var offset = 15; offset >= 10; offset--)
+            Corrupt(1, offset);
         foreach (var id in (int[])[2, 3])
         {
             Corrupt(id, 13);
             Corrupt(id, 10);
         }
 
-        foreach (var node in _cluster.Nodes) Scrub(node);
+        foreach (var node in _cluster.Nodes)
+            Scrub(node);
         var first = _cluster[1].Partition();
 
         // The second lost entry shows once the copy gets there.
@@ -128,13 +151,24 @@ public sealed class RangeRepairTests : IDisposable
         {
             Assert.InRange(round, 0, 1);
             _cluster.Run(3000);
-            var lost = _cluster.Await(first.DescribeCorruptionAsync()).Where(static range => range.Status == CorruptRangeStatus.Lost).ToList();
-            Assert.All(lost, static range => Assert.True((range.FirstOffset.Value, range.EndOffset.Value) is (10, 11) or (13, 14)));
+            var lost = _cluster
+                .Await(first.DescribeCorruptionAsync())
+                .Where(static range => range.Status == CorruptRangeStatus.Lost)
+                .ToList();
+            Assert.All(lost, static range =>
+                Assert.True((range.FirstOffset.Value, range.EndOffset.Value) is (10, 11) or (13, 14))
+            );
             _cluster.Await(first.DiscardCorruptAsync(lost));
         }
 
         AllHeal();
-        Assert.Equal([10, 13], Enumerable.Range(0, Batches).Select(static each => (long)each).Except(Broker.ReadAll(_cluster.Leader()!.Partition())));
+        Assert.Equal(
+            [10, 13],
+            Enumerable
+                .Range(0, Batches)
+                .Select(static each => (long)each)
+                .Except(Broker.ReadAll(_cluster.Leader()!.Partition()))
+        );
     }
 
     [Fact]
@@ -145,13 +179,21 @@ public sealed class RangeRepairTests : IDisposable
         foreach (var id in (int[])[1, 2])
         {
             var replica = _cluster[id].Partition().Replica;
-            replica.Post(new RaftLog.Replication.Replicas.Repair.RepairOperation(() => replica.Store.TrimTo(replica.Store.SegmentBoundaries[1].FirstIndex)));
+            replica.Post(
+                new RaftLog.Replication.Replicas.Repair.RepairOperation(() =>
+                    replica.Store.TrimTo(replica.Store.SegmentBoundaries[1].FirstIndex)
+                )
+            );
         }
 
         Corrupt(3, 10);
         Scrub(node);
 
-        _cluster.RunUntil(() => IsWhole(node) && node.Partition().Status.HighWatermark.Value == Batches, 10_000, "the refill");
+        _cluster.RunUntil(
+            () => IsWhole(node) && node.Partition().Status.HighWatermark.Value == Batches,
+            10_000,
+            "the refill"
+        );
         Assert.Empty(Find(node.Partition().Replica.Store));
     }
 
@@ -166,7 +208,10 @@ public sealed class RangeRepairTests : IDisposable
         _cluster.Run(6000);
 
         var range = Assert.Single(_cluster.Await(_cluster[1].Partition().DescribeCorruptionAsync()));
-        Assert.Equal((10, 11, CorruptRangeStatus.AwaitingReplicas), (range.FirstOffset.Value, range.EndOffset.Value, range.Status));
+        Assert.Equal(
+            (10, 11, CorruptRangeStatus.AwaitingReplicas),
+            (range.FirstOffset.Value, range.EndOffset.Value, range.Status)
+        );
         Assert.Equal([new NodeId(3)], range.AwaitedBrokers);
         Assert.Equal(DiscardOutcome.NotLost, _cluster.Await(_cluster[1].Partition().DiscardCorruptAsync([range])));
 
@@ -181,21 +226,32 @@ public sealed class RangeRepairTests : IDisposable
     public void A_range_that_is_corrupt_everywhere_is_discarded_by_the_leader_and_the_followers_copy_the_gap(int offset)
     {
         OpenAndFill();
-        for (var id = 1; id <= 3; id++) Corrupt(id, offset);
-        foreach (var node in _cluster.Nodes) Scrub(node);
+        for (var id = 1; id <= 3; id++)
+            Corrupt(id, offset);
+        foreach (var node in _cluster.Nodes)
+            Scrub(node);
         _cluster.Run(3000);
         var leader = _cluster.Leader()!.Partition();
         Assert.Equal(ReadStatus.Corrupt, leader.ReadFromDisk(new Offset(offset), 1, true, false).Status);
         var range = Assert.Single(_cluster.Await(leader.DescribeCorruptionAsync()));
-        Assert.Equal(DiscardOutcome.NotLost, _cluster.Await(leader.DiscardCorruptAsync([range with { EndOffset = range.EndOffset + 1 }])));
+        Assert.Equal(
+            DiscardOutcome.NotLost,
+            _cluster.Await(leader.DiscardCorruptAsync([range with { EndOffset = range.EndOffset + 1 }]))
+        );
 
         Assert.Equal(DiscardOutcome.Discarded, _cluster.Await(leader.DiscardCorruptAsync([range])));
 
-        foreach (var node in _cluster.Nodes) node.Kill(mode: CrashMode.LosingAllUnsynced);
-        foreach (var node in _cluster.Nodes) node.Start();
-        foreach (var node in _cluster.Nodes) Scrub(node);
+        foreach (var node in _cluster.Nodes)
+            node.Kill(mode: CrashMode.LosingAllUnsynced);
+        foreach (var node in _cluster.Nodes)
+            node.Start();
+        foreach (var node in _cluster.Nodes)
+            Scrub(node);
         AllHeal();
-        Assert.Equal(Enumerable.Range(0, Batches + 1).Where(each => each != offset).Select(static each => (long)each), Broker.ReadAll(_cluster.Leader()!.Partition()));
+        Assert.Equal(
+            Enumerable.Range(0, Batches + 1).Where(each => each != offset).Select(static each => (long)each),
+            Broker.ReadAll(_cluster.Leader()!.Partition())
+        );
     }
 
     [Fact]
@@ -208,12 +264,25 @@ public sealed class RangeRepairTests : IDisposable
         _cluster[1].Start();
         _cluster.OpenOn(2);
         _cluster.RunUntil(() => _cluster[1].Partition().Status.CanServe, 3000, "a leader");
-        _ = _cluster[1].Partition().ChangeConfigurationAsync(new RaftConfigurationChange { AddLearners = [_cluster[2].Member] });
+        _ = _cluster[1]
+            .Partition()
+            .ChangeConfigurationAsync(new RaftConfigurationChange { AddLearners = [_cluster[2].Member] });
         _cluster.Run(3000);
 
-        Assert.Equal(DiscardOutcome.Discarded, _cluster.Await(_cluster[1].Partition().DiscardCorruptAsync(_cluster.Await(_cluster[1].Partition().DescribeCorruptionAsync()))));
+        Assert.Equal(
+            DiscardOutcome.Discarded,
+            _cluster.Await(
+                _cluster[1]
+                    .Partition()
+                    .DiscardCorruptAsync(_cluster.Await(_cluster[1].Partition().DescribeCorruptionAsync()))
+            )
+        );
 
-        _cluster.RunUntil(() => _cluster[2].Partition().Status.HighWatermark.Value == Batches, 5000, "the learner is full");
+        _cluster.RunUntil(
+            () => _cluster[2].Partition().Status.HighWatermark.Value == Batches,
+            5000,
+            "the learner is full"
+        );
     }
 
     [Fact]
@@ -221,12 +290,14 @@ public sealed class RangeRepairTests : IDisposable
     {
         _cluster.OpenWithWitness(settings: new PartitionSettings { SegmentBytes = 8192 });
         WaitAndFill();
-        foreach (var id in (int[])[1, 2]) _cluster[id].Kill(isNoticed: true);
+        foreach (var id in (int[])[1, 2])
+            _cluster[id].Kill(isNoticed: true);
         Corrupt(1, 10);
         var folder = FolderOf(_cluster[2]);
         _cluster[2].Disk.CreateDirectory(DataDirectory.QuarantineDirectory);
         _cluster[2].Disk.Rename(folder, $"{DataDirectory.QuarantineDirectory}/{folder}.0");
-        foreach (var id in (int[])[1, 2]) _cluster[id].Start();
+        foreach (var id in (int[])[1, 2])
+            _cluster[id].Start();
 
         _cluster.RunUntil(() => IsWhole(_cluster[1]) && IsWhole(_cluster[2]), 15_000, "both are full");
 
@@ -240,8 +311,13 @@ public sealed class RangeRepairTests : IDisposable
         OpenAndFill();
         _cluster.CutBoth(1, 2);
         _cluster.CutBoth(1, 3);
-        for (var i = 0; i < 4; i++) _cluster[1].Partition().Produce(_cluster.Batch(valueBytes: 7), AckLevel.None, null, 0);
-        _cluster.RunUntil(() => _cluster.Leader() is { } leader && leader != _cluster[1] && leader.Partition().Status.CanServe, 4000, "another leader");
+        for (var i = 0; i < 4; i++)
+            _cluster[1].Partition().Produce(_cluster.Batch(valueBytes: 7), AckLevel.None, null, 0);
+        _cluster.RunUntil(
+            () => _cluster.Leader() is { } leader && leader != _cluster[1] && leader.Partition().Status.CanServe,
+            4000,
+            "another leader"
+        );
         Fill(_cluster, 10);
         _cluster[3].Kill(isNoticed: true);
         Corrupt(2, Batches + 1);
@@ -271,11 +347,13 @@ public sealed class RangeRepairTests : IDisposable
         node.Kill(isNoticed: true);
         Corrupt(3, Batches);
 
-        // The incomplete state gets into a snapshot, and the broker restarts once more, before any other replica is reachable.
+        // The incomplete state gets into a snapshot, and the broker restarts once more, before any other replica is
+        // reachable.
         _cluster.CutBoth(3, 1);
         _cluster.CutBoth(3, 2);
         node.Start();
-        node.Partition().Replica.Post(new RaftLog.Replication.Replicas.Repair.RepairOperation(node.Partition().Replica.Roll));
+        node.Partition()
+            .Replica.Post(new RaftLog.Replication.Replicas.Repair.RepairOperation(node.Partition().Replica.Roll));
         _cluster.Run(100);
         node.Kill();
         node.Start();
@@ -285,7 +363,10 @@ public sealed class RangeRepairTests : IDisposable
         for (var starts = 0; starts < 2; starts++)
         {
             _cluster.Run(1000);
-            Assert.Equal(7, Assert.Single(node.Partition().AbortedBetween(Offset.Zero, new Offset(Batches + 2))).ProducerId);
+            Assert.Equal(
+                7,
+                Assert.Single(node.Partition().AbortedBetween(Offset.Zero, new Offset(Batches + 2))).ProducerId
+            );
             node.Kill(mode: CrashMode.LosingAllUnsynced);
             node.Start();
         }
@@ -329,7 +410,9 @@ public sealed class RangeRepairTests : IDisposable
         OpenAndFill();
         var node = _cluster[3];
         Corrupt(3, 10);
-        node.Disk.Inject(new SimulatedFault(DiskOperation.Write, ".swap", Times: int.MaxValue) { Failure = DiskFailure.Full });
+        node.Disk.Inject(
+            new SimulatedFault(DiskOperation.Write, ".swap", Times: int.MaxValue) { Failure = DiskFailure.Full }
+        );
         Scrub(node);
         _cluster.Run(3000);
         Assert.NotNull(node.Partition().Corruption);
@@ -349,13 +432,16 @@ public sealed class RangeRepairTests : IDisposable
     private void WaitAndFill()
     {
         _cluster.RunUntil(() => _cluster[1].Partition().Status.CanServe, 3000, "a leader");
-        for (var i = 0; i < Batches; i++) Assert.Equal(ProduceStatus.Ok, _cluster.Produce(valueBytes: 200).Status);
+        for (var i = 0; i < Batches; i++)
+            Assert.Equal(ProduceStatus.Ok, _cluster.Produce(valueBytes: 200).Status);
 
         // The new processes have nothing in their caches.
         _cluster.Run(300);
         var up = _cluster.Nodes.Where(static node => node.Has(0)).ToList();
-        foreach (var node in up) node.Kill();
-        foreach (var node in up) node.Start();
+        foreach (var node in up)
+            node.Kill();
+        foreach (var node in up)
+            node.Start();
         _cluster.RunUntil(() => _cluster.Leader()?.Partition().Status.CanServe == true, 5000, "a leader again");
         _ = _cluster.Leader()!.Partition().TransferLeadershipAsync(new NodeId(1));
         _cluster.RunUntil(() => _cluster[1].Partition().Status.CanServe, 5000, "the first leads");
@@ -364,7 +450,9 @@ public sealed class RangeRepairTests : IDisposable
 
     private void Corrupt(int node, long offset) => FlipBatch(_cluster[node].Disk, FolderOf(_cluster[node]), offset);
 
-    /// <summary>Waits until the replicas have no corruption, take a write and hold equal entries, without any log in quarantine.</summary>
+    /// <summary>
+    /// Waits until the replicas have no corruption, take a write and hold equal entries, without any log in quarantine.
+    /// </summary>
     private void AllHeal(params int[] ids)
     {
         var nodes = _cluster.Nodes.Where(node => ids.Length == 0 || ids.Contains(node.Id.Value)).ToList();

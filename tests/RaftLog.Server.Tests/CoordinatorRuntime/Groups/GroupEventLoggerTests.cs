@@ -20,12 +20,22 @@ public sealed class GroupEventLoggerTests : IDisposable
     [Fact]
     public async Task A_group_is_followed_from_its_first_member_to_its_last()
     {
-        var options = new BrokerOptions { Node = { DataDir = "/data" }, Listeners = [new ListenerOptions { Port = 0 }], Admin = { Port = 0 } };
+        var options = new BrokerOptions
+        {
+            Node = { DataDir = "/data" },
+            Listeners = [new ListenerOptions { Port = 0 }],
+            Admin = { Port = 0 },
+        };
         var dependencies = new BrokerDependencies { OpenDisk = static _ => new MemoryDisk(), LoggerFactory = _log };
-        await using (var broker = await BrokerServer.StartAsync(options, dependencies, TestContext.Current.CancellationToken))
+        await using (
+            var broker = await BrokerServer.StartAsync(options, dependencies, TestContext.Current.CancellationToken)
+        )
         {
             using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-            await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "readers" }, 3);
+            await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
+                new FindCoordinatorRequest { Key = "readers" },
+                3
+            );
             foreach (var epoch in (int[])[0, -1])
             {
                 var request = new ConsumerGroupHeartbeatRequest
@@ -37,33 +47,69 @@ public sealed class GroupEventLoggerTests : IDisposable
                     SubscribedTopicNames = ["orders"],
                     TopicPartitions = [],
                 };
-                var response = await client.RoundTripAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request, 1);
+                var response = await client.RoundTripAsync<
+                    ConsumerGroupHeartbeatRequest,
+                    ConsumerGroupHeartbeatResponse
+                >(request, 1);
                 Assert.Equal(ErrorCode.None, response.ErrorCode);
             }
         }
 
-        var lines = _log.Lines.Where(static line => line.StartsWith("RaftLog.Server.Groups:", StringComparison.Ordinal)).Select(static line => line["RaftLog.Server.Groups: ".Length..].Trim());
+        var lines = _log
+            .Lines.Where(static line => line.StartsWith("RaftLog.Server.Groups:", StringComparison.Ordinal))
+            .Select(static line => line["RaftLog.Server.Groups: ".Length..].Trim());
         Assert.Collection(
             lines,
             static line => Assert.Matches(@"^Group readers: client .+ at 127\.0\.0\.1 joined, members: 1$", line),
             static line => Assert.Equal("Group readers: rebalance started because a member joined", line),
             static line => Assert.Equal("Group readers: rebalance complete, generation: 1, members: 1", line),
-            static line => Assert.Matches(@"^Group readers: client .+ at 127\.0\.0\.1 left \(its client closed or unsubscribed\), members: 0$", line),
+            static line =>
+                Assert.Matches(
+                    @"^Group readers: client .+ at 127\.0\.0\.1 left \(its client closed or unsubscribed\), members: 0$",
+                    line
+                ),
             static line => Assert.Equal("Group readers: rebalance started because a member left", line),
-            static line => Assert.Equal("Group readers: empty in generation 2; committed offsets are retained for offsets.retention.minutes", line));
+            static line =>
+                Assert.Equal(
+                    "Group readers: empty in generation 2; committed offsets are retained for offsets.retention.minutes",
+                    line
+                )
+        );
     }
 
     [Theory]
-    [InlineData(GroupRebalanceReason.MemberExpired, 45_000, null, "its session timed out after 45 s without a heartbeat")]
+    [InlineData(
+        GroupRebalanceReason.MemberExpired,
+        45_000,
+        null,
+        "its session timed out after 45 s without a heartbeat"
+    )]
     [InlineData(GroupRebalanceReason.RejoinTimedOut, 2500, null, "it did not join the rebalance within 2.5 s")]
-    [InlineData(GroupRebalanceReason.MemberLeft, 0, "consumer poll timeout has expired", "consumer poll timeout has expired")]
-    public void Why_a_member_left_is_said_in_full(GroupRebalanceReason reason, int waitedMs, string? words, string expected)
+    [InlineData(
+        GroupRebalanceReason.MemberLeft,
+        0,
+        "consumer poll timeout has expired",
+        "consumer poll timeout has expired"
+    )]
+    public void Why_a_member_left_is_said_in_full(
+        GroupRebalanceReason reason,
+        int waitedMs,
+        string? words,
+        string expected
+    )
     {
         var log = new GroupEventLogger(_log.CreateLogger("groups"), new TestGroupObserver());
 
-        log.MemberLeft(new MemberIdentity("readers", "app", "/10.0.0.7"), new MemberDeparture(reason, waitedMs, words), members: 3);
+        log.MemberLeft(
+            new MemberIdentity("readers", "app", "/10.0.0.7"),
+            new MemberDeparture(reason, waitedMs, words),
+            members: 3
+        );
 
-        Assert.Equal($"groups: Group readers: client app at 10.0.0.7 left ({expected}), members: 3", Assert.Single(_log.Lines).Trim());
+        Assert.Equal(
+            $"groups: Group readers: client app at 10.0.0.7 left ({expected}), members: 3",
+            Assert.Single(_log.Lines).Trim()
+        );
     }
 
     [Fact]
@@ -90,12 +136,23 @@ public sealed class GroupEventLoggerTests : IDisposable
         log.MemberJoined(new MemberIdentity(group, client, "/10.0.0.7"), members: 1);
         log.RebalanceStarted(group, GroupRebalanceReason.MemberJoined);
         log.RebalanceCompleted(group, generation: 1, members: 1);
-        log.MemberLeft(new MemberIdentity(group, client, "/10.0.0.7"), new MemberDeparture(GroupRebalanceReason.MemberLeft, 0, null), members: 0);
+        log.MemberLeft(
+            new MemberIdentity(group, client, "/10.0.0.7"),
+            new MemberDeparture(GroupRebalanceReason.MemberLeft, 0, null),
+            members: 0
+        );
         log.RebalanceCompleted(group, generation: 2, members: 0);
 
         Assert.Equal(5, _log.Lines.Count());
-        Assert.All(_log.Lines, static line => Assert.StartsWith($"groups: Group {new string('g', 64)}...: ", line, StringComparison.Ordinal));
-        Assert.Equal(2, _log.Lines.Count(static line => line.Contains($": client {new string('c', 64)}... at 10.0.0.7 ", StringComparison.Ordinal)));
+        Assert.All(_log.Lines, static line =>
+            Assert.StartsWith($"groups: Group {new string('g', 64)}...: ", line, StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            2,
+            _log.Lines.Count(static line =>
+                line.Contains($": client {new string('c', 64)}... at 10.0.0.7 ", StringComparison.Ordinal)
+            )
+        );
     }
 
     [Fact]

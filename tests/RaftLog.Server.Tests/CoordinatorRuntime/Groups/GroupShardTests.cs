@@ -38,7 +38,8 @@ public sealed class GroupShardTests
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
-        for (var i = 1; i <= 50; i++) await CommitAsync(client, i);
+        for (var i = 1; i <= 50; i++)
+            await CommitAsync(client, i);
         broker.Groups.Dispose();
         var work = new HeldWork();
         using var next = Successor(broker, work);
@@ -54,7 +55,8 @@ public sealed class GroupShardTests
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
-        for (var i = 1; i <= 5; i++) await CommitManyAsync(client, rows: 200, i, metadataLength: 4000);
+        for (var i = 1; i <= 5; i++)
+            await CommitManyAsync(client, rows: 200, i, metadataLength: 4000);
         Assert.True(broker.PartitionOf(TopicNames.ConsumerOffsets).SizeInBytes > 3 << 20, "several pieces");
         broker.Groups.Dispose();
         var work = new HeldWork();
@@ -73,7 +75,8 @@ public sealed class GroupShardTests
         await using var broker = await StartAsync(offsetsPartitions: 4);
         using var client = await broker.ConnectAsync();
         string[] groups = [.. Enumerable.Range(0, 8).Select(static i => $"group-{i}")];
-        foreach (var group in groups) await CommitAsync(client, 1, group);
+        foreach (var group in groups)
+            await CommitAsync(client, 1, group);
         broker.Groups.Dispose();
         var time = new FakeTimeProvider();
         using var next = Successor(broker, new HeldWork(), time);
@@ -98,7 +101,9 @@ public sealed class GroupShardTests
         broker.Groups.Dispose();
 
         var responses = await Task.WhenAll(asked);
-        Assert.All(responses, static response => Assert.True(response.ErrorCode is ErrorCode.None or ErrorCode.NotCoordinator));
+        Assert.All(responses, static response =>
+            Assert.True(response.ErrorCode is ErrorCode.None or ErrorCode.NotCoordinator)
+        );
         Assert.Equal(ErrorCode.NotCoordinator, (await AskAsync(broker.Groups)).ErrorCode);
     }
 
@@ -109,14 +114,19 @@ public sealed class GroupShardTests
     public async Task A_load_that_compaction_overtakes_loses_no_offset_and_brings_none_back(bool tombstonesGo)
     {
         var compaction = new CompactionSettings { DeleteRetentionMs = tombstonesGo ? 0 : 86_400_000 };
-        await using var broker = await StartAsync(new PartitionSettings { SegmentBytes = 16 << 10, Compaction = compaction });
+        await using var broker = await StartAsync(
+            new PartitionSettings { SegmentBytes = 16 << 10, Compaction = compaction }
+        );
         broker.Host.Cleaner.Options = new CleanerOptions { IsPaused = true };
         var partition = broker.PartitionOf(TopicNames.ConsumerOffsets);
         using var client = await broker.ConnectAsync();
         await CommitAsync(client, 3, "early");
         await CommitAsync(client, 4, "deleted");
         await CommitManyAsync(client, rows: 400, position: 1, metadataLength: 4000);
-        await client.RoundTripAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["deleted"] }, 2);
+        await client.RoundTripAsync<DeleteGroupsRequest, DeleteGroupsResponse>(
+            new DeleteGroupsRequest { GroupsNames = ["deleted"] },
+            2
+        );
         var tombstonesEnd = partition.Status.HighWatermark;
         await CommitManyAsync(client, rows: 150, position: 2, metadataLength: 4000);
         broker.Groups.Dispose();
@@ -129,7 +139,8 @@ public sealed class GroupShardTests
         await TestCluster.EventuallyAsync(() =>
         {
             broker.Host.Cleaner.CheckNow();
-            return (tombstonesGo ? partition.CompactionProgress.Horizon : partition.CompactionProgress.End) >= tombstonesEnd;
+            return (tombstonesGo ? partition.CompactionProgress.Horizon : partition.CompactionProgress.End)
+                >= tombstonesEnd;
         });
         work.Release();
 
@@ -139,27 +150,39 @@ public sealed class GroupShardTests
     }
 
     /// <summary>Another coordinator of the same partitions, as the next process would have.</summary>
-    private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) => new(new CoordinatorServices
-    {
-        Cluster = broker.Cluster,
-        Partitions = broker,
-        Blocking = work is null ? broker : work.On(broker),
-        Payloads = broker.Payloads,
-        Deadlines = broker.Handlers.Deadlines,
-        Time = time ?? TimeProvider.System,
-        Logger = NullLogger.Instance,
-    }, new TestGroupObserver());
+    private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) =>
+        new(
+            new CoordinatorServices
+            {
+                Cluster = broker.Cluster,
+                Partitions = broker,
+                Blocking = work is null ? broker : work.On(broker),
+                Payloads = broker.Payloads,
+                Deadlines = broker.Handlers.Deadlines,
+                Time = time ?? TimeProvider.System,
+                Logger = NullLogger.Instance,
+            },
+            new TestGroupObserver()
+        );
 
     private static async Task<TestBroker> StartAsync(PartitionSettings? settings = null, int offsetsPartitions = 1)
     {
-        var broker = await TestBroker.StartAsync(new TestBrokerOptions
-        {
-            Configs = new() { ["offsets.topic.num.partitions"] = offsetsPartitions.ToString(CultureInfo.InvariantCulture) },
-            Partitions = settings ?? new PartitionSettings(),
-        });
+        var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Configs = new()
+                {
+                    ["offsets.topic.num.partitions"] = offsetsPartitions.ToString(CultureInfo.InvariantCulture),
+                },
+                Partitions = settings ?? new PartitionSettings(),
+            }
+        );
         broker.Cluster.CreateOn("orders", [1]);
         using var client = await broker.ConnectAsync();
-        await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
+        await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
+            new FindCoordinatorRequest { CoordinatorKeys = [Group] },
+            4
+        );
         return broker;
     }
 
@@ -170,22 +193,34 @@ public sealed class GroupShardTests
             {
                 GroupId = group,
                 GenerationIdOrMemberEpoch = -1,
-                Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] }],
-            }, 8);
+                Topics =
+                [
+                    new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] },
+                ],
+            },
+            8
+        );
         Assert.Equal(ErrorCode.None, response.Topics[0].Partitions[0].ErrorCode);
     }
 
     /// <summary>Commits the same offset again and again, in one request.</summary>
     private static async Task CommitManyAsync(RawClient client, int rows, long position, int metadataLength = 0)
     {
-        var row = new OffsetCommitRequest.Partition { PartitionIndex = 0, CommittedOffset = position, CommittedMetadata = new string('m', metadataLength) };
+        var row = new OffsetCommitRequest.Partition
+        {
+            PartitionIndex = 0,
+            CommittedOffset = position,
+            CommittedMetadata = new string('m', metadataLength),
+        };
         var response = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(
             new OffsetCommitRequest
             {
                 GroupId = Group,
                 GenerationIdOrMemberEpoch = -1,
                 Topics = [new() { Name = "orders", Partitions = [.. Enumerable.Repeat(row, rows)] }],
-            }, 8);
+            },
+            8
+        );
         Assert.All(response.Topics[0].Partitions, static answered => Assert.Equal(ErrorCode.None, answered.ErrorCode));
     }
 
@@ -219,7 +254,8 @@ public sealed class GroupShardTests
         {
             lock (_held)
             {
-                if (!_isHolding) return _threads!.TryRun(work); // On comes first
+                if (!_isHolding)
+                    return _threads!.TryRun(work); // On comes first
                 _held.Add(work);
                 return true;
             }
@@ -236,8 +272,10 @@ public sealed class GroupShardTests
         /// <summary>Runs what was held to its end, here.</summary>
         internal void Release()
         {
-            lock (_held) _isHolding = false;
-            foreach (var work in _held) work.Execute();
+            lock (_held)
+                _isHolding = false;
+            foreach (var work in _held)
+                work.Execute();
         }
     }
 }

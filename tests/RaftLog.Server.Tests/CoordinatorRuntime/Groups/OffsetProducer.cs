@@ -25,21 +25,35 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
         return new OffsetProducer(cluster);
     }
 
-    internal static TxnOffsetCommitRequest Request(string id, ProducerIdentity producer, string group, string topic, long position) => new()
-    {
-        TransactionalId = id,
-        ProducerId = producer.Id,
-        ProducerEpoch = producer.Epoch,
-        GroupId = group,
-        Topics = [new() { Name = topic, Partitions = [new() { CommittedOffset = position }] }],
-    };
+    internal static TxnOffsetCommitRequest Request(
+        string id,
+        ProducerIdentity producer,
+        string group,
+        string topic,
+        long position
+    ) =>
+        new()
+        {
+            TransactionalId = id,
+            ProducerId = producer.Id,
+            ProducerEpoch = producer.Epoch,
+            GroupId = group,
+            Topics = [new() { Name = topic, Partitions = [new() { CommittedOffset = position }] }],
+        };
 
     internal async Task InitAsync() => Identity = (await RawProducer.StartAsync(cluster, isV2: false, Id)).Identity;
 
     /// <summary>Sends an offset to the transaction as a client of its version does; succeeds.</summary>
     internal async Task SendAsync(long position)
     {
-        if (Version < 5) Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<AddOffsetsToTxnResponse>(TransactionRequests.AddOffsets(Id, Identity, Group), Version));
+        if (Version < 5)
+            Assert.Equal(
+                ErrorCode.None,
+                await cluster.ErrorAsync<AddOffsetsToTxnResponse>(
+                    TransactionRequests.AddOffsets(Id, Identity, Group),
+                    Version
+                )
+            );
         Assert.Equal([ErrorCode.None], await TrySendAsync(position));
     }
 
@@ -48,34 +62,55 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
     {
         var request = Request(Id, Identity, Group, Topic, position);
         alter?.Invoke(request);
-        var response = await cluster.RoundTripAsync<TxnOffsetCommitResponse>(request, Version, static response => !response.Topics[^1].Partitions[0].ErrorCode.IsRetriable());
+        var response = await cluster.RoundTripAsync<TxnOffsetCommitResponse>(request, Version, static response =>
+            !response.Topics[^1].Partitions[0].ErrorCode.IsRetriable()
+        );
         return [.. response.Topics.SelectMany(static topic => topic.Partitions, static (_, row) => row.ErrorCode)];
     }
 
     internal async Task EndAsync(bool commits)
     {
-        var response = await cluster.RoundTripAsync<EndTxnResponse>(TransactionRequests.End(Id, Identity, commits), Version);
+        var response = await cluster.RoundTripAsync<EndTxnResponse>(
+            TransactionRequests.End(Id, Identity, commits),
+            Version
+        );
         Assert.Equal(ErrorCode.None, response.ErrorCode);
-        if (Version >= 5) Identity = new(response.ProducerId, response.ProducerEpoch);
+        if (Version >= 5)
+            Identity = new(response.ProducerId, response.ProducerEpoch);
     }
 
     /// <summary>Commits without a transaction, in as many records of 4 kB as asked; succeeds.</summary>
     internal async Task CommitAsync(long position, string group = Group, int records = 1)
     {
-        var row = new OffsetCommitRequest.Partition { CommittedOffset = position, CommittedMetadata = new string('m', 4000) };
-        var request = new OffsetCommitRequest { GroupId = group, Topics = [new() { Name = Topic, Partitions = [.. Enumerable.Repeat(row, records)] }] };
+        var row = new OffsetCommitRequest.Partition
+        {
+            CommittedOffset = position,
+            CommittedMetadata = new string('m', 4000),
+        };
+        var request = new OffsetCommitRequest
+        {
+            GroupId = group,
+            Topics = [new() { Name = Topic, Partitions = [.. Enumerable.Repeat(row, records)] }],
+        };
         Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<OffsetCommitResponse>(request, 8));
     }
 
     /// <summary>The committed offset, once no transaction has one pending.</summary>
-    internal async Task<long> StablePositionAsync(string group = Group) => (await FetchAsync(group, isFinal: null)).CommittedOffset;
+    internal async Task<long> StablePositionAsync(string group = Group) =>
+        (await FetchAsync(group, isFinal: null)).CommittedOffset;
 
     internal async Task<bool> IsUnstableAsync() =>
-        (await FetchAsync(Group, static response => response.ErrorCode == ErrorCode.None)).ErrorCode == ErrorCode.UnstableOffsetCommit;
+        (await FetchAsync(Group, static response => response.ErrorCode == ErrorCode.None)).ErrorCode
+        == ErrorCode.UnstableOffsetCommit;
 
     private async Task<OffsetFetchResponse.Partition> FetchAsync(string group, Func<OffsetFetchResponse, bool>? isFinal)
     {
-        var request = new OffsetFetchRequest { GroupId = group, RequireStable = true, Topics = [new() { Name = Topic, PartitionIndexes = [0] }] };
+        var request = new OffsetFetchRequest
+        {
+            GroupId = group,
+            RequireStable = true,
+            Topics = [new() { Name = Topic, PartitionIndexes = [0] }],
+        };
         return (await cluster.RoundTripAsync(request, 7, isFinal)).Topics[0].Partitions[0];
     }
 }

@@ -9,7 +9,10 @@ using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
 
-/// <summary>Races between offsets, their verification and markers. The test is the transaction's coordinator; offset 1 is committed before each.</summary>
+/// <summary>
+/// Races between offsets, their verification and markers. The test is the transaction's coordinator; offset 1 is
+/// committed before each.
+/// </summary>
 public sealed class OffsetTransactionsTests : IDisposable
 {
     private const long Producer = 7;
@@ -106,7 +109,10 @@ public sealed class OffsetTransactionsTests : IDisposable
         _bench.Reload();
         Reply(ErrorCode.None);
 
-        Assert.Equal((ErrorCode.NotCoordinator, ProduceStatus.NotLeader), (commit.Error, (await marker.Outcome).Status));
+        Assert.Equal(
+            (ErrorCode.NotCoordinator, ProduceStatus.NotLeader),
+            (commit.Error, (await marker.Outcome).Status)
+        );
         await AssertPositionAsync(1);
     }
 
@@ -148,9 +154,18 @@ public sealed class OffsetTransactionsTests : IDisposable
     private void Reply(ErrorCode error) => _questions.Dequeue().SetResult(error);
 
     private MarkerCall Mark(
-        long decision, ControlRecordType type = ControlRecordType.Commit, MarkerKind kind = MarkerKind.KeepsEpoch, short epoch = 0, int coordinatorEpoch = 5)
+        long decision,
+        ControlRecordType type = ControlRecordType.Commit,
+        MarkerKind kind = MarkerKind.KeepsEpoch,
+        short epoch = 0,
+        int coordinatorEpoch = 5
+    )
     {
-        var call = new MarkerCall(_bench.Partition, new TransactionMarker(type, Producer, epoch, coordinatorEpoch, decision), kind);
+        var call = new MarkerCall(
+            _bench.Partition,
+            new TransactionMarker(type, Producer, epoch, coordinatorEpoch, decision),
+            kind
+        );
         _bench.Shard.Post(call);
         return call;
     }
@@ -168,7 +183,8 @@ public sealed class OffsetTransactionsTests : IDisposable
         }
     }
 
-    private sealed class Commit(long position, short epoch, Queue<TaskCompletionSource<ErrorCode>> questions) : TransactionalCommit("tx", Producer, epoch)
+    private sealed class Commit(long position, short epoch, Queue<TaskCompletionSource<ErrorCode>> questions)
+        : TransactionalCommit("tx", Producer, epoch)
     {
         internal ErrorCode? Error { get; private set; }
 
@@ -179,12 +195,19 @@ public sealed class OffsetTransactionsTests : IDisposable
             return question.Task;
         }
 
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => machine.DecideTransactionalCommit(
-            new GroupCaller(this, 3, "", ""),
-            new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new() { CommittedOffset = position }] }] },
-            now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
+            machine.DecideTransactionalCommit(
+                new GroupCaller(this, 3, "", ""),
+                new OffsetCommitRequest
+                {
+                    GroupId = "g",
+                    Topics = [new() { Name = "t", Partitions = [new() { CommittedOffset = position }] }],
+                },
+                now
+            );
 
-        internal override void Respond(object response) => Error ??= ((OffsetCommitResponse)response).Topics[0].Partitions[0].ErrorCode;
+        internal override void Respond(object response) =>
+            Error ??= ((OffsetCommitResponse)response).Topics[0].Partitions[0].ErrorCode;
 
         internal override void Fail(ErrorCode error) => Error ??= error;
     }

@@ -6,7 +6,10 @@ namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
 
 public sealed class SharedTopicViewTests
 {
-    /// <summary>Groups resolve their patterns again only when they see another view, and what a pattern yields depends on who may read it.</summary>
+    /// <summary>
+    /// Groups resolve their patterns again only when they see another view, and what a pattern yields depends on who
+    /// may read it.
+    /// </summary>
     [Fact]
     public async Task A_change_of_permissions_alone_makes_another_view()
     {
@@ -17,8 +20,19 @@ public sealed class SharedTopicViewTests
         var before = views.Of(broker.Cluster.Image);
         Assert.Same(before, views.Of(broker.Cluster.Image));
 
-        var rule = new StandardAcl("User:anna", AclResource.Topic, AclPattern.Literal, "t", "*", AclOperation.Read, AclPermission.Allow);
-        await broker.Cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), TestContext.Current.CancellationToken);
+        var rule = new StandardAcl(
+            "User:anna",
+            AclResource.Topic,
+            AclPattern.Literal,
+            "t",
+            "*",
+            AclOperation.Read,
+            AclPermission.Allow
+        );
+        await broker.Cluster.DecideAsync(
+            machine => machine.DecideCreateAcls([rule]),
+            TestContext.Current.CancellationToken
+        );
 
         Assert.NotSame(before, views.Of(broker.Cluster.Image));
     }

@@ -26,13 +26,24 @@ public sealed class BatchedCallsTests
 
     [Fact]
     public Task A_verification_has_these_bytes() =>
-        AssertBytesAsync(Join(9), "00027478" + "0000000000000009" + "0003" + "01" + PartitionBytes, static row => row with { Partitions = Partitions });
+        AssertBytesAsync(Join(9), "00027478" + "0000000000000009" + "0003" + "01" + PartitionBytes, static row =>
+            row with
+            {
+                Partitions = Partitions,
+            }
+        );
 
     [Fact]
-    public Task A_marker_has_these_bytes() => AssertBytesAsync(
-        new MarkerRow(new TransactionMarker(ControlRecordType.Commit, 9, 3, 5, 256), MarkerKind.KeepsEpoch, Partitions),
-        "01" + "0000000000000009" + "0003" + "00000005" + "0000000000000100" + "00" + PartitionBytes,
-        static row => row with { Partitions = Partitions });
+    public Task A_marker_has_these_bytes() =>
+        AssertBytesAsync(
+            new MarkerRow(
+                new TransactionMarker(ControlRecordType.Commit, 9, 3, 5, 256),
+                MarkerKind.KeepsEpoch,
+                Partitions
+            ),
+            "01" + "0000000000000009" + "0003" + "00000005" + "0000000000000100" + "00" + PartitionBytes,
+            static row => row with { Partitions = Partitions }
+        );
 
     [Fact]
     public async Task Rows_beyond_the_calls_in_flight_share_one_and_each_gets_its_own_response()
@@ -54,7 +65,8 @@ public sealed class BatchedCallsTests
     [Fact]
     public async Task A_row_that_never_completes_times_out()
     {
-        var asked = Connect<JoinRow>(static _ => new TaskCompletionSource<ErrorCode>().Task).SubmitAsync(Other, Join(1));
+        var asked = Connect<JoinRow>(static _ => new TaskCompletionSource<ErrorCode>().Task)
+            .SubmitAsync(Other, Join(1));
 
         _time.Advance(TimeSpan.FromSeconds(3));
 
@@ -64,34 +76,50 @@ public sealed class BatchedCallsTests
     [Fact]
     public async Task Calls_that_fail_make_room_for_the_next()
     {
-        var calls = new BatchedCalls<JoinRow>(Asker.Node, new FakePeerCalls(static (_, _, _) => throw new PeerCallException("gone")), _time, static _ => Task.FromResult(ErrorCode.None));
+        var calls = new BatchedCalls<JoinRow>(
+            Asker.Node,
+            new FakePeerCalls(static (_, _, _) => throw new PeerCallException("gone")),
+            _time,
+            static _ => Task.FromResult(ErrorCode.None)
+        );
 
-        for (var i = 0; i <= BatchedCalls<JoinRow>.CallsMax; i++) Assert.Equal(ErrorCode.BrokerNotAvailable, await calls.SubmitAsync(Other, Join(i)));
+        for (var i = 0; i <= BatchedCalls<JoinRow>.CallsMax; i++)
+            Assert.Equal(ErrorCode.BrokerNotAvailable, await calls.SubmitAsync(Other, Join(i)));
     }
 
     private static JoinRow Join(long producerId) => new("tx", new(producerId, 3), Adds: true, Partitions);
 
     /// <summary>The row arrives as it left, and no part of its bytes is taken for a row.</summary>
-    private async Task AssertBytesAsync<TRow>(TRow row, string hex, Func<TRow, TRow> comparable) where TRow : ICallRow<TRow>
+    private async Task AssertBytesAsync<TRow>(TRow row, string hex, Func<TRow, TRow> comparable)
+        where TRow : ICallRow<TRow>
     {
-        var calls = Connect<TRow>(arrived => Task.FromResult(row.Equals(comparable(arrived)) ? ErrorCode.None : ErrorCode.InvalidRequest));
+        var calls = Connect<TRow>(arrived =>
+            Task.FromResult(row.Equals(comparable(arrived)) ? ErrorCode.None : ErrorCode.InvalidRequest)
+        );
 
         Assert.Equal(ErrorCode.None, await calls.SubmitAsync(Other, row));
 
         var bytes = Assert.Single(_requests);
         Assert.Equal(hex, Convert.ToHexString(bytes));
         foreach (var length in Enumerable.Range(1, bytes.Length - 1))
-            await Assert.ThrowsAsync<MalformedMessageException>(() => _other.HandleAsync(Asker, (byte)TRow.CallKind, bytes.AsMemory(0, length), CancellationToken.None).AsTask());
+            await Assert.ThrowsAsync<MalformedMessageException>(() =>
+                _other
+                    .HandleAsync(Asker, (byte)TRow.CallKind, bytes.AsMemory(0, length), CancellationToken.None)
+                    .AsTask()
+            );
     }
 
-    private BatchedCalls<TRow> Connect<TRow>(Func<TRow, Task<ErrorCode>> serve) where TRow : ICallRow<TRow>
+    private BatchedCalls<TRow> Connect<TRow>(Func<TRow, Task<ErrorCode>> serve)
+        where TRow : ICallRow<TRow>
     {
         new BatchedCalls<TRow>(Other, new NoPeerCalls(), _time, serve).Register(_other);
-        var peers = new FakePeerCalls((_, kind, request) =>
-        {
-            _requests.Enqueue(request.ToArray());
-            return _other.HandleAsync(Asker, kind, request, CancellationToken.None).AsTask();
-        });
+        var peers = new FakePeerCalls(
+            (_, kind, request) =>
+            {
+                _requests.Enqueue(request.ToArray());
+                return _other.HandleAsync(Asker, kind, request, CancellationToken.None).AsTask();
+            }
+        );
         return new BatchedCalls<TRow>(Asker.Node, peers, _time, serve);
     }
 }

@@ -47,9 +47,18 @@ public sealed class TransactionApiTests : IAsyncLifetime
         await producer.SendAsync("a", "1");
 
         Assert.Equal(ErrorCode.InvalidTxnState, await producer.TryProduceAsync("b", "not added", 10));
-        Assert.Equal(ErrorCode.None, await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Verify(producer.Id, producer.Identity, "a"), 4));
-        Assert.Equal(ErrorCode.InvalidTxnState, await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Verify(producer.Id, producer.Identity, "b"), 4));
-        Assert.Equal(ErrorCode.TransactionAbortable, await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Verify(producer.Id, producer.Identity, "b"), 5));
+        Assert.Equal(
+            ErrorCode.None,
+            await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Verify(producer.Id, producer.Identity, "a"), 4)
+        );
+        Assert.Equal(
+            ErrorCode.InvalidTxnState,
+            await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Verify(producer.Id, producer.Identity, "b"), 4)
+        );
+        Assert.Equal(
+            ErrorCode.TransactionAbortable,
+            await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Verify(producer.Id, producer.Identity, "b"), 5)
+        );
         await producer.EndAsync(commits: true);
         await producer.UntilAsync(TransactionStatus.CompleteCommit);
         Assert.Equal(ErrorCode.TransactionAbortable, await producer.TryProduceAsync("a", "late", 11));
@@ -68,14 +77,34 @@ public sealed class TransactionApiTests : IAsyncLifetime
 
         Assert.Equal(ErrorCode.InvalidProducerEpoch, await zombie.TryProduceAsync("a", "x", 11));
         Assert.Equal(ErrorCode.InvalidProducerEpoch, await zombie.TryProduceAsync("b", "x", 12));
-        Assert.Equal(ErrorCode.InvalidProducerEpoch, await _cluster.ErrorAsync<InitProducerIdResponse>(Init(zombie.Id, zombie.Identity), 3));
-        Assert.Equal(ErrorCode.ProducerFenced, await _cluster.ErrorAsync<InitProducerIdResponse>(Init(zombie.Id, zombie.Identity), 4));
+        Assert.Equal(
+            ErrorCode.InvalidProducerEpoch,
+            await _cluster.ErrorAsync<InitProducerIdResponse>(Init(zombie.Id, zombie.Identity), 3)
+        );
+        Assert.Equal(
+            ErrorCode.ProducerFenced,
+            await _cluster.ErrorAsync<InitProducerIdResponse>(Init(zombie.Id, zombie.Identity), 4)
+        );
         for (short version = 0; version <= 5; version++)
         {
             var fenced = version < 2 ? ErrorCode.InvalidProducerEpoch : ErrorCode.ProducerFenced;
-            Assert.Equal(fenced, await _cluster.ErrorAsync<EndTxnResponse>(End(zombie.Id, zombie.Identity, commits: true), version));
-            if (version <= 4) Assert.Equal(fenced, await _cluster.ErrorAsync<AddOffsetsToTxnResponse>(AddOffsets(zombie.Id, zombie.Identity, "g"), version));
-            if (version <= 3) Assert.Equal(fenced, await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Add(zombie.Id, zombie.Identity, "a"), version));
+            Assert.Equal(
+                fenced,
+                await _cluster.ErrorAsync<EndTxnResponse>(End(zombie.Id, zombie.Identity, commits: true), version)
+            );
+            if (version <= 4)
+                Assert.Equal(
+                    fenced,
+                    await _cluster.ErrorAsync<AddOffsetsToTxnResponse>(
+                        AddOffsets(zombie.Id, zombie.Identity, "g"),
+                        version
+                    )
+                );
+            if (version <= 3)
+                Assert.Equal(
+                    fenced,
+                    await _cluster.ErrorAsync<AddPartitionsToTxnResponse>(Add(zombie.Id, zombie.Identity, "a"), version)
+                );
         }
 
         Assert.Equal("(old) new", await _cluster.SettledAsync("a"));
@@ -86,10 +115,15 @@ public sealed class TransactionApiTests : IAsyncLifetime
     {
         var producer = await RawProducer.StartAsync(_cluster, isV2: false);
 
-        var response = await _cluster.RoundTripAsync<AddPartitionsToTxnResponse>(Add(producer.Id, producer.Identity, "a", "nowhere", TopicNames.TransactionState), 3);
+        var response = await _cluster.RoundTripAsync<AddPartitionsToTxnResponse>(
+            Add(producer.Id, producer.Identity, "a", "nowhere", TopicNames.TransactionState),
+            3
+        );
 
         Assert.Equal(
-            [ErrorCode.OperationNotAttempted, ErrorCode.UnknownTopicOrPartition, ErrorCode.TopicAuthorizationFailed], ResponseInspector.CodesIn(response.ResultsByTopicV3AndBelow));
+            [ErrorCode.OperationNotAttempted, ErrorCode.UnknownTopicOrPartition, ErrorCode.TopicAuthorizationFailed],
+            ResponseInspector.CodesIn(response.ResultsByTopicV3AndBelow)
+        );
         Assert.Empty((await producer.UntilAsync(TransactionStatus.Empty)).Topics);
     }
 
@@ -103,7 +137,10 @@ public sealed class TransactionApiTests : IAsyncLifetime
 
         Assert.Equal(ErrorCode.InvalidProducerEpoch, await producer.TryProduceAsync("a", "late", 11));
         Assert.True(_cluster.Nodes.Log.HasMessage("Aborting the transaction of tx: it timed out after 1 ms"));
-        Assert.Equal(ErrorCode.InvalidTransactionTimeout, await _cluster.ErrorAsync<InitProducerIdResponse>(Init(producer.Id, producer.Identity, LongMs + 1), 5));
+        Assert.Equal(
+            ErrorCode.InvalidTransactionTimeout,
+            await _cluster.ErrorAsync<InitProducerIdResponse>(Init(producer.Id, producer.Identity, LongMs + 1), 5)
+        );
         await producer.InitAsync();
         await producer.SendAsync("a", "again");
         await producer.EndAsync(commits: true);
@@ -118,8 +155,12 @@ public sealed class TransactionApiTests : IAsyncLifetime
         var producer = await RawProducer.StartAsync(_cluster, isV2: true);
         await producer.SendAsync("a", "1");
         await producer.SendAsync("b", "1");
-        Assert.Equal(ErrorCode.None, await _cluster.ErrorAsync<DeleteTopicsResponse>(AdminRequests.DeleteByName("b"), 6));
-        if (isCreatedAgain) await _cluster.CreateAsync("b", 1);
+        Assert.Equal(
+            ErrorCode.None,
+            await _cluster.ErrorAsync<DeleteTopicsResponse>(AdminRequests.DeleteByName("b"), 6)
+        );
+        if (isCreatedAgain)
+            await _cluster.CreateAsync("b", 1);
 
         await producer.EndAsync(commits: true);
 
@@ -130,30 +171,54 @@ public sealed class TransactionApiTests : IAsyncLifetime
     [Fact]
     public async Task Transactions_are_described_listed_and_counted()
     {
-        var (done, open) = (await RawProducer.StartAsync(_cluster, isV2: true, "done"), await RawProducer.StartAsync(_cluster, isV2: false, "open"));
+        var (done, open) = (
+            await RawProducer.StartAsync(_cluster, isV2: true, "done"),
+            await RawProducer.StartAsync(_cluster, isV2: false, "open")
+        );
         await done.SendAsync("a", "1");
         await done.EndAsync(commits: true);
         await done.UntilAsync(TransactionStatus.CompleteCommit);
         await open.SendAsync("b", "1");
-        Assert.Equal(ErrorCode.None, await _cluster.ErrorAsync<AddOffsetsToTxnResponse>(AddOffsets(open.Id, open.Identity, "g"), 4));
+        Assert.Equal(
+            ErrorCode.None,
+            await _cluster.ErrorAsync<AddOffsetsToTxnResponse>(AddOffsets(open.Id, open.Identity, "g"), 4)
+        );
 
         var described = await open.UntilAsync(TransactionStatus.Ongoing);
         Assert.Equal((open.Identity.Id, LongMs), (described.ProducerId, described.TransactionTimeoutMs));
-        Assert.Equal([(TopicNames.ConsumerOffsets, 0), ("b", 0)], described.Topics.Select(static topic => (topic.Topic, topic.Partitions.Single())));
-        Assert.Equal(ErrorCode.TransactionalIdNotFound, await _cluster.ErrorAsync<DescribeTransactionsResponse>(new DescribeTransactionsRequest { TransactionalIds = ["?"] }, 0));
+        Assert.Equal(
+            [(TopicNames.ConsumerOffsets, 0), ("b", 0)],
+            described.Topics.Select(static topic => (topic.Topic, topic.Partitions.Single()))
+        );
+        Assert.Equal(
+            ErrorCode.TransactionalIdNotFound,
+            await _cluster.ErrorAsync<DescribeTransactionsResponse>(
+                new DescribeTransactionsRequest { TransactionalIds = ["?"] },
+                0
+            )
+        );
         Assert.Equal("done open", await ListAsync(new()));
         Assert.Equal("open Bored", await ListAsync(new() { StateFilters = ["Ongoing", "Dead", "Bored"] }));
         Assert.Equal("done", await ListAsync(new() { ProducerIdFilters = [done.Identity.Id] }));
         Assert.Equal("open", await ListAsync(new() { TransactionalIdPattern = "o.*" }));
         Assert.Equal("", await ListAsync(new() { DurationFilter = LongMs }));
-        Assert.Equal(nameof(ErrorCode.InvalidRegularExpression), await ListAsync(new() { TransactionalIdPattern = "(" }));
+        Assert.Equal(
+            nameof(ErrorCode.InvalidRegularExpression),
+            await ListAsync(new() { TransactionalIdPattern = "(" })
+        );
 
         using var http = new HttpClient();
-        var scraped = await http.GetStringAsync(new Uri($"http://127.0.0.1:{_cluster.Nodes[1].AdminEndpoint.Port}/metrics"), TestContext.Current.CancellationToken);
+        var scraped = await http.GetStringAsync(
+            new Uri($"http://127.0.0.1:{_cluster.Nodes[1].AdminEndpoint.Port}/metrics"),
+            TestContext.Current.CancellationToken
+        );
         string[] series =
         [
-            "raftlog_transactions_total{outcome=\"committed\"} 1", "raftlog_transactions_open 1", "raftlog_transactional_ids 2",
-            "raftlog_partition_last_stable_offset{topic=\"b\",partition=\"0\"} 0", "raftlog_partition_high_watermark_offset{topic=\"b\",partition=\"0\"} 1",
+            "raftlog_transactions_total{outcome=\"committed\"} 1",
+            "raftlog_transactions_open 1",
+            "raftlog_transactional_ids 2",
+            "raftlog_partition_last_stable_offset{topic=\"b\",partition=\"0\"} 0",
+            "raftlog_partition_high_watermark_offset{topic=\"b\",partition=\"0\"} 1",
         ];
         Assert.Empty(series.Except(scraped.Split('\n')));
     }
@@ -164,17 +229,37 @@ public sealed class TransactionApiTests : IAsyncLifetime
         var producer = await RawProducer.StartAsync(_cluster, isV2: true);
         await producer.SendAsync("a", "1");
 
-        Assert.Equal(ErrorCode.InvalidRequest, await _cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(producer.Identity, "a", commits: true), 1));
-        Assert.Equal(ErrorCode.InvalidTxnState, await _cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(producer.Identity, "b"), 1));
-        Assert.Equal(ErrorCode.None, await _cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(producer.Identity, "a"), 2));
+        Assert.Equal(
+            ErrorCode.InvalidRequest,
+            await _cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(producer.Identity, "a", commits: true), 1)
+        );
+        Assert.Equal(
+            ErrorCode.InvalidTxnState,
+            await _cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(producer.Identity, "b"), 1)
+        );
+        Assert.Equal(
+            ErrorCode.None,
+            await _cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(producer.Identity, "a"), 2)
+        );
 
         Assert.Equal("(1)", await _cluster.SettledAsync("a"));
-        Assert.True(_cluster.Nodes.Log.HasMessage($"WriteTxnMarkers partition a-0 (abort the transaction of producer {producer.Identity.Id}): None"));
+        Assert.True(
+            _cluster.Nodes.Log.HasMessage(
+                $"WriteTxnMarkers partition a-0 (abort the transaction of producer {producer.Identity.Id}): None"
+            )
+        );
     }
 
     private async Task<string> ListAsync(ListTransactionsRequest request)
     {
         var response = await _cluster.RoundTripAsync<ListTransactionsResponse>(request, 2);
-        return ResponseInspector.ErrorsIn(response) + string.Join(' ', response.TransactionStates.Select(static row => row.TransactionalId).Order().Concat(response.UnknownStateFilters));
+        return ResponseInspector.ErrorsIn(response)
+            + string.Join(
+                ' ',
+                response
+                    .TransactionStates.Select(static row => row.TransactionalId)
+                    .Order()
+                    .Concat(response.UnknownStateFilters)
+            );
     }
 }

@@ -51,7 +51,10 @@ public sealed class TransactionFailoverTests
         using var client = await RawClient.ConnectAsync(cluster.Nodes[coordinator].KafkaEndpoints[0]);
 
         cluster.Nodes.Network.Isolate(coordinator, After(coordinator), After(After(coordinator)));
-        var rejected = await client.RoundTripAsync<EndTxnRequest, EndTxnResponse>(End(producer.Id, producer.Identity, commits: true), 5);
+        var rejected = await client.RoundTripAsync<EndTxnRequest, EndTxnResponse>(
+            End(producer.Id, producer.Identity, commits: true),
+            5
+        );
         await producer.EndAsync(commits: false);
         cluster.Nodes.Network.Heal();
 
@@ -64,11 +67,14 @@ public sealed class TransactionFailoverTests
     {
         await using var cluster = await TransactionCluster.StartAsync(3);
         var producer = await RawProducer.StartAsync(cluster, isV2: true);
-        for (var broker = 1; broker <= 3; broker++) await cluster.CreateAsync($"on-{broker}", broker);
-        for (var broker = 1; broker <= 3; broker++) await producer.SendAsync($"on-{broker}", "first");
+        for (var broker = 1; broker <= 3; broker++)
+            await cluster.CreateAsync($"on-{broker}", broker);
+        for (var broker = 1; broker <= 3; broker++)
+            await producer.SendAsync($"on-{broker}", "first");
         var calls = cluster.Nodes.Network.Calls[PeerCallKind.JoinTransactions];
 
-        for (var broker = 1; broker <= 3; broker++) await producer.SendAsync($"on-{broker}", "second");
+        for (var broker = 1; broker <= 3; broker++)
+            await producer.SendAsync($"on-{broker}", "second");
 
         Assert.Equal(calls, cluster.Nodes.Network.Calls[PeerCallKind.JoinTransactions]);
     }
@@ -87,12 +93,23 @@ public sealed class TransactionFailoverTests
         Assert.Equal(Refused, await cluster.ErrorAsync<FindCoordinatorResponse>(Find("tx"), 4));
         Assert.Equal(Refused, await cluster.ErrorAsync<InitProducerIdResponse>(Init("tx"), 4));
         Assert.Equal(Refused, await cluster.ErrorAsync<ProduceResponse>(Produce("tx", new(1, 0), "t", 0, "x"), 12));
-        Assert.Equal(ErrorCode.UnsupportedForMessageFormat, await cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(new(1, 0), "t"), 1));
-        Assert.EndsWith("First upgrade or unregister these brokers: 3.", (await cluster.RoundTripAsync<UpdateFeaturesResponse>(upgrade, 2)).ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(
+            ErrorCode.UnsupportedForMessageFormat,
+            await cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(new(1, 0), "t"), 1)
+        );
+        Assert.EndsWith(
+            "First upgrade or unregister these brokers: 3.",
+            (await cluster.RoundTripAsync<UpdateFeaturesResponse>(upgrade, 2)).ErrorMessage,
+            StringComparison.Ordinal
+        );
         Assert.False(cluster.Nodes.Image(1).TryGetTopic(TopicNames.TransactionState, out _));
 
         await RestartAsync(3);
-        await TestCluster.EventuallyAsync(() => cluster.Nodes.Brokers.All(static broker => broker.Member.Metadata.Image.FormatLevel == ClusterFeatures.TransactionsLevel));
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Nodes.Brokers.All(static broker =>
+                broker.Member.Metadata.Image.FormatLevel == ClusterFeatures.TransactionsLevel
+            )
+        );
         var producer = await RawProducer.StartAsync(cluster, isV2: false);
         await producer.SendAsync("t", "1");
         await producer.EndAsync(commits: true);
@@ -100,7 +117,9 @@ public sealed class TransactionFailoverTests
         Assert.Equal("1", await cluster.SettledAsync("t"));
         Assert.False(cluster.Nodes.Image(1).Features.ContainsKey(ClusterFeatures.TransactionVersion));
         Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<UpdateFeaturesResponse>(upgrade, 2));
-        await TestCluster.EventuallyAsync(() => cluster.Nodes.Image(1).Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2);
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Nodes.Image(1).Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2
+        );
 
         async Task RestartAsync(int broker)
         {

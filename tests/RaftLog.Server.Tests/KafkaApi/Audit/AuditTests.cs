@@ -29,12 +29,33 @@ public sealed class AuditTests
         client.ClientId = "tool";
 
         await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new() { Topics = [new() { Name = "orders", NumPartitions = 2, ReplicationFactor = 3, Configs = [new() { Name = "retention.ms", Value = "7" }] }], TimeoutMs = 20_000 }, 7);
-        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
+            new()
+            {
+                Topics =
+                [
+                    new()
+                    {
+                        Name = "orders",
+                        NumPartitions = 2,
+                        ReplicationFactor = 3,
+                        Configs = [new() { Name = "retention.ms", Value = "7" }],
+                    },
+                ],
+                TimeoutMs = 20_000,
+            },
+            7
+        );
+        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+            new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 },
+            6
+        );
 
         var lines = Audited(cluster.Log);
         Assert.Equal(2, lines.Count);
-        Assert.Matches("^RaftLog.Audit: User:ANONYMOUS at 127.0.0.1:[0-9]+ on listener external, client.id 'tool': CreateTopics topic orders \\(partitions=2 replicas=3 retention.ms\\): None", lines[0]);
+        Assert.Matches(
+            "^RaftLog.Audit: User:ANONYMOUS at 127.0.0.1:[0-9]+ on listener external, client.id 'tool': CreateTopics topic orders \\(partitions=2 replicas=3 retention.ms\\): None",
+            lines[0]
+        );
         Assert.Contains(": DeleteTopics topic gone (): UnknownTopicOrPartition", lines[1], StringComparison.Ordinal);
     }
 
@@ -44,27 +65,46 @@ public sealed class AuditTests
         using var bench = new AuthenticationHarness();
         var audit = new AuditTrail(bench.Log, bench.Time);
 
-        foreach (var (group, outcome) in ((string, ErrorCode)[])[("a", ErrorCode.NotCoordinator), ("a", ErrorCode.None), ("b", ErrorCode.None), ("a", ErrorCode.None)])
+        foreach (
+            var (group, outcome) in ((string, ErrorCode)[])
+                [("a", ErrorCode.NotCoordinator), ("a", ErrorCode.None), ("b", ErrorCode.None), ("a", ErrorCode.None)]
+        )
         {
             Answer(
                 audit,
                 bench,
                 new OffsetCommitRequest { GroupId = group, GenerationIdOrMemberEpoch = -1 },
-                new OffsetCommitResponse { Topics = [new() { Name = "t", Partitions = [new() { ErrorCode = outcome }] }] });
+                new OffsetCommitResponse
+                {
+                    Topics = [new() { Name = "t", Partitions = [new() { ErrorCode = outcome }] }],
+                }
+            );
         }
 
         Assert.Equal(
             ["a (offsets of t): NotCoordinator", "a (offsets of t): None", "b (offsets of t): None"],
-            Audited(bench.Log).Select(static line => line.Split(" group ")[1].TrimEnd()));
+            Audited(bench.Log).Select(static line => line.Split(" group ")[1].TrimEnd())
+        );
     }
 
     [Fact]
     public void Changes_that_their_client_did_not_wait_for_are_all_named()
     {
         using var bench = new AuthenticationHarness();
-        var late = Enumerable.Range(0, 100).Select(static i => new DeleteTopicsResponse.DeletableTopicResult { Name = $"t{i}", ErrorCode = ErrorCode.RequestTimedOut });
+        var late = Enumerable
+            .Range(0, 100)
+            .Select(static i => new DeleteTopicsResponse.DeletableTopicResult
+            {
+                Name = $"t{i}",
+                ErrorCode = ErrorCode.RequestTimedOut,
+            });
 
-        Answer(new AuditTrail(bench.Log, bench.Time), bench, new DeleteTopicsRequest(), new DeleteTopicsResponse { Responses = [.. late] });
+        Answer(
+            new AuditTrail(bench.Log, bench.Time),
+            bench,
+            new DeleteTopicsRequest(),
+            new DeleteTopicsResponse { Responses = [.. late] }
+        );
 
         Assert.Equal(100, Audited(bench.Log).Count(static line => line.Contains(" topic t", StringComparison.Ordinal)));
     }
@@ -77,8 +117,17 @@ public sealed class AuditTests
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.CreateTopicAsync("orders");
 
-        List<DeleteTopicsRequest.DeleteTopicState> topics = [.. Enumerable.Range(0, 500).Select(static i => new DeleteTopicsRequest.DeleteTopicState { Name = $"nowhere-{i}" }), new() { Name = "orders" }];
-        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = topics, TimeoutMs = 20_000 }, 6);
+        List<DeleteTopicsRequest.DeleteTopicState> topics =
+        [
+            .. Enumerable
+                .Range(0, 500)
+                .Select(static i => new DeleteTopicsRequest.DeleteTopicState { Name = $"nowhere-{i}" }),
+            new() { Name = "orders" },
+        ];
+        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+            new() { Topics = topics, TimeoutMs = 20_000 },
+            6
+        );
 
         var lines = Audited(log).Where(static line => line.Contains("DeleteTopics", StringComparison.Ordinal)).ToList();
         Assert.InRange(lines.Count, 10, 50);
@@ -93,12 +142,42 @@ public sealed class AuditTests
         await using var broker = await StartAsync(log, ListenerSecurity.Plaintext);
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.CreateTopicAsync("x");
-        List<IncrementalAlterConfigsRequest.AlterableConfig> many = [.. Enumerable.Range(0, 10_000).Select(static i => new IncrementalAlterConfigsRequest.AlterableConfig { Name = $"invented-{i}", Value = "" })];
+        List<IncrementalAlterConfigsRequest.AlterableConfig> many =
+        [
+            .. Enumerable
+                .Range(0, 10_000)
+                .Select(static i => new IncrementalAlterConfigsRequest.AlterableConfig
+                {
+                    Name = $"invented-{i}",
+                    Value = "",
+                }),
+        ];
 
         await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            new() { Resources = [new() { ResourceType = 2, ResourceName = "x", Configs = [new() { Name = "retention.ms", Value = "7" }] }, new() { ResourceType = 32, ResourceName = "x", Configs = many }] }, 1);
+            new()
+            {
+                Resources =
+                [
+                    new()
+                    {
+                        ResourceType = 2,
+                        ResourceName = "x",
+                        Configs = [new() { Name = "retention.ms", Value = "7" }],
+                    },
+                    new()
+                    {
+                        ResourceType = 32,
+                        ResourceName = "x",
+                        Configs = many,
+                    },
+                ],
+            },
+            1
+        );
 
-        Assert.Single(Audited(log), static line => line.Contains("IncrementalAlterConfigs topic x (set retention.ms): None", StringComparison.Ordinal));
+        Assert.Single(Audited(log), static line =>
+            line.Contains("IncrementalAlterConfigs topic x (set retention.ms): None", StringComparison.Ordinal)
+        );
         Assert.All(Audited(log), static line => Assert.InRange(line.Length, 0, 1500));
     }
 
@@ -122,12 +201,25 @@ public sealed class AuditTests
     {
         using var bench = new AuthenticationHarness();
         var audit = new AuditTrail(bench.Log, bench.Time);
-        var authorizer = new AuditingAuthorizer(new RecordingAuthorizer { Forbids = static (_, name) => name != "mine" }, audit);
-        var context = new RequestContext(new LocalRequest(), bench.Client, new RequestHeader { RequestApiKey = ApiKey.Fetch, ClientId = "poller" }, bench.Time);
+        var authorizer = new AuditingAuthorizer(
+            new RecordingAuthorizer { Forbids = static (_, name) => name != "mine" },
+            audit
+        );
+        var context = new RequestContext(
+            new LocalRequest(),
+            bench.Client,
+            new RequestHeader { RequestApiKey = ApiKey.Fetch, ClientId = "poller" },
+            bench.Time
+        );
 
-        for (var i = 0; i < 100; i++) Assert.False(authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "theirs"));
+        for (var i = 0; i < 100; i++)
+            Assert.False(authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "theirs"));
         Assert.True(authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "mine"));
-        Assert.EndsWith("client.id 'poller': Fetch topic theirs (lacks Read): TopicAuthorizationFailed ", Assert.Single(Audited(bench.Log)), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "client.id 'poller': Fetch topic theirs (lacks Read): TopicAuthorizationFailed ",
+            Assert.Single(Audited(bench.Log)),
+            StringComparison.Ordinal
+        );
 
         bench.Time.Advance(TimeSpan.FromMinutes(1));
         authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "theirs");
@@ -139,9 +231,13 @@ public sealed class AuditTests
     public void Many_denials_of_one_API_are_counted_and_hide_none_of_another()
     {
         using var bench = new AuthenticationHarness();
-        var authorizer = new AuditingAuthorizer(new RecordingAuthorizer { Forbids = static (_, _) => true }, new AuditTrail(bench.Log, bench.Time));
+        var authorizer = new AuditingAuthorizer(
+            new RecordingAuthorizer { Forbids = static (_, _) => true },
+            new AuditTrail(bench.Log, bench.Time)
+        );
 
-        for (var i = 0; i < 25; i++) authorizer.Allows(ContextOf(ApiKey.Metadata), AclOperation.Describe, AclResource.Topic, $"topic-{i}");
+        for (var i = 0; i < 25; i++)
+            authorizer.Allows(ContextOf(ApiKey.Metadata), AclOperation.Describe, AclResource.Topic, $"topic-{i}");
         authorizer.Allows(ContextOf(ApiKey.DeleteTopics), AclOperation.Delete, AclResource.Topic, "payments");
         bench.Time.Advance(TimeSpan.FromMinutes(1));
 
@@ -150,10 +246,14 @@ public sealed class AuditTests
         Assert.Contains("DeleteTopics topic payments", lines[20], StringComparison.Ordinal);
         Assert.Contains("Metadata 5 more", lines[21], StringComparison.Ordinal);
 
-        RequestContext ContextOf(ApiKey api) => new(new LocalRequest(), bench.Client, new RequestHeader { RequestApiKey = api }, bench.Time);
+        RequestContext ContextOf(ApiKey api) =>
+            new(new LocalRequest(), bench.Client, new RequestHeader { RequestApiKey = api }, bench.Time);
     }
 
-    /// <summary>Every request that changes a cluster, with secrets wherever a client may put one. They may be in no line, and in no answer.</summary>
+    /// <summary>
+    /// Every request that changes a cluster, with secrets wherever a client may put one. They may be in no line, and in
+    /// no answer.
+    /// </summary>
     [Fact]
     public async Task No_secret_is_in_the_log_a_response_or_a_metric()
     {
@@ -161,52 +261,173 @@ public sealed class AuditTests
         await using var broker = await StartAsync(log, ListenerSecurity.SaslPlaintext);
         using (var outsider = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]))
         {
-            await outsider.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = "PLAIN" }, 1);
-            var rejected = await outsider.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes($"\0{Secret}\0{Secret}") }, 2);
+            await outsider.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
+                new() { Mechanism = "PLAIN" },
+                1
+            );
+            var rejected = await outsider.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+                new() { AuthBytes = Encoding.UTF8.GetBytes($"\0{Secret}\0{Secret}") },
+                2
+            );
             Assert.Equal(ErrorCode.SaslAuthenticationFailed, rejected.ErrorCode);
             AssertNoSecret(rejected);
         }
 
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = "PLAIN" }, 1);
-        await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes($"\0admin\0{Secret}") }, 2);
+        await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+            new() { AuthBytes = Encoding.UTF8.GetBytes($"\0admin\0{Secret}") },
+            2
+        );
         var bytes = Encoding.UTF8.GetBytes(Secret);
         foreach (var (type, name) in ((sbyte, string)[])[(2, "t"), (4, ""), (4, "1"), (32, "g")])
         {
-            foreach (var config in (string[])["sasl.jaas.config", "ssl.keystore.password", "listener.name.external.plain.sasl.jaas.config", "retention.ms", "invented"])
+            foreach (
+                var config in (string[])
+                    [
+                        "sasl.jaas.config",
+                        "ssl.keystore.password",
+                        "listener.name.external.plain.sasl.jaas.config",
+                        "retention.ms",
+                        "invented",
+                    ]
+            )
             {
-                AssertNoSecret(await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-                    new() { Resources = [new() { ResourceType = type, ResourceName = name, Configs = [new() { Name = config, Value = Secret }] }] }, 1), config == "retention.ms");
-                AssertNoSecret(await client.RoundTripAsync<AlterConfigsRequest, AlterConfigsResponse>(
-                    new() { Resources = [new() { ResourceType = type, ResourceName = name, Configs = [new() { Name = config, Value = Secret }] }] }, 2), config == "retention.ms");
+                AssertNoSecret(
+                    await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+                        new()
+                        {
+                            Resources =
+                            [
+                                new()
+                                {
+                                    ResourceType = type,
+                                    ResourceName = name,
+                                    Configs = [new() { Name = config, Value = Secret }],
+                                },
+                            ],
+                        },
+                        1
+                    ),
+                    config == "retention.ms"
+                );
+                AssertNoSecret(
+                    await client.RoundTripAsync<AlterConfigsRequest, AlterConfigsResponse>(
+                        new()
+                        {
+                            Resources =
+                            [
+                                new()
+                                {
+                                    ResourceType = type,
+                                    ResourceName = name,
+                                    Configs = [new() { Name = config, Value = Secret }],
+                                },
+                            ],
+                        },
+                        2
+                    ),
+                    config == "retention.ms"
+                );
             }
         }
 
-        AssertNoSecret(await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new() { Topics = [new() { Name = "t", NumPartitions = 1, ReplicationFactor = 1, Configs = [new() { Name = "sasl.jaas.config", Value = Secret }] }], TimeoutMs = 9000 }, 7));
-        AssertNoSecret(await client.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
-            new() { Upsertions = [new() { Name = "bob", Mechanism = 1, Iterations = 4096, Salt = bytes, SaltedPassword = bytes }, new() { Name = "eve", Mechanism = 1, Iterations = 1, Salt = bytes, SaltedPassword = bytes }] }, 0));
-        AssertNoSecret(await client.RoundTripAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(new() { Users = null }, 0));
-        AssertNoSecret(await client.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(new() { Resources = [new() { ResourceType = 4, ResourceName = "1" }] }, 4));
+        AssertNoSecret(
+            await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+                new()
+                {
+                    Topics =
+                    [
+                        new()
+                        {
+                            Name = "t",
+                            NumPartitions = 1,
+                            ReplicationFactor = 1,
+                            Configs = [new() { Name = "sasl.jaas.config", Value = Secret }],
+                        },
+                    ],
+                    TimeoutMs = 9000,
+                },
+                7
+            )
+        );
+        AssertNoSecret(
+            await client.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+                new()
+                {
+                    Upsertions =
+                    [
+                        new()
+                        {
+                            Name = "bob",
+                            Mechanism = 1,
+                            Iterations = 4096,
+                            Salt = bytes,
+                            SaltedPassword = bytes,
+                        },
+                        new()
+                        {
+                            Name = "eve",
+                            Mechanism = 1,
+                            Iterations = 1,
+                            Salt = bytes,
+                            SaltedPassword = bytes,
+                        },
+                    ],
+                },
+                0
+            )
+        );
+        AssertNoSecret(
+            await client.RoundTripAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(
+                new() { Users = null },
+                0
+            )
+        );
+        AssertNoSecret(
+            await client.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+                new() { Resources = [new() { ResourceType = 4, ResourceName = "1" }] },
+                4
+            )
+        );
 
-        Assert.Contains(Audited(log), static line => line.Contains(": AlterUserScramCredentials user bob (set SCRAM-SHA-256): None", StringComparison.Ordinal));
-        Assert.Contains(Audited(log), static line => line.Contains("User:admin at 127.0.0.1:", StringComparison.Ordinal) && line.Contains(": Login  (PLAIN): None", StringComparison.Ordinal));
-        Assert.Contains(Audited(log), static line => line.Contains(": Login  (wrong user or password): SaslAuthenticationFailed", StringComparison.Ordinal));
+        Assert.Contains(Audited(log), static line =>
+            line.Contains(": AlterUserScramCredentials user bob (set SCRAM-SHA-256): None", StringComparison.Ordinal)
+        );
+        Assert.Contains(Audited(log), static line =>
+            line.Contains("User:admin at 127.0.0.1:", StringComparison.Ordinal)
+            && line.Contains(": Login  (PLAIN): None", StringComparison.Ordinal)
+        );
+        Assert.Contains(Audited(log), static line =>
+            line.Contains(": Login  (wrong user or password): SaslAuthenticationFailed", StringComparison.Ordinal)
+        );
         Assert.All(log.Lines, static line => AssertNoSecret(line));
         using var http = new HttpClient();
-        AssertNoSecret(await http.GetStringAsync(new Uri($"http://{broker.AdminEndpoint}/metrics"), TestContext.Current.CancellationToken));
+        AssertNoSecret(
+            await http.GetStringAsync(
+                new Uri($"http://{broker.AdminEndpoint}/metrics"),
+                TestContext.Current.CancellationToken
+            )
+        );
     }
 
     [Fact]
     public async Task Events_of_all_brokers_are_in_the_topic()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(((int[])[1, 2, 3]).Select(id => cluster.StartAsync(id, static options => options.Security.Audit.Topic = "audit")));
+        await Task.WhenAll(
+            ((int[])[1, 2, 3]).Select(id =>
+                cluster.StartAsync(id, static options => options.Security.Audit.Topic = "audit")
+            )
+        );
         await cluster.ControllerAsync();
         foreach (var broker in cluster.Brokers)
         {
             using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-            await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = $"of-{broker.Member.Metadata.SelfId.Value}" }], TimeoutMs = 20_000 }, 6);
+            await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+                new() { Topics = [new() { Name = $"of-{broker.Member.Metadata.SelfId.Value}" }], TimeoutMs = 20_000 },
+                6
+            );
         }
 
         await DeletionsAreInTheTopicAsync(cluster.Brokers, "of-1", "of-2", "of-3");
@@ -219,7 +440,10 @@ public sealed class AuditTests
         using var log = new RecordedLog();
         await using var broker = await StartAsync(log, ListenerSecurity.Plaintext, auditTopic: "audit");
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
+        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+            new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 },
+            6
+        );
 
         await DeletionsAreInTheTopicAsync([broker], "gone");
     }
@@ -229,11 +453,23 @@ public sealed class AuditTests
     {
         using var bench = new AuthenticationHarness();
         var dropped = 0;
-        var metadata = new TestClusterMetadata(Guid.NewGuid(), Coordination.Configs.StaticConfigs.Empty, static (_, _) => { });
+        var metadata = new TestClusterMetadata(
+            Guid.NewGuid(),
+            Coordination.Configs.StaticConfigs.Empty,
+            static (_, _) => { }
+        );
         var records = new InternalProducer(metadata, null!, null!, null!);
-        var topic = new AuditTopic("audit", metadata, records, () => Interlocked.Increment(ref dropped), bench.Time, bench.Log.CreateLogger("audit"));
+        var topic = new AuditTopic(
+            "audit",
+            metadata,
+            records,
+            () => Interlocked.Increment(ref dropped),
+            bench.Time,
+            bench.Log.CreateLogger("audit")
+        );
 
-        for (var i = 0; i < AuditTopic.EventsMax + 200; i++) topic.Add(new("User:a", bench.Client.Address, "external", "", "Login", "", "", ErrorCode.None));
+        for (var i = 0; i < AuditTopic.EventsMax + 200; i++)
+            topic.Add(new("User:a", bench.Client.Address, "external", "", "Login", "", "", ErrorCode.None));
 
         Assert.InRange(dropped, 100, 200);
         Assert.True(bench.Log.HasMessage("Audit queue full"));
@@ -242,18 +478,24 @@ public sealed class AuditTests
     }
 
     /// <summary>The topic is created on the first event, and appears in the metadata before it has a leader.</summary>
-    private static Task DeletionsAreInTheTopicAsync(IEnumerable<BrokerServer> brokers, params string[] deleted) => TestCluster.EventuallyAsync(async () =>
-    {
-        var text = "";
-        foreach (var broker in brokers)
+    private static Task DeletionsAreInTheTopicAsync(IEnumerable<BrokerServer> brokers, params string[] deleted) =>
+        TestCluster.EventuallyAsync(async () =>
         {
-            using var reader = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-            var response = await reader.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 100), 11);
-            text += Encoding.UTF8.GetString(response.Only().Records.Bytes.Span);
-        }
+            var text = "";
+            foreach (var broker in brokers)
+            {
+                using var reader = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+                var response = await reader.RoundTripAsync<FetchRequest, FetchResponse>(
+                    Batches.Fetch("audit", 0, 0, maxWaitMs: 100),
+                    11
+                );
+                text += Encoding.UTF8.GetString(response.Only().Records.Bytes.Span);
+            }
 
-        return deleted.All(name => text.Contains($"\"action\":\"DeleteTopics\",\"resource\":\"topic {name}\"", StringComparison.Ordinal));
-    });
+            return deleted.All(name =>
+                text.Contains($"\"action\":\"DeleteTopics\",\"resource\":\"topic {name}\"", StringComparison.Ordinal)
+            );
+        });
 
     private static Task<BrokerServer> StartAsync(RecordedLog log, ListenerSecurity security, string? auditTopic = null)
     {
@@ -264,30 +506,54 @@ public sealed class AuditTests
             Admin = { Port = 0 },
             Security = { Administrator = { Name = "admin", Password = Secret }, Audit = { Topic = auditTopic } },
         };
-        if (security == ListenerSecurity.SaslPlaintext) options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.Plain];
-        return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = log }, TestContext.Current.CancellationToken);
+        if (security == ListenerSecurity.SaslPlaintext)
+            options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.Plain];
+        return BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = log },
+            TestContext.Current.CancellationToken
+        );
     }
 
-    private static void Answer(AuditTrail audit, AuthenticationHarness bench, IWireMessage request, IWireMessage response)
+    private static void Answer(
+        AuditTrail audit,
+        AuthenticationHarness bench,
+        IWireMessage request,
+        IWireMessage response
+    )
     {
-        var context = new RequestContext(new LocalRequest(), bench.Client, new RequestHeader { ClientId = "tool" }, bench.Time);
+        var context = new RequestContext(
+            new LocalRequest(),
+            bench.Client,
+            new RequestHeader { ClientId = "tool" },
+            bench.Time
+        );
         audit.AuditOnResponse(context, request);
         context.Completed?.Invoke(response);
     }
 
-    private static List<string> Audited(RecordedLog log) => [.. log.Lines.Where(static line => line.StartsWith(AuditTrail.Category, StringComparison.Ordinal))];
+    private static List<string> Audited(RecordedLog log) =>
+        [.. log.Lines.Where(static line => line.StartsWith(AuditTrail.Category, StringComparison.Ordinal))];
 
     /// <param name="response">What a client was told.</param>
     /// <param name="isItsOwn">True where Kafka repeats a value that is no number to the one who sent it.</param>
     private static void AssertNoSecret<T>(T response, bool isItsOwn = false)
         where T : IWireMessage
     {
-        if (!isItsOwn) AssertNoSecret(System.Text.Json.JsonSerializer.Serialize(response, response.GetType()));
+        if (!isItsOwn)
+            AssertNoSecret(System.Text.Json.JsonSerializer.Serialize(response, response.GetType()));
     }
 
     private static void AssertNoSecret(string text)
     {
-        foreach (var form in (string[])[Secret, Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret)), Convert.ToHexString(Encoding.UTF8.GetBytes(Secret))])
+        foreach (
+            var form in (string[])
+                [
+                    Secret,
+                    Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret)),
+                    Convert.ToHexString(Encoding.UTF8.GetBytes(Secret)),
+                ]
+        )
             Assert.DoesNotContain(form, text, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -25,8 +25,14 @@ public sealed class AuthenticationTests
         await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
         var handshake = await ChooseAsync(client, "PLAIN");
 
-        var response = await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(Token("\0admin\0first-secret"), version);
-        var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9);
+        var response = await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+            Token("\0admin\0first-secret"),
+            version
+        );
+        var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+            new MetadataRequest { Topics = null },
+            9
+        );
 
         Assert.Equal(ErrorCode.None, handshake.ErrorCode);
         Assert.Equal(["PLAIN", "SCRAM-SHA-256"], handshake.Mechanisms);
@@ -41,9 +47,15 @@ public sealed class AuthenticationTests
         using var client = await broker.ConnectAsync();
         await ChooseAsync(client, "PLAIN");
 
-        var response = await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(Token("\0admin\0wrong"), 2);
+        var response = await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+            Token("\0admin\0wrong"),
+            2
+        );
 
-        Assert.Equal((ErrorCode.SaslAuthenticationFailed, "Authentication failed: Invalid username or password"), (response.ErrorCode, response.ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.SaslAuthenticationFailed, "Authentication failed: Invalid username or password"),
+            (response.ErrorCode, response.ErrorMessage)
+        );
         await client.AssertClosedAsync();
         await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionCloseReason.LoginFailed));
     }
@@ -75,7 +87,11 @@ public sealed class AuthenticationTests
         var end = await client.ReadFrameAsync();
 
         Assert.Equal(scram.ExpectedSignature(), Encoding.UTF8.GetString(end!));
-        Assert.Single((await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Brokers);
+        Assert.Single(
+            (
+                await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)
+            ).Brokers
+        );
     }
 
     [Theory]
@@ -90,8 +106,10 @@ public sealed class AuthenticationTests
         await client.SendFrameAsync(Encoding.UTF8.GetBytes($"\0admin\0{password}"));
         var response = await client.ReadFrameAsync();
 
-        if (isRight) Assert.Empty(response!);
-        else Assert.Null(response);
+        if (isRight)
+            Assert.Empty(response!);
+        else
+            Assert.Null(response);
     }
 
     [Fact]
@@ -123,7 +141,10 @@ public sealed class AuthenticationTests
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
         await ChooseAsync(client, "PLAIN");
-        await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(Token("\0admin\0first-secret"), 2);
+        await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+            Token("\0admin\0first-secret"),
+            2
+        );
 
         await client.CreateTopicAsync("t");
         await client.ProduceAsync("t", Batches.Of(new string('x', 200_000)));
@@ -133,7 +154,9 @@ public sealed class AuthenticationTests
     public async Task Unauthenticated_connections_are_closed()
     {
         var time = new FakeTimeProvider();
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, ConnectionTime = time });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Logins = Rules, ConnectionTime = time }
+        );
         using var outsider = await broker.ConnectAsync();
         using var user = await broker.ConnectAsync();
         await outsider.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
@@ -143,7 +166,11 @@ public sealed class AuthenticationTests
         time.Advance(TimeSpan.FromSeconds(31));
 
         await outsider.AssertClosedAsync();
-        Assert.Single((await user.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Brokers);
+        Assert.Single(
+            (
+                await user.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)
+            ).Brokers
+        );
     }
 
     [Fact]
@@ -151,7 +178,8 @@ public sealed class AuthenticationTests
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
-        for (var i = 0; i < new ConnectionOptions().UnauthenticatedRequestsMax; i++) await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+        for (var i = 0; i < new ConnectionOptions().UnauthenticatedRequestsMax; i++)
+            await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
 
         await client.SendAsync(new ApiVersionsRequest(), 0);
 
@@ -161,7 +189,13 @@ public sealed class AuthenticationTests
     [Fact]
     public async Task The_oldest_unauthenticated_connection_makes_room_for_a_new_one()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, Connections = new() { UnauthenticatedConnectionsMax = 2 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Logins = Rules,
+                Connections = new() { UnauthenticatedConnectionsMax = 2 },
+            }
+        );
         using var user = await broker.ConnectAsync();
         await user.LogInAsync("admin", "first-secret");
         using var oldest = await broker.ConnectAsync();
@@ -174,13 +208,23 @@ public sealed class AuthenticationTests
 
         await oldest.AssertClosedAsync();
         await older.LogInAsync("admin", "first-secret");
-        Assert.Single((await user.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Brokers);
+        Assert.Single(
+            (
+                await user.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)
+            ).Brokers
+        );
     }
 
     [Fact]
     public async Task Some_clients_authenticate_however_many_connect_after_them()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, Connections = new() { UnauthenticatedConnectionsMax = 2 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Logins = Rules,
+                Connections = new() { UnauthenticatedConnectionsMax = 2 },
+            }
+        );
         var clients = new List<RawClient>();
         for (var i = 0; i < 10; i++)
         {
@@ -190,14 +234,25 @@ public sealed class AuthenticationTests
 
         await clients[2].LogInAsync("admin", "first-secret");
 
-        Assert.Single((await clients[2].RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Brokers);
+        Assert.Single(
+            (
+                await clients[2]
+                    .RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)
+            ).Brokers
+        );
         clients.ForEach(static client => client.Dispose());
     }
 
     [Fact]
     public async Task Unauthenticated_clients_neither_use_nor_wait_for_the_request_budget()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, Connections = new() { RequestMemoryBytesMax = 1000 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Logins = Rules,
+                Connections = new() { RequestMemoryBytesMax = 1000 },
+            }
+        );
         using var client = await broker.ConnectAsync();
         broker.Connections.RequestMemory.Take(2000);
 
@@ -215,12 +270,17 @@ public sealed class AuthenticationTests
     [Fact]
     public async Task Authentication_of_a_client_that_leaves_while_it_waits_ends_with_it()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, ConnectionTime = new FakeTimeProvider() });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Logins = Rules, ConnectionTime = new FakeTimeProvider() }
+        );
         for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++)
         {
             using var guessing = await broker.ConnectAsync();
             await ChooseAsync(guessing, "PLAIN");
-            await guessing.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(Token("\0admin\0wrong"), 2);
+            await guessing.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+                Token("\0admin\0wrong"),
+                2
+            );
             await guessing.AssertClosedAsync();
         }
 
@@ -240,28 +300,51 @@ public sealed class AuthenticationTests
     {
         var time = new FakeTimeProvider();
         var rules = Rules with { SessionLifetime = TimeSpan.FromMinutes(1) };
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = rules, ConnectionTime = time });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Logins = rules, ConnectionTime = time }
+        );
         using var client = await broker.ConnectAsync();
         using var renewed = await broker.ConnectAsync();
         foreach (var each in (RawClient[])[client, renewed])
         {
             await ChooseAsync(each, "PLAIN");
-            Assert.Equal(60_000, (await each.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(Token("\0admin\0first-secret"), 1)).SessionLifetimeMs);
+            Assert.Equal(
+                60_000,
+                (
+                    await each.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+                        Token("\0admin\0first-secret"),
+                        1
+                    )
+                ).SessionLifetimeMs
+            );
         }
 
         time.Advance(TimeSpan.FromSeconds(61));
         await ChooseAsync(renewed, "PLAIN");
-        await renewed.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(Token("\0admin\0first-secret"), 1);
+        await renewed.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+            Token("\0admin\0first-secret"),
+            1
+        );
 
         await client.SendAsync(new MetadataRequest { Topics = null }, 9);
         await client.AssertClosedAsync();
-        Assert.Single((await renewed.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Brokers);
+        Assert.Single(
+            (
+                await renewed.RoundTripAsync<MetadataRequest, MetadataResponse>(
+                    new MetadataRequest { Topics = null },
+                    9
+                )
+            ).Brokers
+        );
     }
 
     private static Task<TestBroker> StartAsync() => TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules });
 
     private static Task<SaslHandshakeResponse> ChooseAsync(RawClient client, string mechanism, short version = 1) =>
-        client.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = mechanism }, version);
+        client.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
+            new SaslHandshakeRequest { Mechanism = mechanism },
+            version
+        );
 
     private static SaslAuthenticateRequest Token(string text) => new() { AuthBytes = Encoding.UTF8.GetBytes(text) };
 }

@@ -108,7 +108,10 @@ public sealed class BadInputTests
 
         // kafka-protocol README §12: correlation 1, error 35, one entry (18, 0, 4).
         Assert.Equal(Convert.FromHexString("00000001002300000001001200000004"), await client.ReadFrameAsync());
-        var response = await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new ApiVersionsRequest(), 0);
+        var response = await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(
+            new ApiVersionsRequest(),
+            0
+        );
         Assert.Equal(ErrorCode.None, response.ErrorCode);
     }
 
@@ -133,9 +136,13 @@ public sealed class BadInputTests
         }
 
         using var other = await broker.ConnectAsync();
-        Assert.NotNull(await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(
+            await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9)
+        );
         Assert.DoesNotContain(ConnectionCloseReason.OwnFault, broker.Metrics.Ends);
-        Assert.DoesNotContain(broker.Metrics.Answered, static response => response.Error == ErrorCode.UnknownServerError);
+        Assert.DoesNotContain(broker.Metrics.Answered, static response =>
+            response.Error == ErrorCode.UnknownServerError
+        );
     }
 
     private static byte[] Header(short key, short version, int correlationId)
@@ -151,7 +158,9 @@ public sealed class BadInputTests
     private static async Task AssertOthersAreServedAsync(TestBroker broker, ConnectionCloseReason expected)
     {
         using var other = await broker.ConnectAsync();
-        Assert.NotNull(await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(
+            await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9)
+        );
         await broker.Metrics.WaitForAsync(static metrics => !metrics.Ends.IsEmpty);
         Assert.Equal(expected, broker.Metrics.Ends.First());
     }

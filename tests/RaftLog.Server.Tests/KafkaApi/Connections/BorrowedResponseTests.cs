@@ -7,7 +7,9 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 
-/// <summary>Answers whose records are sent from where they lie, more of them than all buffers in between hold.</summary>
+/// <summary>
+/// Answers whose records are sent from where they lie, more of them than all buffers in between hold.
+/// </summary>
 public sealed class BorrowedResponseTests
 {
     private const int RecordsBytes = 64 << 20;
@@ -22,12 +24,16 @@ public sealed class BorrowedResponseTests
         await broker.Metrics.WaitForAsync(static metrics => !metrics.Answered.IsEmpty);
         Assert.Equal(0, lender.Returns);
 
-        var records = Assert.Single(Assert.Single((await client.ReadAsync<FetchResponse>()).Responses).Partitions).Records.Bytes;
+        var records = Assert
+            .Single(Assert.Single((await client.ReadAsync<FetchResponse>()).Responses).Partitions)
+            .Records.Bytes;
 
         Assert.Equal(RecordsBytes, records.Length);
         Assert.Equal(-1, records.Span.IndexOfAnyExcept((byte)'r'));
         await lender.Returned;
-        Assert.NotNull(await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(
+            await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9)
+        );
         Assert.Equal(1, lender.Returns);
     }
 
@@ -51,13 +57,18 @@ public sealed class BorrowedResponseTests
         Assert.Equal(lender.Loans, lender.Returns);
     }
 
-    private static Task<TestBroker> StartAsync(BorrowedRecordsHandler lender) => TestBroker.StartAsync(new TestBrokerOptions
-    {
-        Apis = services =>
-        [
-            .. ServedApis.Build(services).All.Select(api => api.Key == ApiKey.Fetch ? api with { Handler = lender } : api),
-        ],
-    });
+    private static Task<TestBroker> StartAsync(BorrowedRecordsHandler lender) =>
+        TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Apis = services =>
+                    [
+                        .. ServedApis
+                            .Build(services)
+                            .All.Select(api => api.Key == ApiKey.Fetch ? api with { Handler = lender } : api),
+                    ],
+            }
+        );
 
     /// <summary>Answers every fetch with the same bytes, and overwrites them when an answer gives them back.</summary>
     private sealed class BorrowedRecordsHandler : IRequestHandler, IRecordsSource, IDisposable
@@ -71,7 +82,8 @@ public sealed class BorrowedResponseTests
 
         internal int Returns => Volatile.Read(ref _returns);
 
-        internal Task Returned => _returned.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        internal Task Returned =>
+            _returned.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
         public int Length => RecordsBytes;
 
@@ -87,7 +99,8 @@ public sealed class BorrowedResponseTests
 
         public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => null;
 
-        public void WriteTo(IBufferWriter<byte> output) => Assert.IsType<GatheringWriter>(output).WriteReference(_records);
+        public void WriteTo(IBufferWriter<byte> output) =>
+            Assert.IsType<GatheringWriter>(output).WriteReference(_records);
 
         public void Dispose()
         {

@@ -30,10 +30,21 @@ public sealed class ClientCertificateTests : IDisposable
     public async Task The_certificate_says_who_a_client_is(string? rules, string principal)
     {
         var authorizer = new RecordingAuthorizer();
-        using var tls = ListenerTls.Open(Listener(TlsClientAuth.Require, rules), 0, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"));
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Tls = tls, Authorizer = authorizer });
+        using var tls = ListenerTls.Open(
+            Listener(TlsClientAuth.Require, rules),
+            0,
+            static (_, _) => { },
+            TimeProvider.System,
+            _log.CreateLogger("tls")
+        );
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Tls = tls, Authorizer = authorizer }
+        );
 
-        using var client = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(_authority.Issue("Billing")));
+        using var client = await RawClient.ConnectAsync(
+            broker.EndPoint,
+            TlsHandshake.StrangerDialling(_authority.Issue("Billing"))
+        );
         await client.CreateTopicAsync("t");
 
         Assert.Equal([principal], authorizer.Principals.Distinct());
@@ -44,7 +55,11 @@ public sealed class ClientCertificateTests : IDisposable
     [InlineData(TlsPrincipalSource.Uri, @"RULE:spiffe:\/\/acme\/(.+)/$1/", "User:billing")]
     [InlineData(TlsPrincipalSource.Dns, null, "User:billing.acme")]
     [InlineData(TlsPrincipalSource.Email, null, "User:billing@acme.test")]
-    public async Task An_alternative_name_can_be_the_principal_and_is_then_required(TlsPrincipalSource source, string? rules, string principal)
+    public async Task An_alternative_name_can_be_the_principal_and_is_then_required(
+        TlsPrincipalSource source,
+        string? rules,
+        string principal
+    )
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("billing.acme");
@@ -55,13 +70,18 @@ public sealed class ClientCertificateTests : IDisposable
         listener.Tls.PrincipalFrom = source;
         await using (var broker = await StartAsync(listener))
         {
-            using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], TlsHandshake.StrangerDialling(_authority.Issue("a", extension: names.Build())));
+            using var client = await RawClient.ConnectAsync(
+                broker.KafkaEndpoints[0],
+                TlsHandshake.StrangerDialling(_authority.Issue("a", extension: names.Build()))
+            );
             await AskAsync(client);
             await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("b")), SslProtocols.None);
         }
 
         AssertLogged($"{principal} at ");
-        AssertLogged("The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field.");
+        AssertLogged(
+            "The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field."
+        );
     }
 
     [Theory]
@@ -77,9 +97,15 @@ public sealed class ClientCertificateTests : IDisposable
             await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("audit")), version);
         }
 
-        AssertLogged("on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require.");
-        AssertLogged("on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not trusted: it chains to CN=theirs, which is not a trusted CA in ");
-        AssertLogged("on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit.");
+        AssertLogged(
+            "on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require."
+        );
+        AssertLogged(
+            "on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not trusted: it chains to CN=theirs, which is not a trusted CA in "
+        );
+        AssertLogged(
+            "on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit."
+        );
         AssertLogged("(its certificate is missing or not accepted): SaslAuthenticationFailed");
     }
 
@@ -95,7 +121,9 @@ public sealed class ClientCertificateTests : IDisposable
             }
         }
 
-        var lines = _log.Lines.Where(static line => line.Contains("The client certificate was rejected", StringComparison.Ordinal)).ToList();
+        var lines = _log
+            .Lines.Where(static line => line.Contains("The client certificate was rejected", StringComparison.Ordinal))
+            .ToList();
         Assert.InRange(lines.Count, 1, 2);
         Assert.All(lines, static line => Assert.InRange(line.Length, 1, 1000));
     }
@@ -107,7 +135,10 @@ public sealed class ClientCertificateTests : IDisposable
         await using var broker = await StartAsync(Listener(TlsClientAuth.Request));
 
         using var nobody = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], Nobody());
-        using var billing = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], TlsHandshake.StrangerDialling(_authority.Issue("billing")));
+        using var billing = await RawClient.ConnectAsync(
+            broker.KafkaEndpoints[0],
+            TlsHandshake.StrangerDialling(_authority.Issue("billing"))
+        );
         await AskAsync(nobody);
         await AskAsync(billing);
 
@@ -149,16 +180,38 @@ public sealed class ClientCertificateTests : IDisposable
     {
         var own = Listener(TlsClientAuth.None).Tls;
 
-        AssertRefused("clientAuth: require", "6:7: listeners.0.tls.ca: is required because listeners.0.tls.clientAuth is set");
-        AssertRefused($"ca: {own.Ca}", "6:7: listeners.0.tls.ca: has no effect while listeners.0.tls.clientAuth is none; set that to request or require, or remove this key");
-        AssertRefused("clientAuth: always", "6:7: listeners.0.tls.clientAuth: 'always' is not one of none, request, require");
-        AssertRefused($"clientAuth: require\n      ca: {own.Key}", $"7:7: listeners.0.tls.ca: {own.Key} cannot be used: it holds no certificate in PEM form");
-        AssertRefused($"clientAuth: require\n      ca: {own.Ca}\n      principalRules: 'RULE:a/b'", "8:7: listeners.0.tls.principalRules: 'RULE:a/b' is missing a slash; expected RULE:pattern/replacement/");
+        AssertRefused(
+            "clientAuth: require",
+            "6:7: listeners.0.tls.ca: is required because listeners.0.tls.clientAuth is set"
+        );
+        AssertRefused(
+            $"ca: {own.Ca}",
+            "6:7: listeners.0.tls.ca: has no effect while listeners.0.tls.clientAuth is none; set that to request or require, or remove this key"
+        );
+        AssertRefused(
+            "clientAuth: always",
+            "6:7: listeners.0.tls.clientAuth: 'always' is not one of none, request, require"
+        );
+        AssertRefused(
+            $"clientAuth: require\n      ca: {own.Key}",
+            $"7:7: listeners.0.tls.ca: {own.Key} cannot be used: it holds no certificate in PEM form"
+        );
+        AssertRefused(
+            $"clientAuth: require\n      ca: {own.Ca}\n      principalRules: 'RULE:a/b'",
+            "8:7: listeners.0.tls.principalRules: 'RULE:a/b' is missing a slash; expected RULE:pattern/replacement/"
+        );
 
-        void AssertRefused(string keys, string why) => Assert.StartsWith(
-            $"broker.yaml:{why}",
-            Assert.Single(Load.Yaml($"listeners:\n  - security: tls\n    tls:\n      certificate: {own.Certificate}\n      key: {own.Key}\n      {keys}\n").Lines()),
-            StringComparison.Ordinal);
+        void AssertRefused(string keys, string why) =>
+            Assert.StartsWith(
+                $"broker.yaml:{why}",
+                Assert.Single(
+                    Load.Yaml(
+                            $"listeners:\n  - security: tls\n    tls:\n      certificate: {own.Certificate}\n      key: {own.Key}\n      {keys}\n"
+                        )
+                        .Lines()
+                ),
+                StringComparison.Ordinal
+            );
     }
 
     private static SslClientAuthenticationOptions Nobody()
@@ -170,10 +223,16 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     private static async Task AskAsync(RawClient client) =>
-        Assert.NotNull(await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9));
+        Assert.NotNull(
+            await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)
+        );
 
     /// <summary>With TLS 1.3 a client learns of it only when it reads.</summary>
-    private static async Task AssertRefusedAsync(BrokerServer broker, SslClientAuthenticationOptions options, SslProtocols version)
+    private static async Task AssertRefusedAsync(
+        BrokerServer broker,
+        SslClientAuthenticationOptions options,
+        SslProtocols version
+    )
     {
         options.EnabledSslProtocols = version;
         var rejection = await Record.ExceptionAsync(async () =>
@@ -190,12 +249,26 @@ public sealed class ClientCertificateTests : IDisposable
     {
         var tls = _folder.WriteForClients("broker", _authority);
         (tls.ClientAuth, tls.Ca, tls.PrincipalRules) = (clientAuth, Path.ChangeExtension(tls.Certificate, "ca"), rules);
-        return new ListenerOptions { Port = 0, Security = ListenerSecurity.Tls, Tls = tls };
+        return new ListenerOptions
+        {
+            Port = 0,
+            Security = ListenerSecurity.Tls,
+            Tls = tls,
+        };
     }
 
     private Task<BrokerServer> StartAsync(ListenerOptions listener)
     {
-        var options = new BrokerOptions { Node = { DataDir = NodeOptions.InMemoryDataDir }, Listeners = [listener], Admin = { Port = 0 } };
-        return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+        var options = new BrokerOptions
+        {
+            Node = { DataDir = NodeOptions.InMemoryDataDir },
+            Listeners = [listener],
+            Admin = { Port = 0 },
+        };
+        return BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = _log },
+            TestContext.Current.CancellationToken
+        );
     }
 }

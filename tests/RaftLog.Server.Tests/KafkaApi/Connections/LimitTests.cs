@@ -16,7 +16,9 @@ public sealed class LimitTests
     [Fact]
     public async Task One_connection_too_many_is_refused_and_a_closed_one_makes_room()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = new ConnectionOptions { ConnectionsMax = 2 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Connections = new ConnectionOptions { ConnectionsMax = 2 } }
+        );
         using var first = await broker.ConnectAsync();
         using var second = await broker.ConnectAsync();
         await AskAsync(first);
@@ -50,7 +52,8 @@ public sealed class LimitTests
         var (broker, time) = await StartWithFakeTimeAsync();
         await using var _ = broker;
         using var client = await broker.ConnectAsync();
-        await TestCluster.EventuallyAsync(() => broker.Connections.Connections.Count == 1); // from then on its time runs
+        // from then on its time runs
+        await TestCluster.EventuallyAsync(() => broker.Connections.Connections.Count == 1);
 
         time.Advance(TimeSpan.FromMinutes(9));
         Assert.Empty(broker.Metrics.Ends);
@@ -97,10 +100,19 @@ public sealed class LimitTests
     {
         using var folder = new TlsFolder();
         using var authority = new TestAuthority("ours");
-        var listener = new ListenerOptions { Security = ListenerSecurity.Tls, Tls = folder.WriteForClients("broker", authority) };
+        var listener = new ListenerOptions
+        {
+            Security = ListenerSecurity.Tls,
+            Tls = folder.WriteForClients("broker", authority),
+        };
         using var tls = ListenerTls.Open(listener, 0, static (_, _) => { }, TimeProvider.System, NullLogger.Instance);
         var time = new FakeTimeProvider();
-        var options = new TestBrokerOptions { ConnectionTime = time, Tls = tls, Connections = new ConnectionOptions { ConnectionsMax = 1 } };
+        var options = new TestBrokerOptions
+        {
+            ConnectionTime = time,
+            Tls = tls,
+            Connections = new ConnectionOptions { ConnectionsMax = 1 },
+        };
         await using var broker = await TestBroker.StartAsync(options);
         using var client = await broker.ConnectAsync();
         await broker.Metrics.WaitForAsync(static metrics => metrics.Opened == 1);
@@ -140,24 +152,33 @@ public sealed class LimitTests
         using var setUp = await broker.ConnectAsync();
         await setUp.CreateTopicAsync("t");
         var clients = new List<RawClient>();
-        for (var i = 0; i < 8; i++) clients.Add(await broker.ConnectAsync());
+        for (var i = 0; i < 8; i++)
+            clients.Add(await broker.ConnectAsync());
 
         // Each frame alone exceeds the budget, and all of them are half there before any is whole.
-        var frames = clients.Select(client => client.Encode(Batches.Produce("t", 0, Batches.Of(new string('x', 300_000))), 9)).ToList();
-        for (var i = 0; i < clients.Count; i++) await clients[i].SendRawAsync(frames[i][..150_000]);
-        for (var i = 0; i < clients.Count; i++) await clients[i].SendRawAsync(frames[i][150_000..]);
+        var frames = clients
+            .Select(client => client.Encode(Batches.Produce("t", 0, Batches.Of(new string('x', 300_000))), 9))
+            .ToList();
+        for (var i = 0; i < clients.Count; i++)
+            await clients[i].SendRawAsync(frames[i][..150_000]);
+        for (var i = 0; i < clients.Count; i++)
+            await clients[i].SendRawAsync(frames[i][150_000..]);
 
         var offsets = new List<long>();
-        foreach (var client in clients) offsets.Add((await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
+        foreach (var client in clients)
+            offsets.Add((await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
         Assert.Equal(Enumerable.Range(0, 8).Select(static i => (long)i), offsets.Order());
         Assert.Equal(0, broker.Connections.RequestMemory.HeldBytes);
-        foreach (var client in clients) client.Dispose();
+        foreach (var client in clients)
+            client.Dispose();
     }
 
     [Fact]
     public async Task Small_requests_are_served_while_others_hold_all_request_memory()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = new() { RequestMemoryBytesMax = 200_000 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Connections = new() { RequestMemoryBytesMax = 200_000 } }
+        );
         broker.Connections.RequestMemory.Take(300_000);
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
@@ -192,13 +213,26 @@ public sealed class LimitTests
     }
 
     private static async Task AskAsync(RawClient client) =>
-        Assert.NotNull(await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(
+            await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9)
+        );
 
-    /// <summary>When the broker has seen the last bytes is not known here: time goes on until it has drawn the conclusion.</summary>
-    private static async Task AdvanceUntilAsync(FakeTimeProvider time, TestBroker broker, ConnectionCloseReason end, TimeSpan atMost)
+    /// <summary>
+    /// When the broker has seen the last bytes is not known here: time goes on until it has drawn the conclusion.
+    /// </summary>
+    private static async Task AdvanceUntilAsync(
+        FakeTimeProvider time,
+        TestBroker broker,
+        ConnectionCloseReason end,
+        TimeSpan atMost
+    )
     {
         using var other = await broker.ConnectAsync();
-        for (var passed = TimeSpan.Zero; passed < atMost && !broker.Metrics.Ends.Contains(end); passed += TimeSpan.FromSeconds(5))
+        for (
+            var passed = TimeSpan.Zero;
+            passed < atMost && !broker.Metrics.Ends.Contains(end);
+            passed += TimeSpan.FromSeconds(5)
+        )
         {
             time.Advance(TimeSpan.FromSeconds(5));
             await AskAsync(other);

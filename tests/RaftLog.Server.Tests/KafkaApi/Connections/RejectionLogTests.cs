@@ -19,10 +19,16 @@ public sealed class RejectionLogTests : IDisposable
         await using var broker = await StartAsync();
         using var client = await IntroducedAsync(broker);
 
-        var response = await client.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
+        var response = await client.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
+            new SaslHandshakeRequest { Mechanism = "PLAIN" },
+            1
+        );
 
         Assert.Equal(ErrorCode.IllegalSaslState, response.ErrorCode);
-        AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external, which does not use SASL", "set the client's security.protocol to PLAINTEXT");
+        AssertSaid(
+            "(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external, which does not use SASL",
+            "set the client's security.protocol to PLAINTEXT"
+        );
     }
 
     [Theory]
@@ -44,11 +50,19 @@ public sealed class RejectionLogTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\u0016\u0003\u0001\u0002\u0000\u0001", "it sent TLS; this listener uses plaintext, so set the client's security.protocol to PLAINTEXT")]
-    [InlineData("GET /metrics HTTP/1.1\r\n", "it sent HTTP; this port serves the Kafka protocol, and metrics and health are at the admin endpoint (admin.port)")]
+    [InlineData(
+        "\u0016\u0003\u0001\u0002\u0000\u0001",
+        "it sent TLS; this listener uses plaintext, so set the client's security.protocol to PLAINTEXT"
+    )]
+    [InlineData(
+        "GET /metrics HTTP/1.1\r\n",
+        "it sent HTTP; this port serves the Kafka protocol, and metrics and health are at the admin endpoint (admin.port)"
+    )]
     public async Task Another_protocol_is_named_also_where_its_start_could_be_a_length(string start, string said)
     {
-        await using var broker = await StartAsync(static options => (options.Network.RequestBytesMax, options.Network.RequestMemoryMax) = (1 << 30, 1 << 30));
+        await using var broker = await StartAsync(static options =>
+            (options.Network.RequestBytesMax, options.Network.RequestMemoryMax) = (1 << 30, 1 << 30)
+        );
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
 
         await client.SendRawAsync(Encoding.Latin1.GetBytes(start));
@@ -71,8 +85,12 @@ public sealed class RejectionLogTests : IDisposable
         await large.SendRawAsync(new byte[] { 0x0f, 0, 0, 0 });
         await large.AssertClosedAsync();
 
-        AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent version 2 of Produce, which is not supported (supported versions: 3 to");
-        AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent a request that is too large: 251658240 bytes, and at most 104857600 are accepted (network.requestBytesMax)");
+        AssertSaid(
+            "(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent version 2 of Produce, which is not supported (supported versions: 3 to"
+        );
+        AssertSaid(
+            "(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent a request that is too large: 251658240 bytes, and at most 104857600 are accepted (network.requestBytesMax)"
+        );
     }
 
     [Fact]
@@ -105,7 +123,10 @@ public sealed class RejectionLogTests : IDisposable
 
         await RawClient.AssertRefusedAsync(broker.KafkaEndpoints[0]);
 
-        AssertSaid("Rejected a connection from 127.0.0.1:", "on listener external: connection limit reached (network.connectionsMax is 1).");
+        AssertSaid(
+            "Rejected a connection from 127.0.0.1:",
+            "on listener external: connection limit reached (network.connectionsMax is 1)."
+        );
     }
 
     [Fact]
@@ -113,10 +134,30 @@ public sealed class RejectionLogTests : IDisposable
     {
         await using var broker = await StartAsync(static options => options.Network.ConnectionsMax = 500);
         var clients = new List<RawClient> { await IntroducedAsync(broker) };
-        var limit = new IncrementalAlterConfigsRequest.AlterableConfig { Name = "max.connections", ConfigOperation = 0, Value = "10" };
-        await clients[0].RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            new IncrementalAlterConfigsRequest { Resources = [new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = 4, ResourceName = "", Configs = [limit] }] }, 1);
-        while (clients.Count < 10) clients.Add(await IntroducedAsync(broker));
+        var limit = new IncrementalAlterConfigsRequest.AlterableConfig
+        {
+            Name = "max.connections",
+            ConfigOperation = 0,
+            Value = "10",
+        };
+        await clients[0]
+            .RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+                new IncrementalAlterConfigsRequest
+                {
+                    Resources =
+                    [
+                        new IncrementalAlterConfigsRequest.AlterConfigsResource
+                        {
+                            ResourceType = 4,
+                            ResourceName = "",
+                            Configs = [limit],
+                        },
+                    ],
+                },
+                1
+            );
+        while (clients.Count < 10)
+            clients.Add(await IntroducedAsync(broker));
 
         await RawClient.AssertRefusedAsync(broker.KafkaEndpoints[0]);
 
@@ -143,12 +184,17 @@ public sealed class RejectionLogTests : IDisposable
         var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         client.ClientId = "billing-7";
         await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(
-            new ApiVersionsRequest { ClientSoftwareName = "apache-kafka-java", ClientSoftwareVersion = "3.9.0" }, 3);
+            new ApiVersionsRequest { ClientSoftwareName = "apache-kafka-java", ClientSoftwareVersion = "3.9.0" },
+            3
+        );
         return client;
     }
 
     private void AssertSaid(params string[] parts) =>
-        Assert.True(_log.Lines.Any(line => parts.All(part => line.Contains(part, StringComparison.Ordinal))), string.Join('\n', _log.Lines));
+        Assert.True(
+            _log.Lines.Any(line => parts.All(part => line.Contains(part, StringComparison.Ordinal))),
+            string.Join('\n', _log.Lines)
+        );
 
     private Task<BrokerServer> StartAsync(Action<BrokerOptions>? alter = null)
     {
@@ -159,6 +205,10 @@ public sealed class RejectionLogTests : IDisposable
             Admin = { Port = 0 },
         };
         alter?.Invoke(options);
-        return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+        return BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = _log },
+            TestContext.Current.CancellationToken
+        );
     }
 }

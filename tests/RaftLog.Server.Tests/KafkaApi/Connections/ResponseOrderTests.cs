@@ -30,13 +30,19 @@ public sealed class ResponseOrderTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        var frames = Enumerable.Range(0, 60)
-            .SelectMany(i => client.Encode(Batches.Produce("t", 0, Batches.Of($"{i}"), acks: (short)(i % 2 == 0 ? -1 : 1)), 9).ToArray())
+        var frames = Enumerable
+            .Range(0, 60)
+            .SelectMany(i =>
+                client
+                    .Encode(Batches.Produce("t", 0, Batches.Of($"{i}"), acks: (short)(i % 2 == 0 ? -1 : 1)), 9)
+                    .ToArray()
+            )
             .ToArray();
 
         await client.SendRawAsync(frames);
 
-        for (var i = 0; i < 60; i++) Assert.Equal(i, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
+        for (var i = 0; i < 60; i++)
+            Assert.Equal(i, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
         var fetched = await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
         Assert.Equal(Enumerable.Range(0, 60).Select(i => $"{i}"), fetched.Only().Values());
     }
@@ -48,12 +54,15 @@ public sealed class ResponseOrderTests
         await using var broker = await TestBroker.StartAsync(options);
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        var frames = Enumerable.Range(0, 50)
-            .SelectMany(_ => client.Encode(Batches.Produce("t", 0, Batches.Of("x")), 9).ToArray()).ToArray();
+        var frames = Enumerable
+            .Range(0, 50)
+            .SelectMany(_ => client.Encode(Batches.Produce("t", 0, Batches.Of("x")), 9).ToArray())
+            .ToArray();
 
         await client.SendRawAsync(frames);
 
-        for (var i = 0; i < 50; i++) Assert.Equal(i, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
+        for (var i = 0; i < 50; i++)
+            Assert.Equal(i, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
     }
 
     [Fact]
@@ -67,7 +76,15 @@ public sealed class ResponseOrderTests
         var create = new CreateTopicsRequest
         {
             TimeoutMs = 30_000,
-            Topics = [new CreateTopicsRequest.CreatableTopic { Name = "new", NumPartitions = 1, ReplicationFactor = 1 }],
+            Topics =
+            [
+                new CreateTopicsRequest.CreatableTopic
+                {
+                    Name = "new",
+                    NumPartitions = 1,
+                    ReplicationFactor = 1,
+                },
+            ],
         };
 
         await client.SendAsync(create, 7);
@@ -87,10 +104,14 @@ public sealed class ResponseOrderTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
         var big = new string('x', 300_000);
-        var frame = client.Encode(Batches.Produce("t", 0, Batches.Of(big)), 9).ToArray()
-            .Concat(client.Encode(Batches.Produce("t", 0, Batches.Of("small")), 9).ToArray()).ToArray();
+        var frame = client
+            .Encode(Batches.Produce("t", 0, Batches.Of(big)), 9)
+            .ToArray()
+            .Concat(client.Encode(Batches.Produce("t", 0, Batches.Of("small")), 9).ToArray())
+            .ToArray();
 
-        foreach (var piece in frame.Chunk(7001)) await client.SendRawAsync(piece);
+        foreach (var piece in frame.Chunk(7001))
+            await client.SendRawAsync(piece);
 
         Assert.Equal(0, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
         Assert.Equal(1, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
@@ -123,20 +144,26 @@ public sealed class ResponseOrderTests
         await using var broker = await TestBroker.StartAsync(options);
         using var producer = await broker.ConnectAsync();
         await producer.CreateTopicAsync("t");
-        for (var i = 0; i < 8; i++) await producer.ProduceAsync("t", Batches.Of(new string('x', 900_000)));
+        for (var i = 0; i < 8; i++)
+            await producer.ProduceAsync("t", Batches.Of(new string('x', 900_000)));
 
         // 400 fetches of some 1 MB each, of which nothing is read.
         using var lazy = await RawClient.ConnectAsync(broker.EndPoint, receiveBufferBytes: 4096);
         const int Fetches = 400;
-        var frames = Enumerable.Range(0, Fetches).SelectMany(_ => lazy.Encode(Batches.Fetch("t", 0, 0), 11).ToArray()).ToArray();
+        var frames = Enumerable
+            .Range(0, Fetches)
+            .SelectMany(_ => lazy.Encode(Batches.Fetch("t", 0, 0), 11).ToArray())
+            .ToArray();
         await lazy.SendRawAsync(frames);
         await broker.Metrics.WaitForAsync(static metrics => metrics.SentBytes > 1 << 20);
 
-        // Others are served meanwhile, and what was taken on stays within the bounds of the connection and the system's buffers.
+        // Others are served meanwhile, and what was taken on stays within the bounds of the connection and the system's
+        // buffers.
         await producer.ProduceAsync("t", Batches.Of("still alive"));
         Assert.InRange(broker.Metrics.SentBytes, 1 << 20, 64 << 20);
 
         // Once the client reads, everything comes, in order.
-        for (var i = 0; i < 20; i++) Assert.NotEmpty((await lazy.ReadAsync<FetchResponse>()).Only().Values());
+        for (var i = 0; i < 20; i++)
+            Assert.NotEmpty((await lazy.ReadAsync<FetchResponse>()).Only().Values());
     }
 }

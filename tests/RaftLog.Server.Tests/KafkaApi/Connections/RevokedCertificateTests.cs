@@ -10,7 +10,9 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 
-/// <summary>Certificates that an authority has issued, and that stop counting while their clients are connected.</summary>
+/// <summary>
+/// Certificates that an authority has issued, and that stop counting while their clients are connected.
+/// </summary>
 public sealed class RevokedCertificateTests : IDisposable
 {
     private readonly TlsFolder _folder = new();
@@ -38,7 +40,9 @@ public sealed class RevokedCertificateTests : IDisposable
         _log.Dispose();
     }
 
-    /// <summary>The two certificates have one serial number. The one that stays has an intermediate authority.</summary>
+    /// <summary>
+    /// The two certificates have one serial number. The one that stays has an intermediate authority.
+    /// </summary>
     [Theory]
     [InlineData("itself")]
     [InlineData("a list")]
@@ -48,11 +52,22 @@ public sealed class RevokedCertificateTests : IDisposable
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         using var department = new TestAuthority("department", _ours);
-        using var tls = ListenerTls.Open(_files, "listeners.0.tls", static (_, _) => { }, time, _log.CreateLogger("tls"));
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Tls = tls, ConnectionTime = time });
+        using var tls = ListenerTls.Open(
+            _files,
+            "listeners.0.tls",
+            static (_, _) => { },
+            time,
+            _log.CreateLogger("tls")
+        );
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Tls = tls, ConnectionTime = time }
+        );
         var stolen = _partner.Issue("billing");
         using var thief = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(stolen));
-        using var other = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(department.Issue("audit"), department.Pem));
+        using var other = await RawClient.ConnectAsync(
+            broker.EndPoint,
+            TlsHandshake.StrangerDialling(department.Issue("audit"), department.Pem)
+        );
         await AskAsync(thief);
         await AskAsync(other);
 
@@ -64,15 +79,18 @@ public sealed class RevokedCertificateTests : IDisposable
             _ => (_ca, _ours.Pem),
         };
         File.WriteAllText(file, text);
-        for (var second = 0; second < 3; second++) time.Advance(TimeSpan.FromSeconds(1));
+        for (var second = 0; second < 3; second++)
+            time.Advance(TimeSpan.FromSeconds(1));
 
         await thief.AssertClosedAsync();
         await AskAsync(other);
-        Assert.NotNull(await Record.ExceptionAsync(async () =>
-        {
-            using var again = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(stolen));
-            await AskAsync(again);
-        }));
+        Assert.NotNull(
+            await Record.ExceptionAsync(async () =>
+            {
+                using var again = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(stolen));
+                await AskAsync(again);
+            })
+        );
     }
 
     [Fact]
@@ -81,23 +99,45 @@ public sealed class RevokedCertificateTests : IDisposable
         var options = new BrokerOptions
         {
             Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new() { Port = 0, Security = ListenerSecurity.Tls, Tls = _files }],
+            Listeners =
+            [
+                new()
+                {
+                    Port = 0,
+                    Security = ListenerSecurity.Tls,
+                    Tls = _files,
+                },
+            ],
             Admin = { Port = 0, Tls = _files },
         };
-        await using var broker = await BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+        await using var broker = await BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = _log },
+            TestContext.Current.CancellationToken
+        );
         var stolen = _ours.Issue("billing");
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], TlsHandshake.StrangerDialling(stolen));
+        using var client = await RawClient.ConnectAsync(
+            broker.KafkaEndpoints[0],
+            TlsHandshake.StrangerDialling(stolen)
+        );
         using var scraper = await RawClient.ConnectAsync(broker.AdminEndpoint, TlsHandshake.StrangerDialling(stolen));
         await AskAsync(client);
         await scraper.SendRawAsync("HEAD /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
         using var response = new StreamReader(scraper.Tls, leaveOpen: true);
-        while (await response.ReadLineAsync(TestContext.Current.CancellationToken) is { Length: > 0 }) continue;
+        while (await response.ReadLineAsync(TestContext.Current.CancellationToken) is { Length: > 0 })
+            continue;
 
         File.WriteAllText(_withdrawn, stolen.Certificate);
 
         await client.AssertClosedAsync();
-        await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken); // Kestrel ends an idle one after two
-        Assert.True(_log.HasMessage($"its certificate is revoked or no longer trusted. CN=billing is not trusted: the certificate of CN=billing is revoked in {_withdrawn}"), string.Join('\n', _log.Lines));
+        // Kestrel ends an idle one after two
+        await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.True(
+            _log.HasMessage(
+                $"its certificate is revoked or no longer trusted. CN=billing is not trusted: the certificate of CN=billing is revoked in {_withdrawn}"
+            ),
+            string.Join('\n', _log.Lines)
+        );
     }
 
     [Fact]
@@ -118,7 +158,11 @@ public sealed class RevokedCertificateTests : IDisposable
         File.WriteAllText(_withdrawn, "# nobody yet\r\n\r\n", Encoding.GetEncoding(encoding));
         Assert.False(IsWithdrawn(stolen));
 
-        File.WriteAllText(_withdrawn, $"{_partner.Revoke()}\nLost with a laptop:\n{stolen}\n".ReplaceLineEndings("\r\n"), Encoding.GetEncoding(encoding));
+        File.WriteAllText(
+            _withdrawn,
+            $"{_partner.Revoke()}\nLost with a laptop:\n{stolen}\n".ReplaceLineEndings("\r\n"),
+            Encoding.GetEncoding(encoding)
+        );
 
         Assert.Equal((true, false), (IsWithdrawn(stolen), IsWithdrawn(sound)));
     }
@@ -136,11 +180,16 @@ public sealed class RevokedCertificateTests : IDisposable
         void AssertRefused(string text, string why)
         {
             File.WriteAllText(_withdrawn, text);
-            Assert.StartsWith($"admin.tls.revoked: {_withdrawn} cannot be used: {why}", ListenerTls.ProblemWith(_files, "admin.tls")?.Message, StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"admin.tls.revoked: {_withdrawn} cannot be used: {why}",
+                ListenerTls.ProblemWith(_files, "admin.tls")?.Message,
+                StringComparison.Ordinal
+            );
         }
     }
 
-    private static Task<ApiVersionsResponse> AskAsync(RawClient client) => client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+    private static Task<ApiVersionsResponse> AskAsync(RawClient client) =>
+        client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
 
     private bool IsWithdrawn(string pem)
     {

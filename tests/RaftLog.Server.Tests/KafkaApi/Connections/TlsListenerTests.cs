@@ -52,15 +52,23 @@ public sealed class TlsListenerTests : IDisposable
 
         // TLS 1.0, with one cipher suite and nothing else.
         byte[] hello = [3, 1, .. new byte[32], 0, 0, 2, 0, 0x2f, 1, 0];
-        await client.SendRawAsync((byte[])[0x16, 3, 1, 0, (byte)(hello.Length + 4), 1, 0, 0, (byte)hello.Length, .. hello]);
+        await client.SendRawAsync(
+            (byte[])[0x16, 3, 1, 0, (byte)(hello.Length + 4), 1, 0, 0, (byte)hello.Length, .. hello]
+        );
         await client.AssertSaysNoMoreThanAsync(7); // an alert
 
         AssertLogged("on listener external: its TLS handshake failed. ");
     }
 
     [Theory]
-    [InlineData("GET /metrics HTTP/1.1\r\n", "it sent HTTP; this port serves the Kafka protocol, and metrics and health are at the admin endpoint (admin.port)")]
-    [InlineData("\0\0\0\u0010\0\u0012\0\0\0\0\0\u0001\0\u0006client", "it sent data that is not TLS; this listener requires TLS, so set the client's security.protocol to SSL")]
+    [InlineData(
+        "GET /metrics HTTP/1.1\r\n",
+        "it sent HTTP; this port serves the Kafka protocol, and metrics and health are at the admin endpoint (admin.port)"
+    )]
+    [InlineData(
+        "\0\0\0\u0010\0\u0012\0\0\0\0\0\u0001\0\u0006client",
+        "it sent data that is not TLS; this listener requires TLS, so set the client's security.protocol to SSL"
+    )]
     public async Task A_client_without_tls_is_detected_and_disconnected(string start, string said)
     {
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
@@ -78,13 +86,20 @@ public sealed class TlsListenerTests : IDisposable
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var files = _folder.WriteForClients("before", _authority);
         var expiries = new List<string>();
-        using var tls = ListenerTls.Open(Listener(files), 3, (section, _) => expiries.Add(section), time, _log.CreateLogger("tls"));
+        using var tls = ListenerTls.Open(
+            Listener(files),
+            3,
+            (section, _) => expiries.Add(section),
+            time,
+            _log.CreateLogger("tls")
+        );
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Tls = tls });
         using var early = await ConnectAsync(broker.EndPoint, "before");
         await AskAsync(early);
 
         File.WriteAllText(files.Key!, "half a renewal");
-        for (var i = 0; i < 3; i++) time.Advance(TimeSpan.FromSeconds(5));
+        for (var i = 0; i < 3; i++)
+            time.Advance(TimeSpan.FromSeconds(5));
         using var meanwhile = await ConnectAsync(broker.EndPoint, "before");
         var complaint = Assert.Single(_log.Lines);
         var after = _folder.WriteForClients("after", _authority);
@@ -93,8 +108,13 @@ public sealed class TlsListenerTests : IDisposable
         time.Advance(TimeSpan.FromSeconds(5));
         using var late = await ConnectAsync(broker.EndPoint, "after");
 
-        foreach (var client in (RawClient[])[early, meanwhile, late]) await AskAsync(client);
-        Assert.StartsWith($"tls: Failed to reload the TLS certificates for clients; the previous certificates remain in use. listeners.3.tls.key: {files.Key} cannot be used: ", complaint, StringComparison.Ordinal);
+        foreach (var client in (RawClient[])[early, meanwhile, late])
+            await AskAsync(client);
+        Assert.StartsWith(
+            $"tls: Failed to reload the TLS certificates for clients; the previous certificates remain in use. listeners.3.tls.key: {files.Key} cannot be used: ",
+            complaint,
+            StringComparison.Ordinal
+        );
         Assert.Contains("for clients: new connections use CN=after", _log.Lines.Last(), StringComparison.Ordinal);
         Assert.Equal(["listeners.3.tls", "listeners.3.tls"], expiries);
     }
@@ -129,7 +149,11 @@ public sealed class TlsListenerTests : IDisposable
                 break;
             case "encrypted key":
                 var way = new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 10_000);
-                File.WriteAllText(files.Key!, own.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(Password, way)); // made with one
+                // made with one
+                File.WriteAllText(
+                    files.Key!,
+                    own.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(Password, way)
+                );
                 files.PasswordFile = password;
                 break;
             default:
@@ -151,7 +175,9 @@ public sealed class TlsListenerTests : IDisposable
     public async Task A_certificate_that_is_out_of_date_keeps_no_broker_from_starting(int from, int until, string said)
     {
         var files = _folder.Write("broker", _authority.Issue("broker", from, until), "");
-        await using var broker = await StartAsync(new ListenerTlsOptions { Certificate = files.Certificate, Key = files.Key });
+        await using var broker = await StartAsync(
+            new ListenerTlsOptions { Certificate = files.Certificate, Key = files.Key }
+        );
 
         using var client = await ConnectAsync(broker.KafkaEndpoints[0], "broker");
         await AskAsync(client);
@@ -169,14 +195,21 @@ public sealed class TlsListenerTests : IDisposable
         _folder.Write("broker", _authority.Issue("old", until: -1), "");
         time.Advance(TimeSpan.FromSeconds(5));
 
-        Assert.Contains("the previous certificates remain in use. listeners.0.tls.certificate: ", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.Contains(
+            "the previous certificates remain in use. listeners.0.tls.certificate: ",
+            Assert.Single(_log.Lines),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void An_unusable_file_is_reported_with_its_location_and_the_fix()
     {
         var files = _folder.WriteForClients("broker", _authority);
-        using var own = X509Certificate2.CreateFromPem(File.ReadAllText(files.Certificate!), File.ReadAllText(files.Key!));
+        using var own = X509Certificate2.CreateFromPem(
+            File.ReadAllText(files.Certificate!),
+            File.ReadAllText(files.Key!)
+        );
         var (store, java, wrong) = (In("store.p12"), In("store.jks"), In("wrong"));
         File.WriteAllBytes(store, own.Export(X509ContentType.Pkcs12, Password));
         File.WriteAllBytes(java, [0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
@@ -185,44 +218,106 @@ public sealed class TlsListenerTests : IDisposable
         var client = _folder.Write("client", _authority.Issue("client", usages: ["1.3.6.1.5.5.7.3.2"]), "");
 
         File.WriteAllText(In("reversed"), _authority.Pem + "\n" + File.ReadAllText(files.Certificate!));
-        File.WriteAllText(In("ed25519"), _authority.IssueForKey(new PublicKey(new Oid("1.3.101.112"), null, new AsnEncodedData(new byte[32]))));
+        File.WriteAllText(
+            In("ed25519"),
+            _authority.IssueForKey(new PublicKey(new Oid("1.3.101.112"), null, new AsnEncodedData(new byte[32])))
+        );
 
-        AssertRefused($"certificate: {In("reversed")}\n      key: {files.Key}", $"5:7: listeners.0.tls.key: {files.Key} cannot be used: it belongs to CN=");
-        AssertRefused($"certificate: {In("ed25519")}\n      key: {files.Key}", $"5:7: listeners.0.tls.key: {files.Key} cannot be used: the certificate has an Ed25519 key");
-        AssertRefused("certificate: no-such-file", "4:7: listeners.0.tls.certificate: no-such-file cannot be used: Could not find file");
-        AssertRefused($"certificate: {files.Certificate}", $"4:7: listeners.0.tls.certificate: {files.Certificate} cannot be used: it holds no private key in PEM form");
-        AssertRefused($"certificate: {files.Certificate}\n      key: {other.Key}", $"5:7: listeners.0.tls.key: {other.Key} cannot be used: it is not the key of the certificate in {files.Certificate}");
-        AssertRefused($"certificate: {client.Certificate}\n      key: {client.Key}", $"4:7: listeners.0.tls.certificate: {client.Certificate} cannot be used: its extended key usage does not allow server authentication");
-        AssertRefused($"certificate: {java}", $"4:7: listeners.0.tls.certificate: {java} cannot be used: it is a Java keystore (JKS); keytool -importkeystore ");
-        AssertRefused($"certificate: {store}", $"4:7: listeners.0.tls.certificate: {store} cannot be used: it needs a password; set passwordFile to a file that contains it");
-        AssertRefused($"certificate: {store}\n      passwordFile: {wrong}", $"4:7: listeners.0.tls.certificate: {store} cannot be used: its password is not the one in passwordFile");
-        AssertRefused($"certificate: {store}\n      passwordFile: {wrong}\n      key: {files.Key}", $"6:7: listeners.0.tls.key: {files.Key} cannot be used: {store} is a PKCS#12 file and already contains the key; remove this setting");
+        AssertRefused(
+            $"certificate: {In("reversed")}\n      key: {files.Key}",
+            $"5:7: listeners.0.tls.key: {files.Key} cannot be used: it belongs to CN="
+        );
+        AssertRefused(
+            $"certificate: {In("ed25519")}\n      key: {files.Key}",
+            $"5:7: listeners.0.tls.key: {files.Key} cannot be used: the certificate has an Ed25519 key"
+        );
+        AssertRefused(
+            "certificate: no-such-file",
+            "4:7: listeners.0.tls.certificate: no-such-file cannot be used: Could not find file"
+        );
+        AssertRefused(
+            $"certificate: {files.Certificate}",
+            $"4:7: listeners.0.tls.certificate: {files.Certificate} cannot be used: it holds no private key in PEM form"
+        );
+        AssertRefused(
+            $"certificate: {files.Certificate}\n      key: {other.Key}",
+            $"5:7: listeners.0.tls.key: {other.Key} cannot be used: it is not the key of the certificate in {files.Certificate}"
+        );
+        AssertRefused(
+            $"certificate: {client.Certificate}\n      key: {client.Key}",
+            $"4:7: listeners.0.tls.certificate: {client.Certificate} cannot be used: its extended key usage does not allow server authentication"
+        );
+        AssertRefused(
+            $"certificate: {java}",
+            $"4:7: listeners.0.tls.certificate: {java} cannot be used: it is a Java keystore (JKS); keytool -importkeystore "
+        );
+        AssertRefused(
+            $"certificate: {store}",
+            $"4:7: listeners.0.tls.certificate: {store} cannot be used: it needs a password; set passwordFile to a file that contains it"
+        );
+        AssertRefused(
+            $"certificate: {store}\n      passwordFile: {wrong}",
+            $"4:7: listeners.0.tls.certificate: {store} cannot be used: its password is not the one in passwordFile"
+        );
+        AssertRefused(
+            $"certificate: {store}\n      passwordFile: {wrong}\n      key: {files.Key}",
+            $"6:7: listeners.0.tls.key: {files.Key} cannot be used: {store} is a PKCS#12 file and already contains the key; remove this setting"
+        );
 
         string In(string name) => Path.Combine(_folder.Path, name);
 
         static void AssertRefused(string keys, string why) =>
-            Assert.StartsWith($"broker.yaml:{why}", Assert.Single(Load.Yaml($"listeners:\n  - security: tls\n    tls:\n      {keys}\n").Lines()), StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"broker.yaml:{why}",
+                Assert.Single(Load.Yaml($"listeners:\n  - security: tls\n    tls:\n      {keys}\n").Lines()),
+                StringComparison.Ordinal
+            );
     }
 
-    private static ListenerOptions Listener(ListenerTlsOptions files) => new() { Port = 0, Security = ListenerSecurity.Tls, Tls = files };
-
-    private static Task<RawClient> ConnectAsync(IPEndPoint endPoint, string expected, SslProtocols version = SslProtocols.None) =>
-        RawClient.ConnectAsync(endPoint, new SslClientAuthenticationOptions
+    private static ListenerOptions Listener(ListenerTlsOptions files) =>
+        new()
         {
-            TargetHost = expected,
-            EnabledSslProtocols = version,
-            ApplicationProtocols = [SslApplicationProtocol.Http2],
-            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == $"CN={expected}",
-        });
+            Port = 0,
+            Security = ListenerSecurity.Tls,
+            Tls = files,
+        };
+
+    private static Task<RawClient> ConnectAsync(
+        IPEndPoint endPoint,
+        string expected,
+        SslProtocols version = SslProtocols.None
+    ) =>
+        RawClient.ConnectAsync(
+            endPoint,
+            new SslClientAuthenticationOptions
+            {
+                TargetHost = expected,
+                EnabledSslProtocols = version,
+                ApplicationProtocols = [SslApplicationProtocol.Http2],
+                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                    certificate?.Subject == $"CN={expected}",
+            }
+        );
 
     private static async Task AskAsync(RawClient client) =>
-        Assert.NotNull(await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(
+            await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9)
+        );
 
     private void AssertLogged(string text) => Assert.True(_log.HasMessage(text), string.Join('\n', _log.Lines));
 
     private Task<BrokerServer> StartAsync(ListenerTlsOptions files)
     {
-        var options = new BrokerOptions { Node = { DataDir = NodeOptions.InMemoryDataDir }, Listeners = [Listener(files)], Admin = { Port = 0 } };
-        return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+        var options = new BrokerOptions
+        {
+            Node = { DataDir = NodeOptions.InMemoryDataDir },
+            Listeners = [Listener(files)],
+            Admin = { Port = 0 },
+        };
+        return BrokerServer.StartAsync(
+            options,
+            new BrokerDependencies { LoggerFactory = _log },
+            TestContext.Current.CancellationToken
+        );
     }
 }

@@ -13,10 +13,23 @@ public sealed class WaitingConnectionTests
     [Fact]
     public async Task The_connection_limit_applies_before_the_broker_is_ready()
     {
-        var options = new BrokerOptions { Listeners = [new() { Port = 0 }], Admin = { Port = 0 }, Network = { ConnectionsMax = 1 } };
+        var options = new BrokerOptions
+        {
+            Listeners = [new() { Port = 0 }],
+            Admin = { Port = 0 },
+            Network = { ConnectionsMax = 1 },
+        };
         using var log = new RecordedLog();
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics());
-        await using var unbound = new UnboundEndpoints(options, ResourceLimits.Detect(options, brokersInProcess: 1), listensToPeers: false, metrics, new BrokerHealth(), TimeProvider.System, log);
+        await using var unbound = new UnboundEndpoints(
+            options,
+            ResourceLimits.Detect(options, brokersInProcess: 1),
+            listensToPeers: false,
+            metrics,
+            new BrokerHealth(),
+            TimeProvider.System,
+            log
+        );
         await using var endpoints = await unbound.BindAsync(network: null, TestContext.Current.CancellationToken);
 
         using var first = await RawClient.ConnectAsync(endpoints.Kafka[0]);

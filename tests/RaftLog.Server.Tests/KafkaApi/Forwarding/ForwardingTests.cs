@@ -13,9 +13,15 @@ namespace RaftLog.Server.Tests.KafkaApi.Forwarding;
 /// <summary>One bench is the broker that clients ask, another the controller; calls between them go as bytes.</summary>
 public sealed class ForwardingTests
 {
-    private static readonly PeerIdentity Peer = new(new NodeId(7), new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Guid.Empty, "cluster");
+    private static readonly PeerIdentity Peer = new(
+        new NodeId(7),
+        new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+        Guid.Empty,
+        "cluster"
+    );
 
-    public static TheoryData<ApiKey, short> Forwarded => AdminHarness.EveryVersion(static row => row.Handler is ControllerHandler);
+    public static TheoryData<ApiKey, short> Forwarded =>
+        AdminHarness.EveryVersion(static row => row.Handler is ControllerHandler);
 
     [Fact]
     public void Only_controller_requests_are_forwarded()
@@ -24,12 +30,29 @@ public sealed class ForwardingTests
 
         Assert.Equal(
             [
-                ApiKey.CreateTopics, ApiKey.DeleteTopics, ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.AlterConfigs, ApiKey.CreatePartitions, ApiKey.ElectLeaders,
-                ApiKey.IncrementalAlterConfigs, ApiKey.AlterPartitionReassignments, ApiKey.ListPartitionReassignments, ApiKey.AlterClientQuotas, ApiKey.AlterUserScramCredentials, ApiKey.DescribeQuorum,
-                ApiKey.UpdateFeatures, ApiKey.UnregisterBroker, ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter,
+                ApiKey.CreateTopics,
+                ApiKey.DeleteTopics,
+                ApiKey.CreateAcls,
+                ApiKey.DeleteAcls,
+                ApiKey.AlterConfigs,
+                ApiKey.CreatePartitions,
+                ApiKey.ElectLeaders,
+                ApiKey.IncrementalAlterConfigs,
+                ApiKey.AlterPartitionReassignments,
+                ApiKey.ListPartitionReassignments,
+                ApiKey.AlterClientQuotas,
+                ApiKey.AlterUserScramCredentials,
+                ApiKey.DescribeQuorum,
+                ApiKey.UpdateFeatures,
+                ApiKey.UnregisterBroker,
+                ApiKey.AddRaftVoter,
+                ApiKey.RemoveRaftVoter,
             ],
-            bench.Rows.Where(static row => row.Handler is ControllerHandler).Select(static row => row.Key).Order());
-        Assert.All(bench.Rows.Where(static row => row.Handler is ControllerHandler), static row => Assert.Equal(RequestOrder.Exclusive, row.Order));
+            bench.Rows.Where(static row => row.Handler is ControllerHandler).Select(static row => row.Key).Order()
+        );
+        Assert.All(bench.Rows.Where(static row => row.Handler is ControllerHandler), static row =>
+            Assert.Equal(RequestOrder.Exclusive, row.Order)
+        );
     }
 
     [Theory]
@@ -42,12 +65,18 @@ public sealed class ForwardingTests
         await controller.RegisterAsync(2);
         controller.VotersFollow();
         var topic = api == ApiKey.CreateTopics ? "fresh" : "orders";
-        if (api == ApiKey.RemoveRaftVoter) await controller.RoundTripAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, topic), 1);
+        if (api == ApiKey.RemoveRaftVoter)
+            await controller.RoundTripAsync(
+                ApiKey.AddRaftVoter,
+                AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, topic),
+                1
+            );
 
         await broker.RoundTripAsync(api, AdminRequests.Ordinary(api, version, topic), version);
 
         var expected = api == ApiKey.ElectLeaders ? ErrorCode.PreferredLeaderNotAvailable : ErrorCode.None;
-        if (api == ApiKey.ElectLeaders && version > 0) expected = ErrorCode.EligibleLeadersNotAvailable;
+        if (api == ApiKey.ElectLeaders && version > 0)
+            expected = ErrorCode.EligibleLeadersNotAvailable;
         Assert.Equal(expected, broker.Noted);
     }
 
@@ -60,15 +89,26 @@ public sealed class ForwardingTests
         broker.Allowed = static (_, _, _) => throw new InvalidOperationException("only the controller authorizes");
 
         var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            AdminRequests.Create(AdminRequests.Topic("mine"), AdminRequests.Topic("theirs")), 7);
+            AdminRequests.Create(AdminRequests.Topic("mine"), AdminRequests.Topic("theirs")),
+            7
+        );
 
-        Assert.Equal([ErrorCode.None, ErrorCode.TopicAuthorizationFailed], response.Topics.Select(static row => row.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.TopicAuthorizationFailed],
+            response.Topics.Select(static row => row.ErrorCode)
+        );
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, broker.Noted);
         Assert.True(controller.Cluster.Image.TryGetTopic("mine", out _));
         Assert.False(broker.Cluster.Image.TryGetTopic("mine", out _));
         Assert.Equal(
             (TestClusterMetadata.Listener, "127.0.0.1", 1, "User:ANONYMOUS"),
-            (controller.Asking!.Listener, controller.Asking.Address.Address.ToString(), controller.Asking.Address.Port, controller.Asking.Principal));
+            (
+                controller.Asking!.Listener,
+                controller.Asking.Address.Address.ToString(),
+                controller.Asking.Address.Port,
+                controller.Asking.Principal
+            )
+        );
     }
 
     [Fact]
@@ -92,16 +132,28 @@ public sealed class ForwardingTests
         await controller.CreateAsync(AdminRequests.Topic("old"));
         broker.Cluster.LosesFirstAnswers = true;
 
-        var created = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("new"), AdminRequests.Topic("a/b")), 7);
-        Assert.Equal([ErrorCode.RequestTimedOut, ErrorCode.InvalidTopicException], created.Topics.Select(static row => row.ErrorCode));
+        var created = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            AdminRequests.Create(AdminRequests.Topic("new"), AdminRequests.Topic("a/b")),
+            7
+        );
+        Assert.Equal(
+            [ErrorCode.RequestTimedOut, ErrorCode.InvalidTopicException],
+            created.Topics.Select(static row => row.ErrorCode)
+        );
         Assert.Equal(ErrorCode.RequestTimedOut, broker.Noted);
         Assert.True(controller.Cluster.Image.TryGetTopic("new", out _));
-        var deleted = await broker.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(AdminRequests.DeleteByName("old"), 6);
+        var deleted = await broker.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+            AdminRequests.DeleteByName("old"),
+            6
+        );
         Assert.Equal(ErrorCode.RequestTimedOut, Assert.Single(deleted.Responses).ErrorCode);
 
         // Whose answer arrives the first time is told the truth.
         broker.Cluster.LosesFirstAnswers = false;
-        var known = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("new")), 7);
+        var known = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            AdminRequests.Create(AdminRequests.Topic("new")),
+            7
+        );
         Assert.Equal(ErrorCode.TopicAlreadyExists, Assert.Single(known.Topics).ErrorCode);
     }
 
@@ -132,9 +184,12 @@ public sealed class ForwardingTests
         var call = ForwardedRequest.Write(
             new ClientIdentity("l", new System.Net.IPEndPoint(1, 1)),
             new RequestHeader { RequestApiKey = ApiKey.CreateTopics, RequestApiVersion = 7 },
-            AdminRequests.Create(AdminRequests.Topic("orders")));
+            AdminRequests.Create(AdminRequests.Topic("orders"))
+        );
 
-        var rejection = await Assert.ThrowsAsync<MetadataUnavailableException>(() => Receiver(controller).HandleAsync(Peer, call, TestContext.Current.CancellationToken).AsTask());
+        var rejection = await Assert.ThrowsAsync<MetadataUnavailableException>(() =>
+            Receiver(controller).HandleAsync(Peer, call, TestContext.Current.CancellationToken).AsTask()
+        );
 
         Assert.Equal(ErrorCode.NotController, rejection.Error);
     }
@@ -145,7 +200,10 @@ public sealed class ForwardingTests
         using var broker = new AdminHarness();
         broker.Cluster.Controller = NodeId.None;
 
-        var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("orders")), 7);
+        var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            AdminRequests.Create(AdminRequests.Topic("orders")),
+            7
+        );
 
         Assert.Equal(ErrorCode.NotController, Assert.Single(response.Topics).ErrorCode);
         Assert.Equal(ErrorCode.NotController, broker.Noted);
@@ -178,9 +236,13 @@ public sealed class ForwardingTests
     {
         using var broker = new AdminHarness();
         broker.Cluster.Controller = new NodeId(9);
-        broker.Cluster.RemoteController = static (_, _, _) => ValueTask.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0, 1 });
+        broker.Cluster.RemoteController = static (_, _, _) =>
+            ValueTask.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0, 1 });
 
-        var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("orders")), 7);
+        var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            AdminRequests.Create(AdminRequests.Topic("orders")),
+            7
+        );
 
         Assert.Equal(ErrorCode.UnknownServerError, Assert.Single(response.Topics).ErrorCode);
     }
@@ -190,27 +252,46 @@ public sealed class ForwardingTests
     {
         using var controller = new AdminHarness();
         var receiver = Receiver(controller);
-        var client = new ClientIdentity("external", new System.Net.IPEndPoint(System.Net.IPAddress.IPv6Loopback, 9)) { Principal = "User:a" };
+        var client = new ClientIdentity("external", new System.Net.IPEndPoint(System.Net.IPAddress.IPv6Loopback, 9))
+        {
+            Principal = "User:a",
+        };
         var whole = ForwardedRequest.Write(
-            client, new RequestHeader { RequestApiKey = ApiKey.DeleteTopics, RequestApiVersion = 6 }, AdminRequests.DeleteByName("orders"));
+            client,
+            new RequestHeader { RequestApiKey = ApiKey.DeleteTopics, RequestApiVersion = 6 },
+            AdminRequests.DeleteByName("orders")
+        );
 
         var read = ForwardedRequest.Read(whole);
-        Assert.Equal(("external", "User:a", client.Address), (read.Client.Listener, read.Client.Principal, read.Client.Address));
+        Assert.Equal(
+            ("external", "User:a", client.Address),
+            (read.Client.Listener, read.Client.Principal, read.Client.Address)
+        );
         for (var length = 0; length < whole.Length; length++)
         {
             var cut = whole[..length];
-            await Assert.ThrowsAsync<InvalidDataException>(() => receiver.HandleAsync(Peer, cut, TestContext.Current.CancellationToken).AsTask());
+            await Assert.ThrowsAsync<InvalidDataException>(() =>
+                receiver.HandleAsync(Peer, cut, TestContext.Current.CancellationToken).AsTask()
+            );
         }
 
         var local = ForwardedRequest.Write(
-            client, new RequestHeader { RequestApiKey = ApiKey.DescribeConfigs, RequestApiVersion = 4 }, AdminRequests.DescribeConfigs(2, "orders"));
-        await Assert.ThrowsAsync<NotSupportedException>(() => receiver.HandleAsync(Peer, local, TestContext.Current.CancellationToken).AsTask());
+            client,
+            new RequestHeader { RequestApiKey = ApiKey.DescribeConfigs, RequestApiVersion = 4 },
+            AdminRequests.DescribeConfigs(2, "orders")
+        );
+        await Assert.ThrowsAsync<NotSupportedException>(() =>
+            receiver.HandleAsync(Peer, local, TestContext.Current.CancellationToken).AsTask()
+        );
         var later = whole.ToArray();
         later[0] = 2;
-        await Assert.ThrowsAsync<InvalidDataException>(() => receiver.HandleAsync(Peer, later, TestContext.Current.CancellationToken).AsTask());
+        await Assert.ThrowsAsync<InvalidDataException>(() =>
+            receiver.HandleAsync(Peer, later, TestContext.Current.CancellationToken).AsTask()
+        );
     }
 
-    private static ForwardedRequests Receiver(AdminHarness controller) => new(new ApiTable(controller.Rows), controller.Time);
+    private static ForwardedRequests Receiver(AdminHarness controller) =>
+        new(new ApiTable(controller.Rows), controller.Time);
 
     private static AdminHarness Behind(AdminHarness controller)
     {

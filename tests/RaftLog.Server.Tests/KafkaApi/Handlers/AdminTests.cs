@@ -14,18 +14,32 @@ public sealed class AdminTests
         var request = new CreateTopicsRequest
         {
             TimeoutMs = 10_000,
-            Topics = [NewTopic("new", -1, -1), NewTopic("there", 1, 1), NewTopic("no/name", 1, 1), NewTopic("far", 1, 3)],
+            Topics =
+            [
+                NewTopic("new", -1, -1),
+                NewTopic("there", 1, 1),
+                NewTopic("no/name", 1, 1),
+                NewTopic("far", 1, 3),
+            ],
         };
 
         var response = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
 
         Assert.Equal(["new", "there", "no/name", "far"], response.Topics.Select(static row => row.Name));
         Assert.Equal(
-            [ErrorCode.None, ErrorCode.TopicAlreadyExists, ErrorCode.InvalidTopicException, ErrorCode.InvalidReplicationFactor],
-            response.Topics.Select(static row => row.ErrorCode));
+            [
+                ErrorCode.None,
+                ErrorCode.TopicAlreadyExists,
+                ErrorCode.InvalidTopicException,
+                ErrorCode.InvalidReplicationFactor,
+            ],
+            response.Topics.Select(static row => row.ErrorCode)
+        );
         Assert.Equal((1, (short)1), (response.Topics[0].NumPartitions, response.Topics[0].ReplicationFactor));
         Assert.NotEqual(Guid.Empty, response.Topics[0].TopicId);
-        Assert.Contains(response.Topics[0].Configs!, static config => config.Name == "retention.ms" && config.Value == "604800000");
+        Assert.Contains(response.Topics[0].Configs!, static config =>
+            config.Name == "retention.ms" && config.Value == "604800000"
+        );
         Assert.All(response.Topics.Skip(1), static row => Assert.NotNull(row.ErrorMessage));
     }
 
@@ -37,7 +51,9 @@ public sealed class AdminTests
         broker.Cluster.HoldDecisions();
 
         var response = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 20, Topics = [NewTopic("slow", 1, 1)] }, 7);
+            new CreateTopicsRequest { TimeoutMs = 20, Topics = [NewTopic("slow", 1, 1)] },
+            7
+        );
         broker.Cluster.ReleaseDecisions();
 
         Assert.Equal(ErrorCode.RequestTimedOut, Assert.Single(response.Topics).ErrorCode);
@@ -51,7 +67,9 @@ public sealed class AdminTests
         broker.Cluster.Unavailable = ErrorCode.NotController;
 
         var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 1000, Topics = [NewTopic("t", 1, 1)] }, 7);
+            new CreateTopicsRequest { TimeoutMs = 1000, Topics = [NewTopic("t", 1, 1)] },
+            7
+        );
 
         Assert.Equal(ErrorCode.NotController, Assert.Single(created.Topics).ErrorCode);
     }
@@ -60,15 +78,23 @@ public sealed class AdminTests
     [InlineData(ErrorCode.NotController)]
     [InlineData(ErrorCode.KafkaStorageError)]
     [InlineData(ErrorCode.RequestTimedOut)]
-    public async Task Without_available_producer_ids_producers_get_an_error_that_all_clients_retry(ErrorCode unavailable)
+    public async Task Without_available_producer_ids_producers_get_an_error_that_all_clients_retry(
+        ErrorCode unavailable
+    )
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         broker.Cluster.Unavailable = unavailable;
 
-        var init = await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
+        var init = await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(
+            new InitProducerIdRequest { TransactionalId = null },
+            4
+        );
 
-        Assert.Equal((ErrorCode.CoordinatorLoadInProgress, -1L, (short)-1), (init.ErrorCode, init.ProducerId, init.ProducerEpoch));
+        Assert.Equal(
+            (ErrorCode.CoordinatorLoadInProgress, -1L, (short)-1),
+            (init.ErrorCode, init.ProducerId, init.ProducerEpoch)
+        );
     }
 
     [Fact]
@@ -96,7 +122,8 @@ public sealed class AdminTests
         Assert.Equal(["none", "b", "a", null], response.Responses.Select(static row => row.Name));
         Assert.Equal(
             [ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.None, ErrorCode.UnknownTopicId],
-            response.Responses.Select(static row => row.ErrorCode));
+            response.Responses.Select(static row => row.ErrorCode)
+        );
         Assert.Empty(broker.All);
     }
 
@@ -109,7 +136,15 @@ public sealed class AdminTests
         var request = new CreatePartitionsRequest
         {
             TimeoutMs = 10_000,
-            Topics = [new CreatePartitionsRequest.CreatePartitionsTopic { Name = "t", Count = 3, Assignments = null }],
+            Topics =
+            [
+                new CreatePartitionsRequest.CreatePartitionsTopic
+                {
+                    Name = "t",
+                    Count = 3,
+                    Assignments = null,
+                },
+            ],
         };
 
         var grown = await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);
@@ -127,7 +162,8 @@ public sealed class AdminTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
         await client.CreateTopicAsync("compacted", 1, ("cleanup.policy", "compact"));
-        for (var i = 0; i < 4; i++) await client.ProduceAsync("t", Batches.Of("x"));
+        for (var i = 0; i < 4; i++)
+            await client.ProduceAsync("t", Batches.Of("x"));
 
         Assert.Equal((ErrorCode.None, 3L), await DeleteAsync("t", 3));
         Assert.Equal((ErrorCode.OffsetOutOfRange, -1L), await DeleteAsync("t", 9));
@@ -146,7 +182,10 @@ public sealed class AdminTests
                     new DeleteRecordsRequest.DeleteRecordsTopic
                     {
                         Name = topic,
-                        Partitions = [new DeleteRecordsRequest.DeleteRecordsPartition { PartitionIndex = 0, Offset = offset }],
+                        Partitions =
+                        [
+                            new DeleteRecordsRequest.DeleteRecordsPartition { PartitionIndex = 0, Offset = offset },
+                        ],
                     },
                 ],
             };
@@ -172,16 +211,30 @@ public sealed class AdminTests
                     {
                         ResourceType = 2,
                         ResourceName = "t",
-                        Configs = [new IncrementalAlterConfigsRequest.AlterableConfig { Name = "retention.ms", ConfigOperation = 0, Value = "5000" }],
+                        Configs =
+                        [
+                            new IncrementalAlterConfigsRequest.AlterableConfig
+                            {
+                                Name = "retention.ms",
+                                ConfigOperation = 0,
+                                Value = "5000",
+                            },
+                        ],
                     },
                 ],
             },
-            1);
+            1
+        );
         Assert.Equal(ErrorCode.None, Assert.Single(set.Responses).ErrorCode);
         Assert.Equal(("5000", (sbyte)1), await RetentionAsync());
 
         await client.RoundTripAsync<AlterConfigsRequest, AlterConfigsResponse>(
-            new AlterConfigsRequest { Resources = [new AlterConfigsRequest.AlterConfigsResource { ResourceType = 2, ResourceName = "t" }] }, 2);
+            new AlterConfigsRequest
+            {
+                Resources = [new AlterConfigsRequest.AlterConfigsResource { ResourceType = 2, ResourceName = "t" }],
+            },
+            2
+        );
         Assert.Equal(("604800000", (sbyte)5), await RetentionAsync());
 
         async Task<(string?, sbyte)> RetentionAsync()
@@ -190,7 +243,12 @@ public sealed class AdminTests
             {
                 Resources =
                 [
-                    new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = 2, ResourceName = "t", ConfigurationKeys = ["retention.ms"] },
+                    new DescribeConfigsRequest.DescribeConfigsResource
+                    {
+                        ResourceType = 2,
+                        ResourceName = "t",
+                        ConfigurationKeys = ["retention.ms"],
+                    },
                 ],
             };
             var response = await client.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, 4);
@@ -206,15 +264,32 @@ public sealed class AdminTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
 
-        var cluster = await client.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(new DescribeClusterRequest(), 2);
-        var controllers = await client.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 2);
-        var logDirs = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
+        var cluster = await client.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(
+            new DescribeClusterRequest(),
+            2
+        );
+        var controllers = await client.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(
+            new DescribeClusterRequest { EndpointType = 2 },
+            2
+        );
+        var logDirs = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
+            new DescribeLogDirsRequest { Topics = null },
+            4
+        );
         var quorum = await client.RoundTripAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
             new DescribeQuorumRequest
             {
-                Topics = [new DescribeQuorumRequest.TopicData { TopicName = "__cluster_metadata", Partitions = [new DescribeQuorumRequest.PartitionData()] }],
+                Topics =
+                [
+                    new DescribeQuorumRequest.TopicData
+                    {
+                        TopicName = "__cluster_metadata",
+                        Partitions = [new DescribeQuorumRequest.PartitionData()],
+                    },
+                ],
             },
-            2);
+            2
+        );
 
         Assert.Equal((1, "broker.test"), (Assert.Single(cluster.Brokers).BrokerId, cluster.Brokers[0].Host));
         Assert.Equal(ErrorCode.MismatchedEndpointType, controllers.ErrorCode);
@@ -222,7 +297,10 @@ public sealed class AdminTests
         Assert.Equal(("/data/test", 1000L, 400L), (directory.LogDir, directory.TotalBytes, directory.UsableBytes));
         Assert.Equal([0, 1], Assert.Single(directory.Topics).Partitions.Select(static row => row.PartitionIndex));
         var group = quorum.Topics[0].Partitions[0];
-        Assert.Equal((1, 3, 8L, 9L), (group.LeaderId, group.LeaderEpoch, group.HighWatermark, Assert.Single(group.CurrentVoters).LogEndOffset));
+        Assert.Equal(
+            (1, 3, 8L, 9L),
+            (group.LeaderId, group.LeaderEpoch, group.HighWatermark, Assert.Single(group.CurrentVoters).LogEndOffset)
+        );
     }
 
     [Fact]
@@ -238,10 +316,21 @@ public sealed class AdminTests
         for (var page = 0; page < 10; page++)
         {
             var response = await client.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
-                new DescribeTopicPartitionsRequest { ResponsePartitionLimit = 2, Cursor = cursor }, 0);
-            seen.AddRange(response.Topics.SelectMany(static topic => topic.Partitions.Select(row => (topic.Name, row.PartitionIndex))));
-            if (response.NextCursor is not { } next) break;
-            cursor = new DescribeTopicPartitionsRequest.CursorRow { TopicName = next.TopicName, PartitionIndex = next.PartitionIndex };
+                new DescribeTopicPartitionsRequest { ResponsePartitionLimit = 2, Cursor = cursor },
+                0
+            );
+            seen.AddRange(
+                response.Topics.SelectMany(static topic =>
+                    topic.Partitions.Select(row => (topic.Name, row.PartitionIndex))
+                )
+            );
+            if (response.NextCursor is not { } next)
+                break;
+            cursor = new DescribeTopicPartitionsRequest.CursorRow
+            {
+                TopicName = next.TopicName,
+                PartitionIndex = next.PartitionIndex,
+            };
         }
 
         Assert.Equal([("a", 0), ("a", 1), ("b", 0), ("b", 1), ("b", 2)], seen);
@@ -256,29 +345,52 @@ public sealed class AdminTests
 
         var acls = await client.RoundTripAsync<DescribeAclsRequest, DescribeAclsResponse>(new DescribeAclsRequest(), 3);
         var moves = await client.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-            new ListPartitionReassignmentsRequest { Topics = null }, 0);
+            new ListPartitionReassignmentsRequest { Topics = null },
+            0
+        );
         var named = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(
-            new ElectLeadersRequest { TopicPartitions = [new ElectLeadersRequest.TopicPartitionsRow { Topic = "t", Partitions = [0, 5] }] }, 2);
-        var all = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(new ElectLeadersRequest { TopicPartitions = null }, 2);
+            new ElectLeadersRequest
+            {
+                TopicPartitions = [new ElectLeadersRequest.TopicPartitionsRow { Topic = "t", Partitions = [0, 5] }],
+            },
+            2
+        );
+        var all = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(
+            new ElectLeadersRequest { TopicPartitions = null },
+            2
+        );
         var features = await client.RoundTripAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
             new UpdateFeaturesRequest
             {
                 ValidateOnly = true,
-                FeatureUpdates = [new UpdateFeaturesRequest.FeatureUpdateKey { Feature = "metadata.version", MaxVersionLevel = 99 }],
+                FeatureUpdates =
+                [
+                    new UpdateFeaturesRequest.FeatureUpdateKey { Feature = "metadata.version", MaxVersionLevel = 99 },
+                ],
             },
-            2);
-        var resources = await client.RoundTripAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(new ListConfigResourcesRequest(), 1);
+            2
+        );
+        var resources = await client.RoundTripAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(
+            new ListConfigResourcesRequest(),
+            1
+        );
 
         Assert.Equal(ErrorCode.SecurityDisabled, acls.ErrorCode);
         Assert.Equal((ErrorCode.None, 0), (moves.ErrorCode, moves.Topics.Count));
         Assert.Equal(
             [ErrorCode.ElectionNotNeeded, ErrorCode.UnknownTopicOrPartition],
-            named.ReplicaElectionResults[0].PartitionResult.Select(static row => row.ErrorCode));
+            named.ReplicaElectionResults[0].PartitionResult.Select(static row => row.ErrorCode)
+        );
         Assert.Empty(all.ReplicaElectionResults);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, features.ErrorCode);
         Assert.Contains(resources.ConfigResources, static row => row is { ResourceName: "t", ResourceType: 2 });
     }
 
     private static CreateTopicsRequest.CreatableTopic NewTopic(string name, int partitions, short replicas) =>
-        new() { Name = name, NumPartitions = partitions, ReplicationFactor = replicas };
+        new()
+        {
+            Name = name,
+            NumPartitions = partitions,
+            ReplicationFactor = replicas,
+        };
 }

@@ -17,17 +17,23 @@ public sealed class ApiTableTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        var expected = broker.Connections.Apis.All.Select(static api => ((short)api.Key, api.Versions.Lowest, api.Versions.Highest)).ToList();
+        var expected = broker
+            .Connections.Apis.All.Select(static api => ((short)api.Key, api.Versions.Lowest, api.Versions.Highest))
+            .ToList();
 
         for (short version = 0; version <= 4; version++)
         {
             var request = new ApiVersionsRequest();
-            if (version >= 3) (request.ClientSoftwareName, request.ClientSoftwareVersion) = ("raftlog-test", "0.1.0");
+            if (version >= 3)
+                (request.ClientSoftwareName, request.ClientSoftwareVersion) = ("raftlog-test", "0.1.0");
             var response = await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(request, version);
             Assert.Equal(expected, response.ApiKeys.Select(static row => (row.ApiKey, row.MinVersion, row.MaxVersion)));
-            if (version < 3) continue;
+            if (version < 3)
+                continue;
             Assert.Contains(response.FinalizedFeatures, static feature => feature.Name == "metadata.version");
-            Assert.Contains(response.FinalizedFeatures, static feature => feature is { Name: "transaction.version", MaxVersionLevel: 2 });
+            Assert.Contains(response.FinalizedFeatures, static feature =>
+                feature is { Name: "transaction.version", MaxVersionLevel: 2 }
+            );
             Assert.InRange(response.FinalizedFeaturesEpoch, 0, long.MaxValue);
         }
 
@@ -48,18 +54,24 @@ public sealed class ApiTableTests
             for (var version = codec.Versions.Lowest; version <= codec.Versions.Highest; version++)
             {
                 // Acks 0 is the default of a Produce request, and has no answer.
-                if (api.Key == ApiKey.Produce) continue;
+                if (api.Key == ApiKey.Produce)
+                    continue;
                 var output = new System.Buffers.ArrayBufferWriter<byte>();
                 FrameEncoder.WriteRequest(output, api.Key, version, version, "c", codec.NewRequest());
                 await client.SendRawAsync(output.WrittenMemory);
                 var frame = await client.ReadFrameAsync();
                 Assert.True(frame is not null, $"{api.Key} v{version} closed the connection.");
-                Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(frame, api.Key, version, out var header, out _));
+                Assert.Equal(
+                    DecodeStatus.Done,
+                    ResponseDecoder.TryDecode(frame, api.Key, version, out var header, out _)
+                );
                 Assert.Equal(version, header.CorrelationId);
             }
         }
 
-        Assert.DoesNotContain(broker.Metrics.Answered, static response => response.Error == ErrorCode.UnknownServerError);
+        Assert.DoesNotContain(broker.Metrics.Answered, static response =>
+            response.Error == ErrorCode.UnknownServerError
+        );
     }
 
     [Fact]
@@ -72,8 +84,17 @@ public sealed class ApiTableTests
         await client.ProduceAsync("t", Batches.Of("x"));
         await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
         await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
-            new MetadataRequest { AllowAutoTopicCreation = true, Topics = [new MetadataRequest.Topic { Name = "auto" }] }, 9);
-        await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
+            new MetadataRequest
+            {
+                AllowAutoTopicCreation = true,
+                Topics = [new MetadataRequest.Topic { Name = "auto" }],
+            },
+            9
+        );
+        await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(
+            new InitProducerIdRequest { TransactionalId = null },
+            4
+        );
 
         foreach (var (api, check) in authorizer.Checks)
         {
@@ -82,7 +103,10 @@ public sealed class ApiTableTests
         }
 
         // What a client is allowed before it is known is the one thing nobody has to be allowed.
-        Assert.Equal([ApiKey.SaslHandshake, ApiKey.ApiVersions, ApiKey.SaslAuthenticate], broker.Connections.Apis.All.Where(static api => api.Checks.Count == 0).Select(static api => api.Key));
+        Assert.Equal(
+            [ApiKey.SaslHandshake, ApiKey.ApiVersions, ApiKey.SaslAuthenticate],
+            broker.Connections.Apis.All.Where(static api => api.Checks.Count == 0).Select(static api => api.Key)
+        );
     }
 
     [Fact]
@@ -91,9 +115,11 @@ public sealed class ApiTableTests
         var options = new TestBrokerOptions
         {
             Apis = static services =>
-            [
-                .. ServedApis.Build(services).All.Select(static api => api with { Handler = new Broken(api.Handler) }),
-            ],
+                [
+                    .. ServedApis
+                        .Build(services)
+                        .All.Select(static api => api with { Handler = new Broken(api.Handler) }),
+                ],
         };
         await using var broker = await TestBroker.StartAsync(options);
         foreach (var api in broker.Connections.Apis.All)
@@ -110,12 +136,15 @@ public sealed class ApiTableTests
 
                 // acks=0 is the one request that can only be answered by closing.
                 Assert.Equal(api.Key == ApiKey.Produce, frame is null);
-                if (frame is null) break;
+                if (frame is null)
+                    break;
                 Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(frame, api.Key, version, out _, out _));
             }
         }
 
-        Assert.All(broker.Metrics.Answered, static response => Assert.Equal(ErrorCode.UnknownServerError, response.Error));
+        Assert.All(broker.Metrics.Answered, static response =>
+            Assert.Equal(ErrorCode.UnknownServerError, response.Error)
+        );
     }
 
     [Fact]
@@ -129,8 +158,13 @@ public sealed class ApiTableTests
         var end = text.IndexOf(TableEnd, StringComparison.Ordinal);
         Assert.True(start >= TableStart.Length && end > start, "The markers of the API table are missing.");
         if (Environment.GetEnvironmentVariable("RAFTLOG_REWRITE") == "1")
-            await File.WriteAllTextAsync(path, text[..start] + "\n" + expected + text[end..], TestContext.Current.CancellationToken);
-        else Assert.Equal(expected.Trim(), text[start..end].Trim());
+            await File.WriteAllTextAsync(
+                path,
+                text[..start] + "\n" + expected + text[end..],
+                TestContext.Current.CancellationToken
+            );
+        else
+            Assert.Equal(expected.Trim(), text[start..end].Trim());
     }
 
     private static string Render(ApiTable table)
@@ -138,9 +172,14 @@ public sealed class ApiTableTests
         var text = new StringBuilder("\n| Key | API | Versions | Needs | Behind it waits |\n|---|---|---|---|---|\n");
         foreach (var api in table.All)
         {
-            var checks = api.Checks.Count == 0 ? "-" : string.Join(", ", api.Checks.Select(static check => $"{check.Operation} {check.Resource}"));
+            var checks =
+                api.Checks.Count == 0
+                    ? "-"
+                    : string.Join(", ", api.Checks.Select(static check => $"{check.Operation} {check.Resource}"));
             var order = api.Order == RequestOrder.Exclusive ? "everything" : "nothing";
-            text.Append($"| {(short)api.Key} | {api.Key} | {api.Versions.Lowest}-{api.Versions.Highest} | {checks} | {order} |\n");
+            text.Append(
+                $"| {(short)api.Key} | {api.Key} | {api.Versions.Lowest}-{api.Versions.Highest} | {checks} | {order} |\n"
+            );
         }
 
         return text.Append('\n').ToString();
@@ -148,10 +187,15 @@ public sealed class ApiTableTests
 
     private static string FindUpwards(string relative)
     {
-        for (var directory = new DirectoryInfo(AppContext.BaseDirectory); directory is not null; directory = directory.Parent)
+        for (
+            var directory = new DirectoryInfo(AppContext.BaseDirectory);
+            directory is not null;
+            directory = directory.Parent
+        )
         {
             var candidate = Path.Combine(directory.FullName, relative);
-            if (File.Exists(candidate)) return candidate;
+            if (File.Exists(candidate))
+                return candidate;
         }
 
         throw new FileNotFoundException($"{relative} is not above {AppContext.BaseDirectory}.");
@@ -159,8 +203,10 @@ public sealed class ApiTableTests
 
     private sealed class Broken(IRequestHandler handler) : IRequestHandler
     {
-        public void Handle(RequestContext context, IWireMessage request) => throw new InvalidOperationException("Broken on purpose.");
+        public void Handle(RequestContext context, IWireMessage request) =>
+            throw new InvalidOperationException("Broken on purpose.");
 
-        public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => handler.BuildErrorResponse(context, request, error);
+        public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) =>
+            handler.BuildErrorResponse(context, request, error);
     }
 }

@@ -26,15 +26,36 @@ public sealed class ConsumerGroupTests
         Assert.Equal(topic, assigned.TopicId);
         Assert.Equal([0, 1], assigned.Partitions);
         var memberId = joined.MemberId!; // said or made
-        var beat = await BeatAsync(client, new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = memberId, MemberEpoch = 1 }, version);
+        var beat = await BeatAsync(
+            client,
+            new ConsumerGroupHeartbeatRequest
+            {
+                GroupId = Group,
+                MemberId = memberId,
+                MemberEpoch = 1,
+            },
+            version
+        );
         Assert.Equal((ErrorCode.None, 1, null), (beat.ErrorCode, beat.MemberEpoch, beat.Assignment));
         var row = Assert.Single((await DescribeAsync(client, version)).Groups);
-        Assert.Equal(("Stable", 1, "orders"), (row.GroupState, row.GroupEpoch, row.Members[0].Assignment.TopicPartitions[0].TopicName));
+        Assert.Equal(
+            ("Stable", 1, "orders"),
+            (row.GroupState, row.GroupEpoch, row.Members[0].Assignment.TopicPartitions[0].TopicName)
+        );
         Assert.Equal(version == 0 ? -1 : 1, row.Members[0].MemberType);
 
         Assert.Equal(ErrorCode.None, await CommitAsync(client, memberId, 1));
         Assert.Equal(ErrorCode.StaleMemberEpoch, await CommitAsync(client, memberId, 2));
-        var gone = await BeatAsync(client, new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = memberId, MemberEpoch = -1 }, version);
+        var gone = await BeatAsync(
+            client,
+            new ConsumerGroupHeartbeatRequest
+            {
+                GroupId = Group,
+                MemberId = memberId,
+                MemberEpoch = -1,
+            },
+            version
+        );
         Assert.Equal((ErrorCode.None, -1), (gone.ErrorCode, gone.MemberEpoch));
     }
 
@@ -48,7 +69,16 @@ public sealed class ConsumerGroupTests
 
         var topic = await CreateTopicAsync(broker, "orders", 1);
 
-        var beat = await BeatAsync(client, new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = "m", MemberEpoch = 1 }, 1);
+        var beat = await BeatAsync(
+            client,
+            new ConsumerGroupHeartbeatRequest
+            {
+                GroupId = Group,
+                MemberId = "m",
+                MemberEpoch = 1,
+            },
+            1
+        );
         Assert.Equal(topic, Assert.Single(beat.Assignment!.TopicPartitions).TopicId); // it changed
     }
 
@@ -58,7 +88,9 @@ public sealed class ConsumerGroupTests
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
         await broker.Cluster.DecideAsync(
-            static machine => machine.DecideUpdateFeatures([new FeatureUpdate("group.version", 0)], false), TestContext.Current.CancellationToken);
+            static machine => machine.DecideUpdateFeatures([new FeatureUpdate("group.version", 0)], false),
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(ErrorCode.UnsupportedVersion, (await BeatAsync(client, Join(1), 1)).ErrorCode);
     }
@@ -82,14 +114,20 @@ public sealed class ConsumerGroupTests
     [Fact]
     public async Task Topics_the_client_may_not_see_match_no_expression()
     {
-        await using var broker = await StartAsync(new RecordingAuthorizer { Forbids = static (check, name) => check.Resource == AclResource.Topic && name == "orders-b" });
+        await using var broker = await StartAsync(
+            new RecordingAuthorizer
+            {
+                Forbids = static (check, name) => check.Resource == AclResource.Topic && name == "orders-b",
+            }
+        );
         using var client = await broker.ConnectAsync();
         var topic = await CreateTopicAsync(broker, "orders-a", 1);
         await CreateTopicAsync(broker, "orders-b", 1);
         var join = Join(1);
         (join.SubscribedTopicNames, join.SubscribedTopicRegex) = (null, "orders-.*");
 
-        Assert.Equal(topic, Assert.Single((await BeatAsync(client, join, 1)).Assignment!.TopicPartitions).TopicId); // a join's answer has one
+        // a join's answer has one
+        Assert.Equal(topic, Assert.Single((await BeatAsync(client, join, 1)).Assignment!.TopicPartitions).TopicId);
     }
 
     [Fact]
@@ -104,19 +142,30 @@ public sealed class ConsumerGroupTests
         var isMatching = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var mayFinish = new ManualResetEventSlim();
         var cancellation = TestContext.Current.CancellationToken;
-        authorizer.Forbids = (_, name) => name == "slow" && isMatching.TrySetResult() && !mayFinish.Wait(TimeSpan.FromSeconds(30), cancellation);
+        authorizer.Forbids = (_, name) =>
+            name == "slow" && isMatching.TrySetResult() && !mayFinish.Wait(TimeSpan.FromSeconds(30), cancellation);
         var join = Join(1);
         (join.SubscribedTopicNames, join.SubscribedTopicRegex) = (null, "s.*");
 
         await subscriber.SendAsync(join, 1);
-        await subscriber.SendAsync(new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = join.MemberId, MemberEpoch = -1 }, 1);
+        await subscriber.SendAsync(
+            new ConsumerGroupHeartbeatRequest
+            {
+                GroupId = Group,
+                MemberId = join.MemberId,
+                MemberEpoch = -1,
+            },
+            1
+        );
         await isMatching.Task.WaitAsync(cancellation);
         var committed = await CommitAsync(other, "", -1);
         mayFinish.Set();
 
         Assert.Equal(ErrorCode.None, committed);
-        Assert.Single((await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).Assignment!.TopicPartitions); // a join's response has one
-        Assert.Equal(ErrorCode.None, (await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).ErrorCode); // the leave did not overtake the join
+        // a join's response has one
+        Assert.Single((await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).Assignment!.TopicPartitions);
+        // the leave did not overtake the join
+        Assert.Equal(ErrorCode.None, (await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).ErrorCode);
     }
 
     [Fact]
@@ -125,7 +174,8 @@ public sealed class ConsumerGroupTests
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
-        for (var i = 0; i < 30; i++) await CreateTopicAsync(broker, $"{i}".PadLeft(TopicNames.LengthMax, '0'), 1);
+        for (var i = 0; i < 30; i++)
+            await CreateTopicAsync(broker, $"{i}".PadLeft(TopicNames.LengthMax, '0'), 1);
         var join = Join(1);
 
         join.SubscribedTopicRegex = "(.*.*.*.*.*.*){1000}";
@@ -147,13 +197,18 @@ public sealed class ConsumerGroupTests
 
     private static async Task<TestBroker> StartAsync(IAuthorizer? authorizer = null)
     {
-        var broker = await TestBroker.StartAsync(new TestBrokerOptions
-        {
-            Authorizer = authorizer ?? new AllowAll(),
-            Configs = new() { ["offsets.topic.num.partitions"] = "4" },
-        });
+        var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Authorizer = authorizer ?? new AllowAll(),
+                Configs = new() { ["offsets.topic.num.partitions"] = "4" },
+            }
+        );
         using var client = await broker.ConnectAsync();
-        var found = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3);
+        var found = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
+            new FindCoordinatorRequest { Key = Group },
+            3
+        );
         Assert.Equal(ErrorCode.None, found.ErrorCode);
         return broker;
     }
@@ -162,25 +217,45 @@ public sealed class ConsumerGroupTests
     {
         var id = broker.Cluster.NewTopicId();
         await broker.Cluster.DecideAsync(
-            machine => machine.DecideCreateTopics([new NewTopic { Name = name, Id = id, Partitions = partitions, ReplicationFactor = 1 }], validateOnly: false),
-            TestContext.Current.CancellationToken);
+            machine =>
+                machine.DecideCreateTopics(
+                    [
+                        new NewTopic
+                        {
+                            Name = name,
+                            Id = id,
+                            Partitions = partitions,
+                            ReplicationFactor = 1,
+                        },
+                    ],
+                    validateOnly: false
+                ),
+            TestContext.Current.CancellationToken
+        );
         return id;
     }
 
-    private static ConsumerGroupHeartbeatRequest Join(short version) => new()
-    {
-        GroupId = Group,
-        MemberId = version == 0 ? "" : "m",
-        RebalanceTimeoutMs = 60_000,
-        SubscribedTopicNames = ["orders"],
-        TopicPartitions = [],
-    };
+    private static ConsumerGroupHeartbeatRequest Join(short version) =>
+        new()
+        {
+            GroupId = Group,
+            MemberId = version == 0 ? "" : "m",
+            RebalanceTimeoutMs = 60_000,
+            SubscribedTopicNames = ["orders"],
+            TopicPartitions = [],
+        };
 
-    private static Task<ConsumerGroupHeartbeatResponse> BeatAsync(RawClient client, ConsumerGroupHeartbeatRequest request, short version) =>
-        client.RoundTripAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request, version);
+    private static Task<ConsumerGroupHeartbeatResponse> BeatAsync(
+        RawClient client,
+        ConsumerGroupHeartbeatRequest request,
+        short version
+    ) => client.RoundTripAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request, version);
 
     private static Task<ConsumerGroupDescribeResponse> DescribeAsync(RawClient client, short version) =>
-        client.RoundTripAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [Group] }, version);
+        client.RoundTripAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
+            new ConsumerGroupDescribeRequest { GroupIds = [Group] },
+            version
+        );
 
     private static async Task<ErrorCode> CommitAsync(RawClient client, string memberId, int epoch)
     {
@@ -189,7 +264,22 @@ public sealed class ConsumerGroupTests
             GroupId = Group,
             MemberId = memberId,
             GenerationIdOrMemberEpoch = epoch,
-            Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, CommittedOffset = 7, CommittedMetadata = "" }] }],
+            Topics =
+            [
+                new()
+                {
+                    Name = "orders",
+                    Partitions =
+                    [
+                        new()
+                        {
+                            PartitionIndex = 0,
+                            CommittedOffset = 7,
+                            CommittedMetadata = "",
+                        },
+                    ],
+                },
+            ],
         };
         var response = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(request, 9);
         return Assert.Single(Assert.Single(response.Topics).Partitions).ErrorCode;

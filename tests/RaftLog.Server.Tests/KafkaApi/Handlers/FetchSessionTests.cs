@@ -33,7 +33,8 @@ public sealed class FetchSessionTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 3);
-        for (var i = 0; i < 3; i++) await client.ProduceAsync("t", Batches.Of($"{i}"), partition: i);
+        for (var i = 0; i < 3; i++)
+            await client.ProduceAsync("t", Batches.Of($"{i}"), partition: i);
         var opened = await FetchAsync(client, Request(0, 0, 0, 1));
 
         var change = Request(opened.SessionId, 1, 2);
@@ -51,8 +52,14 @@ public sealed class FetchSessionTests
         await client.CreateTopicAsync("t");
         var opened = await FetchAsync(client, Request(0, 0, 0));
 
-        Assert.Equal(ErrorCode.FetchSessionIdNotFound, (await FetchAsync(client, Request(opened.SessionId ^ 1, 1))).ErrorCode);
-        Assert.Equal(ErrorCode.InvalidFetchSessionEpoch, (await FetchAsync(client, Request(opened.SessionId, 5))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.FetchSessionIdNotFound,
+            (await FetchAsync(client, Request(opened.SessionId ^ 1, 1))).ErrorCode
+        );
+        Assert.Equal(
+            ErrorCode.InvalidFetchSessionEpoch,
+            (await FetchAsync(client, Request(opened.SessionId, 5))).ErrorCode
+        );
         var mixed = await client.RoundTripAsync<FetchRequest, FetchResponse>(Request(opened.SessionId, 1), 13);
         Assert.Equal(ErrorCode.FetchSessionTopicIdError, mixed.ErrorCode);
 
@@ -63,7 +70,9 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task A_full_cache_serves_newcomers_without_a_session()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Fetch = new FetchOptions { SessionsMax = 1 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Fetch = new FetchOptions { SessionsMax = 1 } }
+        );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
         var first = await FetchAsync(client, Request(0, 0, 0));
@@ -100,7 +109,8 @@ public sealed class FetchSessionTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 3);
-        for (var i = 0; i < 3; i++) await client.ProduceAsync("t", Batches.Of(new string('x', 500)), partition: i);
+        for (var i = 0; i < 3; i++)
+            await client.ProduceAsync("t", Batches.Of(new string('x', 500)), partition: i);
         var open = Request(0, 0, 0, 1, 2);
         open.MaxBytes = 1;
         var seen = new HashSet<int>();
@@ -108,7 +118,8 @@ public sealed class FetchSessionTests
         var response = await FetchAsync(client, open);
         for (var epoch = 1; epoch <= 3; epoch++)
         {
-            foreach (var row in Partitions(response).Where(static row => row.Records.Length > 0)) seen.Add(row.PartitionIndex);
+            foreach (var row in Partitions(response).Where(static row => row.Records.Length > 0))
+                seen.Add(row.PartitionIndex);
             var next = Request(response.SessionId, epoch);
             next.MaxBytes = 1;
             response = await FetchAsync(client, next);
@@ -123,7 +134,8 @@ public sealed class FetchSessionTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 3);
-        for (var i = 0; i < 3; i++) await client.ProduceAsync("t", Batches.Of(new string('x', i == 1 ? 5000 : 10)), partition: i);
+        for (var i = 0; i < 3; i++)
+            await client.ProduceAsync("t", Batches.Of(new string('x', i == 1 ? 5000 : 10)), partition: i);
         var open = Request(0, 0, 0, 1, 2);
         open.MaxBytes = 1000;
         var first = await FetchAsync(client, open);
@@ -132,8 +144,14 @@ public sealed class FetchSessionTests
 
         var second = await FetchAsync(client, next);
 
-        Assert.Equal([0, 2], Partitions(first).Where(static row => row.Records.Length > 0).Select(static row => row.PartitionIndex));
-        Assert.Equal([1], Partitions(second).Where(static row => row.Records.Length > 0).Select(static row => row.PartitionIndex));
+        Assert.Equal(
+            [0, 2],
+            Partitions(first).Where(static row => row.Records.Length > 0).Select(static row => row.PartitionIndex)
+        );
+        Assert.Equal(
+            [1],
+            Partitions(second).Where(static row => row.Records.Length > 0).Select(static row => row.PartitionIndex)
+        );
     }
 
     [Fact]
@@ -152,7 +170,11 @@ public sealed class FetchSessionTests
     [InlineData(1, 1, 1)]
     [InlineData(2, 1, 0)]
     [InlineData(1, 250, 0)]
-    public void An_incremental_fetch_cannot_grow_a_session_beyond_the_limits(int addedPartitions, int nameLength, int sessionsLeft)
+    public void An_incremental_fetch_cannot_grow_a_session_beyond_the_limits(
+        int addedPartitions,
+        int nameLength,
+        int sessionsLeft
+    )
     {
         var cache = new FetchSessionCache(new FetchOptions { SessionPartitionsMax = 3 }, TimeProvider.System);
         var session = cache.Plan(Request(0, 0, 0, 1), 11).Session!;
@@ -165,16 +187,17 @@ public sealed class FetchSessionTests
         Assert.Equal(sessionsLeft, cache.Count);
     }
 
-    private static FetchRequest Request(int sessionId, int epoch, params int[] partitions) => new()
-    {
-        MaxWaitMs = 0,
-        MinBytes = 1,
-        MaxBytes = 1 << 20,
-        ReplicaId = -1,
-        SessionId = sessionId,
-        SessionEpoch = epoch,
-        Topics = [.. partitions.Select(static partition => Batches.Topic("t", partition, 0))],
-    };
+    private static FetchRequest Request(int sessionId, int epoch, params int[] partitions) =>
+        new()
+        {
+            MaxWaitMs = 0,
+            MinBytes = 1,
+            MaxBytes = 1 << 20,
+            ReplicaId = -1,
+            SessionId = sessionId,
+            SessionEpoch = epoch,
+            Topics = [.. partitions.Select(static partition => Batches.Topic("t", partition, 0))],
+        };
 
     private static List<FetchResponse.PartitionData> Partitions(FetchResponse response) =>
         [.. response.Responses.SelectMany(static topic => topic.Partitions)];

@@ -57,12 +57,17 @@ public sealed class FetchTests
     [Fact]
     public async Task While_responses_hold_too_much_memory_each_is_small()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesTotalMax = -1 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesTotalMax = -1 } }
+        );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        for (var i = 0; i < 4; i++) await client.ProduceAsync("t", Batches.Of($"{i}".PadRight(30_000)));
+        for (var i = 0; i < 4; i++)
+            await client.ProduceAsync("t", Batches.Of($"{i}".PadRight(30_000)));
 
-        var fetched = (await FetchAsync(client, Batches.Fetch("t", 0, 1, maxWaitMs: 3_600_000, minBytes: 1 << 20))).Only();
+        var fetched = (
+            await FetchAsync(client, Batches.Fetch("t", 0, 1, maxWaitMs: 3_600_000, minBytes: 1 << 20))
+        ).Only();
 
         Assert.Equal(["1", "2"], fetched.Values().Select(static value => value.TrimEnd()));
     }
@@ -79,10 +84,14 @@ public sealed class FetchTests
         request.Topics.Add(Batches.Topic("t", 1, 0));
 
         await client.SendAsync(request, 11);
-        for (var i = 0; i < 3; i++) await producer.ProduceAsync("t", batch, partition: i % 2);
+        for (var i = 0; i < 3; i++)
+            await producer.ProduceAsync("t", batch, partition: i % 2);
 
         var fetched = await client.ReadAsync<FetchResponse>();
-        Assert.Equal(batch.Length * 3, fetched.Responses.Sum(static topic => topic.Partitions.Sum(static row => row.Records.Length)));
+        Assert.Equal(
+            batch.Length * 3,
+            fetched.Responses.Sum(static topic => topic.Partitions.Sum(static row => row.Records.Length))
+        );
     }
 
     [Fact]
@@ -92,7 +101,8 @@ public sealed class FetchTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
         var batch = Batches.Of(new string('x', 100));
-        for (var i = 0; i < 3; i++) await client.ProduceAsync("t", batch);
+        for (var i = 0; i < 3; i++)
+            await client.ProduceAsync("t", batch);
         var bytesMax = batch.Length + (batch.Length / 2);
         var request = Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000, minBytes: bytesMax);
         request.Topics = [Batches.Topic("t", 0, 0, bytesMax)];
@@ -137,7 +147,8 @@ public sealed class FetchTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
-        for (var i = 0; i < 4; i++) await client.ProduceAsync("t", Batches.Of(new string('x', 1000)), partition: i % 2);
+        for (var i = 0; i < 4; i++)
+            await client.ProduceAsync("t", Batches.Of(new string('x', 1000)), partition: i % 2);
         var request = Batches.Fetch("t", 0, 0);
         request.MaxBytes = 10;
         request.Topics.Add(Batches.Topic("t", 1, 0));
@@ -164,7 +175,15 @@ public sealed class FetchTests
         target.MarkSent();
 
         // As after a restart: what the replica knows to be committed is less than what was told.
-        target.Begin(ErrorCode.None, status with { CanServe = false, HighWatermark = new Offset(1), LastStableOffset = new Offset(1) });
+        target.Begin(
+            ErrorCode.None,
+            status with
+            {
+                CanServe = false,
+                HighWatermark = new Offset(1),
+                LastStableOffset = new Offset(1),
+            }
+        );
         Assert.False(target.HasChanges);
         Assert.Equal((-1L, -1L, -1L), Told(broker, target));
         target.MarkSent();
@@ -230,9 +249,13 @@ public sealed class FetchTests
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { TailCacheBytes = 1 });
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        for (var i = 0; i < 30; i++) await client.ProduceAsync("t", Batches.Of($"{i}"));
+        for (var i = 0; i < 30; i++)
+            await client.ProduceAsync("t", Batches.Of($"{i}"));
 
-        Assert.Equal(Enumerable.Range(0, 30).Select(static i => $"{i}"), (await FetchAsync(client, Batches.Fetch("t", 0, 0))).Only().Values());
+        Assert.Equal(
+            Enumerable.Range(0, 30).Select(static i => $"{i}"),
+            (await FetchAsync(client, Batches.Fetch("t", 0, 0))).Only().Values()
+        );
 
         // A disk that cannot keep up makes the client come again; it does not make it wait or fail.
         broker.RefusesBlockingWork = true;
@@ -240,7 +263,9 @@ public sealed class FetchTests
         Assert.Equal((ErrorCode.None, 0, 30L), (rejected.ErrorCode, rejected.Records.Length, rejected.HighWatermark));
     }
 
-    /// <summary>A read from disk for the last sixteenth of an answer would mostly bring a batch that does not fit.</summary>
+    /// <summary>
+    /// A read from disk for the last sixteenth of an answer would mostly bring a batch that does not fit.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -252,14 +277,18 @@ public sealed class FetchTests
         var large = Batches.Of(new string('x', 20_000));
         var small = Batches.Of("y");
         await client.ProduceAsync("t", large);
-        for (var i = 0; i < 2; i++) await client.ProduceAsync("t", small, partition: 1);
+        for (var i = 0; i < 2; i++)
+            await client.ProduceAsync("t", small, partition: 1);
         var request = Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000);
         request.MaxBytes = large.Length + (isAlmostFull ? large.Length / 32 : large.Length / 8);
         request.Topics.Add(Batches.Topic("t", 1, 0));
 
         var rows = (await FetchAsync(client, request)).Responses.SelectMany(static topic => topic.Partitions).ToList();
 
-        Assert.Equal([large.Length, isAlmostFull ? 0 : small.Length * 2], rows.Select(static row => row.Records.Length));
+        Assert.Equal(
+            [large.Length, isAlmostFull ? 0 : small.Length * 2],
+            rows.Select(static row => row.Records.Length)
+        );
         Assert.Equal((ErrorCode.None, 2L), (rows[1].ErrorCode, rows[1].HighWatermark));
     }
 
@@ -273,14 +302,29 @@ public sealed class FetchTests
         await client.SendAsync(Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000), 11);
 
         await admin.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-            new DeleteTopicsRequest { TimeoutMs = 10_000, Topics = [new DeleteTopicsRequest.DeleteTopicState { Name = "t" }] }, 6);
+            new DeleteTopicsRequest
+            {
+                TimeoutMs = 10_000,
+                Topics = [new DeleteTopicsRequest.DeleteTopicState { Name = "t" }],
+            },
+            6
+        );
 
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await client.ReadAsync<FetchResponse>()).Only().ErrorCode);
     }
 
-    private static (long HighWatermark, long LastStableOffset, long LogStartOffset) Told(TestBroker broker, FetchTarget target)
+    private static (long HighWatermark, long LastStableOffset, long LogStartOffset) Told(
+        TestBroker broker,
+        FetchTarget target
+    )
     {
-        var response = new FetchResponseBuilder(broker.Handlers.Leadership, broker.Handlers.Metrics, TestClusterMetadata.Listener, 11, onlyStable: false);
+        var response = new FetchResponseBuilder(
+            broker.Handlers.Leadership,
+            broker.Handlers.Metrics,
+            TestClusterMetadata.Listener,
+            11,
+            onlyStable: false
+        );
         response.Add(target);
         var row = response.Response.Only();
         return (row.HighWatermark, row.LastStableOffset, row.LogStartOffset);

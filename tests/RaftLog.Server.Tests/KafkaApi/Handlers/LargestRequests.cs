@@ -6,7 +6,9 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>Builds requests in which one array is as long as the limit on elements allows, for each array of an API.</summary>
+/// <summary>
+/// Builds requests in which one array is as long as the limit on elements allows, for each array of an API.
+/// </summary>
 internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, int elementsMax)
 {
     /// <summary>The name of the existing topic and group: the longest string that is not charged.</summary>
@@ -42,9 +44,16 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
         }
     }
 
-    private static Type? ElementOf(PropertyInfo field) => field.PropertyType.IsAssignableTo(typeof(IList)) ? field.PropertyType.GenericTypeArguments[0] : null;
+    private static Type? ElementOf(PropertyInfo field) =>
+        field.PropertyType.IsAssignableTo(typeof(IList)) ? field.PropertyType.GenericTypeArguments[0] : null;
 
-    private PropertyInfo[] FieldsOf(Type row) => [.. row.GetProperties().Where(field => field.GetCustomAttribute<FieldAttribute>() is { } declared && Includes(declared.Versions))];
+    private PropertyInfo[] FieldsOf(Type row) =>
+        [
+            .. row.GetProperties()
+                .Where(field =>
+                    field.GetCustomAttribute<FieldAttribute>() is { } declared && Includes(declared.Versions)
+                ),
+        ];
 
     private bool Includes(string versions)
     {
@@ -52,7 +61,8 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
         return bounds[0] <= version && version <= bounds[^1];
     }
 
-    private IEnumerable<PropertyInfo> ArraysOf(Type row) => FieldsOf(row).SelectMany(field => ElementOf(field) is { } element ? ArraysOf(element).Prepend(field) : []);
+    private IEnumerable<PropertyInfo> ArraysOf(Type row) =>
+        FieldsOf(row).SelectMany(field => ElementOf(field) is { } element ? ArraysOf(element).Prepend(field) : []);
 
     private long ElementsOf(ReadOnlyMemory<byte> frame)
     {
@@ -66,35 +76,51 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
     {
         Dictionary<Type, PropertyInfo[]> fields = [];
         var output = new ArrayBufferWriter<byte>();
-        FrameEncoder.WriteRequest(output, api, version, 1, "c", (IWireMessage)Value(_codec.RequestType, "", 0)!); // a row
+        // a row
+        FrameEncoder.WriteRequest(output, api, version, 1, "c", (IWireMessage)Value(_codec.RequestType, "", 0)!);
         return output.WrittenMemory;
 
         // Null keeps a field's default.
-        object? Value(Type type, string name, int index) => name switch
-        {
-            "MemberId" when api == ApiKey.ConsumerGroupHeartbeat => Name,
-            "ServerAssignor" or "MemberId" or "GroupInstanceId" or "ClusterId" => null,
-            "Name" when api == ApiKey.DeleteTopics => null, // by id
-            "Acks" or "ReplicationFactor" => (short)1,
-            "ResourceType" => (sbyte)2, // a topic, for both configs and ACLs
-            "TimeoutMs" or "SessionTimeoutMs" or "MaxBytes" or "PartitionMaxBytes" => 60_000,
-            "RebalanceTimeoutMs" => 1,
-            "ReplicaId" => -1,
-            _ when type == typeof(bool) => name.StartsWith("Include", StringComparison.Ordinal) ? true : null,
-            _ when type == typeof(string) => filling == Filling.LongNames ? LongName : index == 0 ? Name : $"{index}".PadLeft(Name.Length, 'n'),
-            _ when type == typeof(Guid) => index == 0 ? topicId : new Guid(index, 0, 0, BitConverter.GetBytes((long)index)), // equal hash codes
-            "" or "Partition" or "PartitionIndex" or "Index" when type == typeof(int) => index,
-            "" => Row(type, index),
-            _ => null,
-        };
+        object? Value(Type type, string name, int index) =>
+            name switch
+            {
+                "MemberId" when api == ApiKey.ConsumerGroupHeartbeat => Name,
+                "ServerAssignor" or "MemberId" or "GroupInstanceId" or "ClusterId" => null,
+                "Name" when api == ApiKey.DeleteTopics => null, // by id
+                "Acks" or "ReplicationFactor" => (short)1,
+                "ResourceType" => (sbyte)2, // a topic, for both configs and ACLs
+                "TimeoutMs" or "SessionTimeoutMs" or "MaxBytes" or "PartitionMaxBytes" => 60_000,
+                "RebalanceTimeoutMs" => 1,
+                "ReplicaId" => -1,
+                _ when type == typeof(bool) => name.StartsWith("Include", StringComparison.Ordinal) ? true : null,
+                _ when type == typeof(string) => filling == Filling.LongNames ? LongName
+                : index == 0 ? Name
+                : $"{index}".PadLeft(Name.Length, 'n'),
+                // equal hash codes
+                _ when type == typeof(Guid) => index == 0
+                    ? topicId
+                    : new Guid(index, 0, 0, BitConverter.GetBytes((long)index)),
+                "" or "Partition" or "PartitionIndex" or "Index" when type == typeof(int) => index,
+                "" => Row(type, index),
+                _ => null,
+            };
 
         object Row(Type type, int index)
         {
             var row = Activator.CreateInstance(type)!; // not a Nullable
-            if (!fields.TryGetValue(type, out var declared)) fields[type] = declared = FieldsOf(type);
+            if (!fields.TryGetValue(type, out var declared))
+                fields[type] = declared = FieldsOf(type);
             foreach (var field in declared)
             {
-                if ((ElementOf(field) is { } element ? List(field, element, index) : Value(field.PropertyType, field.Name, index)) is { } value) field.SetValue(row, value);
+                if (
+                    (
+                        ElementOf(field) is { } element
+                            ? List(field, element, index)
+                            : Value(field.PropertyType, field.Name, index)
+                    ) is
+                    { } value
+                )
+                    field.SetValue(row, value);
             }
 
             return row;
@@ -103,11 +129,21 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
         // Arrays off the path to the long one keep their default, which often means "all".
         IList? List(PropertyInfo field, Type element, int index)
         {
-            if (field != longArray && element == typeof(ConsumerGroupHeartbeatRequest.TopicPartitionsRow) && longArray?.DeclaringType != element)
+            if (
+                field != longArray
+                && element == typeof(ConsumerGroupHeartbeatRequest.TopicPartitionsRow)
+                && longArray?.DeclaringType != element
+            )
                 return new List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow>(); // a join requires it
-            if (field != longArray && (field.DeclaringType == ElementOf(longArray!) || !ArraysOf(element).Contains(longArray))) return null; // the request has arrays
+            // the request has arrays
+            if (
+                field != longArray
+                && (field.DeclaringType == ElementOf(longArray!) || !ArraysOf(element).Contains(longArray))
+            )
+                return null;
             var list = (IList)Activator.CreateInstance(field.PropertyType)!; // not a Nullable
-            for (var i = 0; i < (field == longArray ? count : 1); i++) list.Add(Value(element, "", filling == Filling.Distinct ? i : index));
+            for (var i = 0; i < (field == longArray ? count : 1); i++)
+                list.Add(Value(element, "", filling == Filling.Distinct ? i : index));
             return list;
         }
     }

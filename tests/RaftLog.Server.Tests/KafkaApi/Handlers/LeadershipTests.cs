@@ -3,7 +3,9 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>What clients are told about leaders that are elsewhere: broker 1 is asked, others are in its metadata only.</summary>
+/// <summary>
+/// What clients are told about leaders that are elsewhere: broker 1 is asked, others are in its metadata only.
+/// </summary>
 public sealed class LeadershipTests
 {
     [Fact]
@@ -89,7 +91,10 @@ public sealed class LeadershipTests
 
         broker.Cluster.Report("t", 0, leader: 2, epoch: broker.PartitionOf("t").Status.LeaderEpoch.Value + 3);
 
-        Assert.Equal((2, broker.PartitionOf("t").Status.LeaderEpoch.Value + 3), LeaderOf(await PartitionAsync(broker, 13)));
+        Assert.Equal(
+            (2, broker.PartitionOf("t").Status.LeaderEpoch.Value + 3),
+            LeaderOf(await PartitionAsync(broker, 13))
+        );
     }
 
     [Fact]
@@ -105,7 +110,8 @@ public sealed class LeadershipTests
     public async Task A_leader_that_is_lost_is_named_until_another_is_known()
     {
         await using var broker = await StartAsync();
-        // Two voters, and nobody to ask for a vote: the local replica leads nothing, and has asked for votes in newer epochs.
+        // Two voters, and nobody to ask for a vote: the local replica leads nothing, and has asked for votes in newer
+        // epochs.
         broker.Cluster.CreateOn("t", [1, 2]);
         broker.Cluster.Report("t", 0, leader: 1, epoch: 4);
 
@@ -125,9 +131,23 @@ public sealed class LeadershipTests
         var fetch = Batches.Fetch("t", 0, 0);
         fetch.Topics[0].TopicId = broker.Cluster.Image.TopicsByName["t"].Id;
 
-        await client.SendAsync(new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = "created-on-demand" }], AllowAutoTopicCreation = true }, 9);
+        await client.SendAsync(
+            new MetadataRequest
+            {
+                Topics = [new MetadataRequest.Topic { Name = "created-on-demand" }],
+                AllowAutoTopicCreation = true,
+            },
+            9
+        );
         await client.SendAsync(new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = "t" }] }, 9);
-        await client.SendAsync(new DescribeTopicPartitionsRequest { Topics = [new DescribeTopicPartitionsRequest.TopicRequest { Name = "t" }], ResponsePartitionLimit = 10 }, 0);
+        await client.SendAsync(
+            new DescribeTopicPartitionsRequest
+            {
+                Topics = [new DescribeTopicPartitionsRequest.TopicRequest { Name = "t" }],
+                ResponsePartitionLimit = 10,
+            },
+            0
+        );
         await client.SendAsync(Batches.Produce("t", 0, Batches.Of("a")), 10);
         await client.SendAsync(fetch, 16);
 
@@ -137,8 +157,13 @@ public sealed class LeadershipTests
         broker.Cluster.ReleaseDecisions();
 
         Assert.Equal(ErrorCode.None, Assert.Single((await client.ReadAsync<MetadataResponse>()).Topics).ErrorCode);
-        Assert.Equal((3, 2), LeaderOf(Assert.Single(Assert.Single((await client.ReadAsync<MetadataResponse>()).Topics).Partitions)));
-        var described = Assert.Single(Assert.Single((await client.ReadAsync<DescribeTopicPartitionsResponse>()).Topics).Partitions);
+        Assert.Equal(
+            (3, 2),
+            LeaderOf(Assert.Single(Assert.Single((await client.ReadAsync<MetadataResponse>()).Topics).Partitions))
+        );
+        var described = Assert.Single(
+            Assert.Single((await client.ReadAsync<DescribeTopicPartitionsResponse>()).Topics).Partitions
+        );
         Assert.Equal((3, 2), (described.LeaderId, described.LeaderEpoch));
         var produced = (await client.ReadAsync<ProduceResponse>()).Only().CurrentLeader;
         Assert.Equal((3, 2), (produced.LeaderId, produced.LeaderEpoch));
@@ -152,7 +177,10 @@ public sealed class LeadershipTests
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
         broker.Cluster.Report("t", 0, leader: 2, epoch: 1);
-        await broker.Cluster.DecideAsync(static machine => machine.DecideReassign([new("t", 0, [4, 3])], false), CancellationToken.None);
+        await broker.Cluster.DecideAsync(
+            static machine => machine.DecideReassign([new("t", 0, [4, 3])], false),
+            CancellationToken.None
+        );
 
         Assert.Equal([4, 3, 2], (await PartitionAsync(broker, 13)).ReplicaNodes);
     }
@@ -167,12 +195,18 @@ public sealed class LeadershipTests
         broker.Cluster.Report("t", 0, leader: 3, epoch: 9);
         using var client = await broker.ConnectAsync();
 
-        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), version);
+        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce("t", 0, Batches.Of("a")),
+            version
+        );
 
         var row = response.Only();
         Assert.Equal(ErrorCode.NotLeaderOrFollower, row.ErrorCode);
         Assert.Equal(isTold ? (3, 9) : (-1, -1), (row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch));
-        Assert.Equal(isTold ? [(3, "broker3.test", 19093)] : [], response.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port)));
+        Assert.Equal(
+            isTold ? [(3, "broker3.test", 19093)] : [],
+            response.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port))
+        );
     }
 
     [Theory]
@@ -192,7 +226,10 @@ public sealed class LeadershipTests
         var row = response.Only();
         Assert.Equal(ErrorCode.NotLeaderOrFollower, row.ErrorCode);
         Assert.Equal(isTold ? (3, 9) : (-1, -1), (row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch));
-        Assert.Equal(isTold ? [(3, "broker3.test", 19093)] : [], response.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port)));
+        Assert.Equal(
+            isTold ? [(3, "broker3.test", 19093)] : [],
+            response.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port))
+        );
     }
 
     [Fact]
@@ -205,11 +242,24 @@ public sealed class LeadershipTests
         var fetch = Batches.Fetch("t", 0, 0);
         fetch.Topics[0].TopicId = broker.Cluster.Image.TopicsByName["t"].Id;
 
-        var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
+        var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce("t", 0, Batches.Of("a")),
+            10
+        );
         var fetched = await client.RoundTripAsync<FetchRequest, FetchResponse>(fetch, 16);
 
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1, -1), (produced.Only().ErrorCode, produced.Only().CurrentLeader.LeaderId, produced.Only().CurrentLeader.LeaderEpoch));
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1, -1), (fetched.Only().ErrorCode, fetched.Only().CurrentLeader.LeaderId, fetched.Only().CurrentLeader.LeaderEpoch));
+        Assert.Equal(
+            (ErrorCode.NotLeaderOrFollower, -1, -1),
+            (
+                produced.Only().ErrorCode,
+                produced.Only().CurrentLeader.LeaderId,
+                produced.Only().CurrentLeader.LeaderEpoch
+            )
+        );
+        Assert.Equal(
+            (ErrorCode.NotLeaderOrFollower, -1, -1),
+            (fetched.Only().ErrorCode, fetched.Only().CurrentLeader.LeaderId, fetched.Only().CurrentLeader.LeaderEpoch)
+        );
         Assert.Empty(produced.NodeEndpoints);
         Assert.Empty(fetched.NodeEndpoints);
         Assert.Equal((1, 4), LeaderOf(await PartitionAsync(broker, 13)));
@@ -228,7 +278,10 @@ public sealed class LeadershipTests
 
         var row = (await client.RoundTripAsync<FetchRequest, FetchResponse>(fetch, 16)).Only();
 
-        Assert.Equal((ErrorCode.FencedLeaderEpoch, 1, epoch), (row.ErrorCode, row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch));
+        Assert.Equal(
+            (ErrorCode.FencedLeaderEpoch, 1, epoch),
+            (row.ErrorCode, row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch)
+        );
     }
 
     [Theory]
@@ -238,20 +291,28 @@ public sealed class LeadershipTests
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
-        if (isKnown) broker.Cluster.Report("t", 0, leader: 3, epoch: 9);
+        if (isKnown)
+            broker.Cluster.Report("t", 0, leader: 3, epoch: 9);
         broker.Cluster.Fence(3);
         using var client = await broker.ConnectAsync();
 
-        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
+        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce("t", 0, Batches.Of("a")),
+            10
+        );
 
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1), (response.Only().ErrorCode, response.Only().CurrentLeader.LeaderId));
+        Assert.Equal(
+            (ErrorCode.NotLeaderOrFollower, -1),
+            (response.Only().ErrorCode, response.Only().CurrentLeader.LeaderId)
+        );
         Assert.Empty(response.NodeEndpoints);
     }
 
     private static async Task<TestBroker> StartAsync()
     {
         var broker = await TestBroker.StartAsync();
-        for (var id = 2; id <= 4; id++) broker.Cluster.Register(id);
+        for (var id = 2; id <= 4; id++)
+            broker.Cluster.Register(id);
         return broker;
     }
 
@@ -264,6 +325,8 @@ public sealed class LeadershipTests
     {
         using var client = await broker.ConnectAsync();
         return await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
-            new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = "t" }] }, version);
+            new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = "t" }] },
+            version
+        );
     }
 }

@@ -22,12 +22,18 @@ public sealed class ListOffsetsTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        await client.ProduceAsync("t", new RecordBatchBuilder().Append(100, default, "a"u8).Append(900, default, "b"u8).ToArray());
+        await client.ProduceAsync(
+            "t",
+            new RecordBatchBuilder().Append(100, default, "a"u8).Append(900, default, "b"u8).ToArray()
+        );
         await client.ProduceAsync("t", new RecordBatchBuilder().Append(500, default, "c"u8).ToArray());
 
         var response = await AskAsync(client, 11, ("t", 0, timestamp));
 
-        Assert.Equal((ErrorCode.None, offset, found), (response[0].ErrorCode, response[0].Offset, response[0].Timestamp));
+        Assert.Equal(
+            (ErrorCode.None, offset, found),
+            (response[0].ErrorCode, response[0].Offset, response[0].Timestamp)
+        );
         Assert.Equal(offset < 0 ? -1 : broker.PartitionOf("t").Status.LeaderEpoch.Value, response[0].LeaderEpoch);
     }
 
@@ -53,14 +59,26 @@ public sealed class ListOffsetsTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
 
-        var response = await AskAsync(client, 5, ("t", 0, -1), ("t", 0, -2), ("t", 1, -1), ("t", 9, -1), ("none", 0, -1));
+        var response = await AskAsync(
+            client,
+            5,
+            ("t", 0, -1),
+            ("t", 0, -2),
+            ("t", 1, -1),
+            ("t", 9, -1),
+            ("none", 0, -1)
+        );
 
         Assert.Equal(
             [
-                ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None, ErrorCode.UnknownTopicOrPartition,
+                ErrorCode.InvalidRequest,
+                ErrorCode.InvalidRequest,
+                ErrorCode.None,
+                ErrorCode.UnknownTopicOrPartition,
                 ErrorCode.UnknownTopicOrPartition,
             ],
-            response.Select(static row => row.ErrorCode));
+            response.Select(static row => row.ErrorCode)
+        );
     }
 
     [Fact]
@@ -90,20 +108,28 @@ public sealed class ListOffsetsTests
                         [
                             new OffsetForLeaderEpochRequest.OffsetForLeaderPartition
                             {
-                                Partition = 0, LeaderEpoch = asked, CurrentLeaderEpoch = current,
+                                Partition = 0,
+                                LeaderEpoch = asked,
+                                CurrentLeaderEpoch = current,
                             },
                         ],
                     },
                 ],
             };
-            var response = await client.RoundTripAsync<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(request, 4);
+            var response = await client.RoundTripAsync<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(
+                request,
+                4
+            );
             var row = response.Topics[0].Partitions[0];
             return (row.ErrorCode, row.LeaderEpoch, row.EndOffset);
         }
     }
 
     private static async Task<List<ListOffsetsResponse.ListOffsetsPartitionResponse>> AskAsync(
-        RawClient client, short version, params (string Topic, int Partition, long Timestamp)[] asked)
+        RawClient client,
+        short version,
+        params (string Topic, int Partition, long Timestamp)[] asked
+    )
     {
         var request = new ListOffsetsRequest
         {
@@ -113,7 +139,14 @@ public sealed class ListOffsetsTests
                 .. asked.Select(static row => new ListOffsetsRequest.ListOffsetsTopic
                 {
                     Name = row.Topic,
-                    Partitions = [new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = row.Partition, Timestamp = row.Timestamp }],
+                    Partitions =
+                    [
+                        new ListOffsetsRequest.ListOffsetsPartition
+                        {
+                            PartitionIndex = row.Partition,
+                            Timestamp = row.Timestamp,
+                        },
+                    ],
                 }),
             ],
         };

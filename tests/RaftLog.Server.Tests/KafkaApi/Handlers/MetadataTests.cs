@@ -8,11 +8,17 @@ public sealed class MetadataTests
     [Fact]
     public async Task Cluster_operations_are_reported_only_with_Describe_on_the_cluster()
     {
-        var authorizer = new RecordingAuthorizer { Forbids = static (check, _) => check.Operation == AclOperation.Describe };
+        var authorizer = new RecordingAuthorizer
+        {
+            Forbids = static (check, _) => check.Operation == AclOperation.Describe,
+        };
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = authorizer });
         using var client = await broker.ConnectAsync();
 
-        var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new() { IncludeClusterAuthorizedOperations = true }, 10);
+        var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+            new() { IncludeClusterAuthorizedOperations = true },
+            10
+        );
 
         Assert.Equal(0, response.ClusterAuthorizedOperations);
     }
@@ -90,7 +96,10 @@ public sealed class MetadataTests
         var no = Named("new");
         no.AllowAutoTopicCreation = false;
 
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.Single((await AskAsync(client, no, 9)).Topics).ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnknownTopicOrPartition,
+            Assert.Single((await AskAsync(client, no, 9)).Topics).ErrorCode
+        );
         var created = Assert.Single((await AskAsync(client, Named("new"), 9)).Topics);
         Assert.Equal(ErrorCode.None, created.ErrorCode);
         Assert.Equal(1, Assert.Single(created.Partitions).LeaderId);
@@ -104,7 +113,10 @@ public sealed class MetadataTests
         await using var broker = await TestBroker.StartAsync(options);
         using var client = await broker.ConnectAsync();
 
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.Single((await AskAsync(client, Named("new"), 9)).Topics).ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnknownTopicOrPartition,
+            Assert.Single((await AskAsync(client, Named("new"), 9)).Topics).ErrorCode
+        );
     }
 
     [Theory]
@@ -117,7 +129,10 @@ public sealed class MetadataTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
 
-        Assert.Equal(ErrorCode.InvalidTopicException, Assert.Single((await AskAsync(client, Named(name), 9)).Topics).ErrorCode);
+        Assert.Equal(
+            ErrorCode.InvalidTopicException,
+            Assert.Single((await AskAsync(client, Named(name), 9)).Topics).ErrorCode
+        );
     }
 
     [Fact]
@@ -129,7 +144,11 @@ public sealed class MetadataTests
         Assert.True(broker.Cluster.Image.TryGetTopic("t", out var topic));
         var request = new MetadataRequest
         {
-            Topics = [new MetadataRequest.Topic { TopicId = topic.Id, Name = null }, new MetadataRequest.Topic { TopicId = Guid.NewGuid(), Name = null }],
+            Topics =
+            [
+                new MetadataRequest.Topic { TopicId = topic.Id, Name = null },
+                new MetadataRequest.Topic { TopicId = Guid.NewGuid(), Name = null },
+            ],
         };
 
         var response = await AskAsync(client, request, 12);
@@ -141,7 +160,10 @@ public sealed class MetadataTests
     [Fact]
     public async Task A_topic_one_may_not_see_is_refused_by_name_and_left_out_of_all()
     {
-        var authorizer = new RecordingAuthorizer { Forbids = static (check, name) => check.Resource == AclResource.Topic && name == "secret" };
+        var authorizer = new RecordingAuthorizer
+        {
+            Forbids = static (check, name) => check.Resource == AclResource.Topic && name == "secret",
+        };
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = authorizer });
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("open");
@@ -150,16 +172,21 @@ public sealed class MetadataTests
         authorizer.Forbids = static (check, name) => check.Resource == AclResource.Topic && name == "secret";
 
         Assert.Equal(["open"], Names(await AskAsync(client, new MetadataRequest { Topics = null }, 9)));
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Assert.Single((await AskAsync(client, Named("secret"), 9)).Topics).ErrorCode);
+        Assert.Equal(
+            ErrorCode.TopicAuthorizationFailed,
+            Assert.Single((await AskAsync(client, Named("secret"), 9)).Topics).ErrorCode
+        );
     }
 
-    private static MetadataRequest Named(params string[] names) => new()
-    {
-        AllowAutoTopicCreation = true,
-        Topics = [.. names.Select(static name => new MetadataRequest.Topic { Name = name })],
-    };
+    private static MetadataRequest Named(params string[] names) =>
+        new()
+        {
+            AllowAutoTopicCreation = true,
+            Topics = [.. names.Select(static name => new MetadataRequest.Topic { Name = name })],
+        };
 
-    private static IEnumerable<string?> Names(MetadataResponse response) => response.Topics.Select(static topic => topic.Name);
+    private static IEnumerable<string?> Names(MetadataResponse response) =>
+        response.Topics.Select(static topic => topic.Name);
 
     private static Task<MetadataResponse> AskAsync(RawClient client, MetadataRequest request, short version) =>
         client.RoundTripAsync<MetadataRequest, MetadataResponse>(request, version);

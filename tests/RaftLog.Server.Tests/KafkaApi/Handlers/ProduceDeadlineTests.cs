@@ -13,7 +13,14 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
 public sealed class ProduceDeadlineTests
 {
-    private static readonly ProduceOutcome Ok = new(ProduceStatus.Ok, new Offset(7), -1, Offset.Zero, new NodeId(1), new Term(1));
+    private static readonly ProduceOutcome Ok = new(
+        ProduceStatus.Ok,
+        new Offset(7),
+        -1,
+        Offset.Zero,
+        new NodeId(1),
+        new Term(1)
+    );
 
     [Fact]
     public async Task A_batch_that_is_not_committed_in_time_gets_a_response_and_its_late_result_is_dropped()
@@ -29,7 +36,10 @@ public sealed class ProduceDeadlineTests
         time.Advance(TimeSpan.FromSeconds(2));
         operation.Produced(0, Ok);
 
-        var rows = Assert.IsType<ProduceResponse>(Assert.Single(queue.Answers).Response).Responses[0].PartitionResponses;
+        var rows = Assert
+            .IsType<ProduceResponse>(Assert.Single(queue.Answers).Response)
+            .Responses[0]
+            .PartitionResponses;
         Assert.Equal([ErrorCode.RequestTimedOut, ErrorCode.None], rows.Select(static row => row.ErrorCode));
         Assert.Equal([-1L, 7L], rows.Select(static row => row.BaseOffset));
     }
@@ -64,16 +74,38 @@ public sealed class ProduceDeadlineTests
         Assert.Equal(0, wheel.Count);
     }
 
-    private static (ProduceOperation Operation, CollectingQueue Queue) Start(TestBroker broker, DeadlineWheel wheel, int partitions)
+    private static (ProduceOperation Operation, CollectingQueue Queue) Start(
+        TestBroker broker,
+        DeadlineWheel wheel,
+        int partitions
+    )
     {
         var queue = new CollectingQueue();
         var header = new RequestHeader { RequestApiKey = ApiKey.Produce, RequestApiVersion = 9 };
-        var context = new RequestContext(queue, new ClientIdentity(TestClusterMetadata.Listener, new IPEndPoint(IPAddress.Loopback, 1)), header, TimeProvider.System);
+        var context = new RequestContext(
+            queue,
+            new ClientIdentity(TestClusterMetadata.Listener, new IPEndPoint(IPAddress.Loopback, 1)),
+            header,
+            TimeProvider.System
+        );
         var request = Batches.Produce("t", 0, []);
-        for (var i = 1; i < partitions; i++) request.TopicData[0].PartitionData.Add(new ProduceRequest.PartitionProduceData { Index = i });
+        for (var i = 1; i < partitions; i++)
+            request.TopicData[0].PartitionData.Add(new ProduceRequest.PartitionProduceData { Index = i });
         var services = broker.Handlers;
-        var dependencies = new ProduceDependencies(wheel, services.Metrics, services.Taps, services.DecompressedBytesMax);
-        var responses = new ProduceResponseBuilder(request, 9, TestClusterMetadata.Listener, services.Leadership, services.Partitions, services.Cluster.SelfId);
+        var dependencies = new ProduceDependencies(
+            wheel,
+            services.Metrics,
+            services.Taps,
+            services.DecompressedBytesMax
+        );
+        var responses = new ProduceResponseBuilder(
+            request,
+            9,
+            TestClusterMetadata.Listener,
+            services.Leadership,
+            services.Partitions,
+            services.Cluster.SelfId
+        );
         return (new ProduceOperation(context, AckLevel.Quorum, responses, dependencies), queue);
     }
 

@@ -52,10 +52,14 @@ public sealed class ProduceTests
         Assert.Equal([1, 7, 0, 0, 0], response.Responses[0].PartitionResponses.Select(static row => row.Index));
         Assert.Equal(
             [
-                ErrorCode.NotLeaderOrFollower, ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.CorruptMessage,
+                ErrorCode.NotLeaderOrFollower,
+                ErrorCode.UnknownTopicOrPartition,
+                ErrorCode.None,
+                ErrorCode.CorruptMessage,
                 ErrorCode.InvalidRecord,
             ],
-            response.Responses[0].PartitionResponses.Select(static row => row.ErrorCode));
+            response.Responses[0].PartitionResponses.Select(static row => row.ErrorCode)
+        );
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, response.Responses[1].PartitionResponses[0].ErrorCode);
     }
 
@@ -73,7 +77,10 @@ public sealed class ProduceTests
         {
             Acks = -1,
             TimeoutMs = 20_000,
-            TopicData = [Topic("t", (0, Batches.Of(values[1])), (1, Batches.Of(values[2])), (0, Batches.Of(values[3])))],
+            TopicData =
+            [
+                Topic("t", (0, Batches.Of(values[1])), (1, Batches.Of(values[2])), (0, Batches.Of(values[3]))),
+            ],
         };
         await client.RoundTripAsync<ProduceRequest, ProduceResponse>(together, 9);
         await client.ProduceAsync("t", Batches.Of(values[4]), partition: 1);
@@ -82,7 +89,9 @@ public sealed class ProduceTests
         Assert.Equal([values[2], values[4]], await ReadAsync(1));
 
         async Task<List<string>> ReadAsync(int partition) =>
-            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", partition, 0), 11)).Only().Values();
+            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", partition, 0), 11))
+                .Only()
+                .Values();
     }
 
     [Fact]
@@ -97,12 +106,25 @@ public sealed class ProduceTests
         broker.Show("t", 0);
         responses.AddRange([await SendAsync(1), await SendAsync(0), await SendAsync(1)]);
 
-        Assert.Equal([ErrorCode.NotLeaderOrFollower, ErrorCode.NotLeaderOrFollower, ErrorCode.None, ErrorCode.None], responses);
+        Assert.Equal(
+            [ErrorCode.NotLeaderOrFollower, ErrorCode.NotLeaderOrFollower, ErrorCode.None, ErrorCode.None],
+            responses
+        );
 
         async Task<ErrorCode> SendAsync(int sequence)
         {
-            var batch = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence }, $"{sequence}");
-            return (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, batch), 10)).Only().ErrorCode;
+            var batch = Batches.Of(
+                new RecordBatchOptions
+                {
+                    ProducerId = 7,
+                    ProducerEpoch = 0,
+                    BaseSequence = sequence,
+                },
+                $"{sequence}"
+            );
+            return (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, batch), 10))
+                .Only()
+                .ErrorCode;
         }
     }
 
@@ -133,8 +155,12 @@ public sealed class ProduceTests
 
         Assert.Equal(ErrorCode.None, fits.ErrorCode);
         Assert.Equal(
-            (ErrorCode.MessageTooLarge, "The record batch has 270 bytes; the topic accepts at most 200 (max.message.bytes)."),
-            (doesNot.ErrorCode, doesNot.ErrorMessage));
+            (
+                ErrorCode.MessageTooLarge,
+                "The record batch has 270 bytes; the topic accepts at most 200 (max.message.bytes)."
+            ),
+            (doesNot.ErrorCode, doesNot.ErrorMessage)
+        );
     }
 
     [Fact]
@@ -143,15 +169,28 @@ public sealed class ProduceTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        var transactional = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
+        var transactional = new RecordBatchOptions
+        {
+            ProducerId = 7,
+            ProducerEpoch = 0,
+            BaseSequence = 0,
+            IsTransactional = true,
+        };
         var plain = Batches.Produce("t", 0, Batches.Of("x"));
         plain.TransactionalId = "tx";
 
         var accepted = (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(plain, 9)).Only();
         var rejected = await client.ProduceAsync("t", Batches.Of(transactional, "x"));
 
-        Assert.Equal((ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed), (accepted.ErrorCode, rejected.ErrorCode));
-        Assert.StartsWith("A transactional batch requires a transactional id", rejected.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(
+            (ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed),
+            (accepted.ErrorCode, rejected.ErrorCode)
+        );
+        Assert.StartsWith(
+            "A transactional batch requires a transactional id",
+            rejected.ErrorMessage,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -161,7 +200,8 @@ public sealed class ProduceTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"));
         var batch = new RecordBatchBuilder();
-        for (var i = 0; i < 8; i++) batch.Append(1, i % 2 == 0 ? NullableBytes.Null : new NullableBytes("k"u8), "v"u8);
+        for (var i = 0; i < 8; i++)
+            batch.Append(1, i % 2 == 0 ? NullableBytes.Null : new NullableBytes("k"u8), "v"u8);
 
         var response = await client.ProduceAsync("t", batch.ToArray());
 
@@ -169,11 +209,15 @@ public sealed class ProduceTests
         Assert.StartsWith(
             "One or more records have been rejected due to 4 record errors in total, and only showing the first three errors at most: [RecordError(batchIndex=0, ",
             response.ErrorMessage,
-            StringComparison.Ordinal);
+            StringComparison.Ordinal
+        );
         Assert.Equal([0, 2, 4, 6], response.RecordErrors.Select(static error => error.BatchIndex));
-        Assert.All(
-            response.RecordErrors,
-            static error => Assert.Equal("Compacted topic cannot accept message without key in topic partition t-0", error.BatchIndexErrorMessage));
+        Assert.All(response.RecordErrors, static error =>
+            Assert.Equal(
+                "Compacted topic cannot accept message without key in topic partition t-0",
+                error.BatchIndexErrorMessage
+            )
+        );
     }
 
     [Fact]
@@ -181,16 +225,31 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"), ("message.timestamp.before.max.ms", "3600000"));
+        await client.CreateTopicAsync(
+            "t",
+            1,
+            ("cleanup.policy", "compact"),
+            ("message.timestamp.before.max.ms", "3600000")
+        );
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-        var batch = new RecordBatchBuilder().Append(nowMs, default, "v"u8).Append(nowMs, "k"u8, "v"u8).Append(5, "k"u8, "v"u8).ToArray();
+        var batch = new RecordBatchBuilder()
+            .Append(nowMs, default, "v"u8)
+            .Append(nowMs, "k"u8, "v"u8)
+            .Append(5, "k"u8, "v"u8)
+            .ToArray();
 
         var response = await client.ProduceAsync("t", batch);
 
         Assert.Equal(
-            (ErrorCode.InvalidTimestamp, "One or more records have been rejected due to invalid timestamp"), (response.ErrorCode, response.ErrorMessage));
+            (ErrorCode.InvalidTimestamp, "One or more records have been rejected due to invalid timestamp"),
+            (response.ErrorCode, response.ErrorMessage)
+        );
         Assert.Equal([0, 2], response.RecordErrors.Select(static error => error.BatchIndex));
-        Assert.StartsWith("Timestamp 5 of message with offset 2 is out of range. ", response.RecordErrors[1].BatchIndexErrorMessage, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Timestamp 5 of message with offset 2 is out of range. ",
+            response.RecordErrors[1].BatchIndexErrorMessage,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -200,7 +259,8 @@ public sealed class ProduceTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"));
         var batch = new RecordBatchBuilder();
-        for (var i = 0; i < 10_001; i++) batch.Append(1, default, default);
+        for (var i = 0; i < 10_001; i++)
+            batch.Append(1, default, default);
 
         var response = await client.ProduceAsync("t", batch.ToArray());
 
@@ -215,10 +275,22 @@ public sealed class ProduceTests
     public void Texts_about_bad_records_are_made_for_as_many_as_the_response_has_room_for(int room, int made)
     {
         var batch = new RecordBatchBuilder();
-        for (var i = 0; i < 9; i++) batch.Append(1, default, default);
-        var rules = new BatchValidationRules { BatchBytesMax = 1 << 20, DecompressedBytesMax = 1 << 20, RequireKeys = true };
+        for (var i = 0; i < 9; i++)
+            batch.Append(1, default, default);
+        var rules = new BatchValidationRules
+        {
+            BatchBytesMax = 1 << 20,
+            DecompressedBytesMax = 1 << 20,
+            RequireKeys = true,
+        };
 
-        var rejection = BatchRejection.Of(BatchValidationResult.KeyMissing, batch.ToArray(), rules, new TopicPartition("t", 0), room);
+        var rejection = BatchRejection.Of(
+            BatchValidationResult.KeyMissing,
+            batch.ToArray(),
+            rules,
+            new TopicPartition("t", 0),
+            room
+        );
 
         Assert.Equal(made, rejection.RecordErrors.Count);
         Assert.Contains("due to 9 record errors", rejection.Message, StringComparison.Ordinal);
@@ -233,7 +305,9 @@ public sealed class ProduceTests
         await client.CreateTopicAsync("t");
         var linked = Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "x");
         linked[RecordBatchHeader.Bytes + 4] &= 0xDF;
-        linked[RecordBatchHeader.Bytes + 6] = (byte)(XXH32.DigestOf(linked.AsSpan(RecordBatchHeader.Bytes + 4, 2)) >> 8);
+        linked[RecordBatchHeader.Bytes + 6] = (byte)(
+            XXH32.DigestOf(linked.AsSpan(RecordBatchHeader.Bytes + 4, 2)) >> 8
+        );
         BinaryPrimitives.WriteUInt32BigEndian(linked.AsSpan(17), RecordBatch.ComputeCrc(linked));
 
         var response = await client.ProduceAsync("t", linked);
@@ -254,7 +328,10 @@ public sealed class ProduceTests
 
         Assert.InRange(response.LogAppendTimeMs, 1_600_000_000_000, long.MaxValue);
         var header = new RecordBatchHeader(fetched.Records.Bytes.Span);
-        Assert.Equal((TimestampType.LogAppendTime, response.LogAppendTimeMs), (header.TimestampType, header.MaxTimestamp));
+        Assert.Equal(
+            (TimestampType.LogAppendTime, response.LogAppendTimeMs),
+            (header.TimestampType, header.MaxTimestamp)
+        );
         Assert.Equal(["v"], fetched.Values());
     }
 
@@ -278,7 +355,11 @@ public sealed class ProduceTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        var request = Batches.Produce("t", 0, Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Zstd }, "a"));
+        var request = Batches.Produce(
+            "t",
+            0,
+            Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Zstd }, "a")
+        );
 
         var old = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(request, 6);
         var current = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(request, 7);
@@ -293,17 +374,34 @@ public sealed class ProduceTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        var init = await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
+        var init = await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(
+            new InitProducerIdRequest { TransactionalId = null },
+            4
+        );
 
-        byte[] Batch(int sequence) => Batches.Of(
-            new RecordBatchOptions { ProducerId = init.ProducerId, ProducerEpoch = init.ProducerEpoch, BaseSequence = sequence }, "a", "b");
+        byte[] Batch(int sequence) =>
+            Batches.Of(
+                new RecordBatchOptions
+                {
+                    ProducerId = init.ProducerId,
+                    ProducerEpoch = init.ProducerEpoch,
+                    BaseSequence = sequence,
+                },
+                "a",
+                "b"
+            );
 
         Assert.Equal(0, (await client.ProduceAsync("t", Batch(0))).BaseOffset);
         Assert.Equal(2, (await client.ProduceAsync("t", Batch(2))).BaseOffset);
         Assert.Equal(0, (await client.ProduceAsync("t", Batch(0))).BaseOffset);
         Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync("t", Batch(9))).ErrorCode);
         var producers = await client.RoundTripAsync<DescribeProducersRequest, DescribeProducersResponse>(
-            new DescribeProducersRequest { Topics = [new DescribeProducersRequest.TopicRequest { Name = "t", PartitionIndexes = [0] }] }, 0);
+            new DescribeProducersRequest
+            {
+                Topics = [new DescribeProducersRequest.TopicRequest { Name = "t", PartitionIndexes = [0] }],
+            },
+            0
+        );
         var producer = Assert.Single(producers.Topics[0].Partitions[0].ActiveProducers);
         Assert.Equal((init.ProducerId, 3), (producer.ProducerId, producer.LastSequence));
     }
@@ -314,8 +412,25 @@ public sealed class ProduceTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        var batch = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }, "a", "b");
-        var ahead = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 9 }, "c");
+        var batch = Batches.Of(
+            new RecordBatchOptions
+            {
+                ProducerId = 7,
+                ProducerEpoch = 0,
+                BaseSequence = 0,
+            },
+            "a",
+            "b"
+        );
+        var ahead = Batches.Of(
+            new RecordBatchOptions
+            {
+                ProducerId = 7,
+                ProducerEpoch = 0,
+                BaseSequence = 9,
+            },
+            "c"
+        );
 
         Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", batch)).ErrorCode);
         Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", batch)).ErrorCode);
@@ -336,8 +451,14 @@ public sealed class ProduceTests
         var unknown = Batches.Produce("", 0, Batches.Of("x"));
         unknown.TopicData[0].TopicId = Guid.NewGuid();
 
-        Assert.Equal(ErrorCode.None, (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(known, 13)).Only().ErrorCode);
-        Assert.Equal(ErrorCode.UnknownTopicId, (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(unknown, 13)).Only().ErrorCode);
+        Assert.Equal(
+            ErrorCode.None,
+            (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(known, 13)).Only().ErrorCode
+        );
+        Assert.Equal(
+            ErrorCode.UnknownTopicId,
+            (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(unknown, 13)).Only().ErrorCode
+        );
     }
 
     [Fact]
@@ -347,19 +468,28 @@ public sealed class ProduceTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
 
-        for (var i = 0; i < 20; i++) await client.ProduceAsync("t", Batches.Of("x"));
+        for (var i = 0; i < 20; i++)
+            await client.ProduceAsync("t", Batches.Of("x"));
         await client.ProduceAsync("t", Batches.Of(new string('x', 200)), acks: 7);
 
         Assert.Equal(0, broker.Connections.RequestMemory.HeldBytes);
         Assert.Equal(0, broker.Handlers.Deadlines.Count);
     }
 
-    private static ProduceRequest.TopicProduceData Topic(string name, params (int Partition, byte[] Batch)[] partitions) => new()
-    {
-        Name = name,
-        PartitionData =
-        [
-            .. partitions.Select(static row => new ProduceRequest.PartitionProduceData { Index = row.Partition, Records = new WireRecords(row.Batch) }),
-        ],
-    };
+    private static ProduceRequest.TopicProduceData Topic(
+        string name,
+        params (int Partition, byte[] Batch)[] partitions
+    ) =>
+        new()
+        {
+            Name = name,
+            PartitionData =
+            [
+                .. partitions.Select(static row => new ProduceRequest.PartitionProduceData
+                {
+                    Index = row.Partition,
+                    Records = new WireRecords(row.Batch),
+                }),
+            ],
+        };
 }

@@ -4,7 +4,9 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>What clients are told of a partition's transactions, which are written here without a coordinator.</summary>
+/// <summary>
+/// What clients are told of a partition's transactions, which are written here without a coordinator.
+/// </summary>
 public sealed class ReadCommittedTests
 {
     [Fact]
@@ -72,12 +74,34 @@ public sealed class ReadCommittedTests
     {
         await client.CreateTopicAsync("t");
         await client.ProduceAsync("t", Batches.Of("before"));
-        var bytes = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }, "open");
-        var batch = new ProducedBatch { Payload = broker.Payloads.Copy(bytes), RecordSpan = 1, ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
+        var bytes = Batches.Of(
+            new RecordBatchOptions
+            {
+                ProducerId = 7,
+                ProducerEpoch = 0,
+                BaseSequence = 0,
+                IsTransactional = true,
+            },
+            "open"
+        );
+        var batch = new ProducedBatch
+        {
+            Payload = broker.Payloads.Copy(bytes),
+            RecordSpan = 1,
+            ProducerId = 7,
+            ProducerEpoch = 0,
+            BaseSequence = 0,
+            IsTransactional = true,
+        };
         broker.PartitionOf("t").Produce(batch, AckLevel.None, null, 0);
         await client.ProduceAsync("t", Batches.Of("after"));
     }
 
     private static Task<ProduceOutcome> AbortAsync(TestBroker broker) =>
-        broker.PartitionOf("t").AppendMarkerAsync(new TransactionMarker(ControlRecordType.Abort, 7, 0, CoordinatorEpoch: 4, TimestampMs: 1), MarkerKind.KeepsEpoch);
+        broker
+            .PartitionOf("t")
+            .AppendMarkerAsync(
+                new TransactionMarker(ControlRecordType.Abort, 7, 0, CoordinatorEpoch: 4, TimestampMs: 1),
+                MarkerKind.KeepsEpoch
+            );
 }

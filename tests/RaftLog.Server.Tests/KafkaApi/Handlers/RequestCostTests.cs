@@ -4,7 +4,10 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>CPU time, allocated memory and response size of each API's largest requests. It runs alone, because it measures the whole process.</summary>
+/// <summary>
+/// CPU time, allocated memory and response size of each API's largest requests. It runs alone, because it measures the
+/// whole process.
+/// </summary>
 [Collection(nameof(RequestCostTests))]
 [CollectionDefinition(nameof(RequestCostTests), DisableParallelization = true)]
 public sealed class RequestCostTests
@@ -100,15 +103,25 @@ public sealed class RequestCostTests
         {
             await using var broker = await StartAsync(isAuthorized: true);
             await using var denying = await StartAsync(isAuthorized: false);
-            foreach (var (shape, frame) in new LargestRequests(api, version, broker.Cluster.Image.TopicsByName[LargestRequests.Name].Id, ElementsMax).All())
+            foreach (
+                var (shape, frame) in new LargestRequests(
+                    api,
+                    version,
+                    broker.Cluster.Image.TopicsByName[LargestRequests.Name].Id,
+                    ElementsMax
+                ).All()
+            )
             {
                 costs.Add(await MeasureAsync(broker, shape, frame));
                 costs.Add(await MeasureAsync(denying, $"{shape} denied", frame));
             }
         }
 
-        foreach (var cost in costs) TestContext.Current.TestOutputHelper?.WriteLine(cost.ToString());
-        Assert.DoesNotContain(costs, cost => cost.Allocated > Limits[api].Allocated || cost.Response > Limits[api].Response || cost.CpuTime > CpuTimeMax);
+        foreach (var cost in costs)
+            TestContext.Current.TestOutputHelper?.WriteLine(cost.ToString());
+        Assert.DoesNotContain(costs, cost =>
+            cost.Allocated > Limits[api].Allocated || cost.Response > Limits[api].Response || cost.CpuTime > CpuTimeMax
+        );
     }
 
     private static async Task<Cost> MeasureAsync(TestBroker broker, string shape, ReadOnlyMemory<byte> frame)
@@ -121,34 +134,52 @@ public sealed class RequestCostTests
         cpuTime = Environment.CpuUsage.TotalTime - cpuTime;
 
         // The decoder rejects a request whose objects are more than 16 times its size.
-        Assert.True(responseBytes > 0 || RequestDecoder.TryDecode(frame[sizeof(int)..], out _, out _) == DecodeStatus.Malformed, $"{shape} got no response.");
+        Assert.True(
+            responseBytes > 0 || RequestDecoder.TryDecode(frame[sizeof(int)..], out _, out _) == DecodeStatus.Malformed,
+            $"{shape} got no response."
+        );
         return new Cost(shape, allocated / ElementsMax, responseBytes / ElementsMax, cpuTime);
     }
 
     /// <summary>An authorized client finds a topic with a record, and a group with large offset metadata.</summary>
     private static async Task<TestBroker> StartAsync(bool isAuthorized)
     {
-        var broker = await TestBroker.StartAsync(new TestBrokerOptions
-        {
-            Connections = new() { RequestElementsMax = ElementsMax },
-            Authorizer = new AclAuthorizer(static () => Coordination.Metadata.MetadataImage.Empty.Acls, isAuthorized ? ["User:ANONYMOUS"] : []),
-            Configs = new()
+        var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
             {
-                ["auto.create.topics.enable"] = "false",
-                ["group.initial.rebalance.delay.ms"] = "0",
-                ["offsets.topic.num.partitions"] = "1",
-                ["transaction.state.log.num.partitions"] = "1",
-            },
-        });
-        if (!isAuthorized) return broker;
+                Connections = new() { RequestElementsMax = ElementsMax },
+                Authorizer = new AclAuthorizer(
+                    static () => Coordination.Metadata.MetadataImage.Empty.Acls,
+                    isAuthorized ? ["User:ANONYMOUS"] : []
+                ),
+                Configs = new()
+                {
+                    ["auto.create.topics.enable"] = "false",
+                    ["group.initial.rebalance.delay.ms"] = "0",
+                    ["offsets.topic.num.partitions"] = "1",
+                    ["transaction.state.log.num.partitions"] = "1",
+                },
+            }
+        );
+        if (!isAuthorized)
+            return broker;
         var name = LargestRequests.Name;
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync(name, Partitions);
         await client.ProduceAsync(name, Batches.Of("x"));
         await client.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { Key = name }, 3);
         await client.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { Key = name, KeyType = 1 }, 3);
-        var offsets = Enumerable.Range(0, Partitions).Select(static index => new OffsetCommitRequest.Partition { PartitionIndex = index, CommittedMetadata = new('m', 1000) });
-        var committed = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(new() { GroupId = name, Topics = [new() { Name = name, Partitions = [.. offsets] }] }, 8);
+        var offsets = Enumerable
+            .Range(0, Partitions)
+            .Select(static index => new OffsetCommitRequest.Partition
+            {
+                PartitionIndex = index,
+                CommittedMetadata = new('m', 1000),
+            });
+        var committed = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(
+            new() { GroupId = name, Topics = [new() { Name = name, Partitions = [.. offsets] }] },
+            8
+        );
         Assert.Equal(ErrorCode.None, committed.Topics[0].Partitions[0].ErrorCode);
         return broker;
     }

@@ -14,12 +14,27 @@ public sealed class RequestLimitTests
     [InlineData(249, 97, false)]
     [InlineData(256, 47, true)]
     [InlineData(256, 48, false)]
-    public async Task A_request_with_too_many_elements_closes_the_connection(int nameLength, int partitions, bool isServed)
+    public async Task A_request_with_too_many_elements_closes_the_connection(
+        int nameLength,
+        int partitions,
+        bool isServed
+    )
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = new() { RequestElementsMax = 100 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Connections = new() { RequestElementsMax = 100 } }
+        );
         using var client = await broker.ConnectAsync();
 
-        await client.SendAsync(new DescribeProducersRequest { Topics = [new() { Name = new('n', nameLength), PartitionIndexes = [.. Enumerable.Range(0, partitions)] }] }, 0);
+        await client.SendAsync(
+            new DescribeProducersRequest
+            {
+                Topics =
+                [
+                    new() { Name = new('n', nameLength), PartitionIndexes = [.. Enumerable.Range(0, partitions)] },
+                ],
+            },
+            0
+        );
 
         Assert.Equal(isServed, await client.ReadFrameAsync() is not null);
     }
@@ -31,27 +46,56 @@ public sealed class RequestLimitTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         List<string> names = [.. Enumerable.Range(0, 50_000).Select(static i => $"{i}".PadLeft(100, 'n'))];
-        var commit = new OffsetCommitRequest { GroupId = "g", Topics = names.ConvertAll(static name => new OffsetCommitRequest.Topic { Name = name, Partitions = [new()] }) };
-        commit.Topics[0].Partitions[0].CommittedMetadata = new('m', 4096); // must not make the later partitions count more
+        var commit = new OffsetCommitRequest
+        {
+            GroupId = "g",
+            Topics = names.ConvertAll(static name => new OffsetCommitRequest.Topic
+            {
+                Name = name,
+                Partitions = [new()],
+            }),
+        };
+        // must not make the later partitions count more
+        commit.Topics[0].Partitions[0].CommittedMetadata = new('m', 4096);
         var fetch = new FetchRequest();
-        foreach (var name in names) fetch.Topics.Add(new() { Topic = name, Partitions = [new()] });
-        var metadata = new MetadataRequest { AllowAutoTopicCreation = false, Topics = names.ConvertAll(static name => new MetadataRequest.Topic { Name = name }) };
+        foreach (var name in names)
+            fetch.Topics.Add(new() { Topic = name, Partitions = [new()] });
+        var metadata = new MetadataRequest
+        {
+            AllowAutoTopicCreation = false,
+            Topics = names.ConvertAll(static name => new MetadataRequest.Topic { Name = name }),
+        };
 
-        Assert.Equal(names.Count, (await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(commit, 8)).Topics.Count);
-        Assert.Equal(names.Count, (await client.RoundTripAsync<FetchRequest, FetchResponse>(fetch, 12)).Responses.Count);
-        Assert.Equal(names.Count, (await client.RoundTripAsync<MetadataRequest, MetadataResponse>(metadata, 12)).Topics.Count);
+        Assert.Equal(
+            names.Count,
+            (await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(commit, 8)).Topics.Count
+        );
+        Assert.Equal(
+            names.Count,
+            (await client.RoundTripAsync<FetchRequest, FetchResponse>(fetch, 12)).Responses.Count
+        );
+        Assert.Equal(
+            names.Count,
+            (await client.RoundTripAsync<MetadataRequest, MetadataResponse>(metadata, 12)).Topics.Count
+        );
     }
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
     public async Task Topics_beyond_the_limit_of_one_request_are_created_by_the_next()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Configs = new() { ["num.partitions"] = "501" } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Configs = new() { ["num.partitions"] = "501" } }
+        );
         using var client = await broker.ConnectAsync();
 
         for (var requests = 1; requests <= 2; requests++)
         {
-            await client.RoundTripAsync(ApiKey.Metadata, new MetadataRequest { Topics = [new() { Name = "a" }, new() { Name = "b" }] }, 12);
+            await client.RoundTripAsync(
+                ApiKey.Metadata,
+                new MetadataRequest { Topics = [new() { Name = "a" }, new() { Name = "b" }] },
+                12
+            );
             Assert.Equal(requests, broker.Cluster.Image.TopicsByName.Count);
         }
     }
@@ -65,13 +109,26 @@ public sealed class RequestLimitTests
         {
             Resources =
             [
-                new() { ResourceType = 4, ResourceName = "1", ConfigurationKeys = ["num.partitions"] },
-                new() { ResourceType = 4, ResourceName = "+01", ConfigurationKeys = ["message.max.bytes"] },
+                new()
+                {
+                    ResourceType = 4,
+                    ResourceName = "1",
+                    ConfigurationKeys = ["num.partitions"],
+                },
+                new()
+                {
+                    ResourceType = 4,
+                    ResourceName = "+01",
+                    ConfigurationKeys = ["message.max.bytes"],
+                },
             ],
         };
 
         var configs = await client.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, 4);
-        var groups = await client.RoundTripAsync<DescribeGroupsRequest, DescribeGroupsResponse>(new() { Groups = ["b", "a", "b"] }, 5);
+        var groups = await client.RoundTripAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
+            new() { Groups = ["b", "a", "b"] },
+            5
+        );
 
         Assert.Equal(2, Assert.Single(configs.Results).Configs.Count);
         Assert.Equal(["b", "a"], groups.Groups.Select(static group => group.GroupId));
@@ -80,7 +137,9 @@ public sealed class RequestLimitTests
     [Fact]
     public void A_large_commit_keeps_the_last_offset_of_each_partition()
     {
-        var rows = Enumerable.Range(0, 2000).Select(static i => new OffsetCommitRequest.Partition { PartitionIndex = i % 2, CommittedOffset = i });
+        var rows = Enumerable
+            .Range(0, 2000)
+            .Select(static i => new OffsetCommitRequest.Partition { PartitionIndex = i % 2, CommittedOffset = i });
         var request = new OffsetCommitRequest { Topics = [new() { Name = "t", Partitions = [.. rows] }] };
 
         DuplicateResources.RemoveFrom(request);

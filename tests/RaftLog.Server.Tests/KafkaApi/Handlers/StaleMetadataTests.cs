@@ -35,7 +35,10 @@ public sealed class StaleMetadataTests
 
         for (var i = 0; i < 2; i++)
         {
-            var response = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "group" }, 3);
+            var response = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
+                new FindCoordinatorRequest { Key = "group" },
+                3
+            );
             Assert.Equal(ErrorCode.CoordinatorNotAvailable, response.ErrorCode);
             _time.Advance(StaleMetadata.CloseAfter);
         }
@@ -47,7 +50,11 @@ public sealed class StaleMetadataTests
     [InlineData(true, "led", 2)]
     [InlineData(false, "lost", 1)]
     [InlineData(false, "leaderless", -1)]
-    public async Task Connection_stays_if_the_client_has_a_leader_or_the_metadata_is_current(bool isStale, string topic, int leader)
+    public async Task Connection_stays_if_the_client_has_a_leader_or_the_metadata_is_current(
+        bool isStale,
+        string topic,
+        int leader
+    )
     {
         await using var broker = await StartAsync(isStale);
         using var client = await broker.ConnectAsync();
@@ -61,14 +68,20 @@ public sealed class StaleMetadataTests
 
     private static async Task<MetadataResponse.Partition> PartitionAsync(RawClient client, string topic)
     {
-        var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = topic }] }, 13);
+        var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+            new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = topic }] },
+            13
+        );
         return Assert.Single(Assert.Single(response.Topics).Partitions);
     }
 
     private async Task<TestBroker> StartAsync(bool isStale)
     {
-        var broker = await TestBroker.StartAsync(new TestBrokerOptions { Apis = services => ServedApis.Build(services with { Time = _time }).All });
-        for (var id = 2; id <= 3; id++) broker.Cluster.Register(id);
+        var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Apis = services => ServedApis.Build(services with { Time = _time }).All }
+        );
+        for (var id = 2; id <= 3; id++)
+            broker.Cluster.Register(id);
         broker.Cluster.CreateOn("lost", [1, 2]);
         broker.Cluster.Report("lost", 0, leader: 1, epoch: 4);
         broker.Cluster.CreateOn("led", [2, 3]);

@@ -66,15 +66,30 @@ public sealed class TxnOffsetCommitTests : IAsyncLifetime
     {
         await _producer.SendAsync(1);
 
-        Assert.Equal([ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.OffsetMetadataTooLarge], await _producer.TrySendAsync(2, static request =>
-        {
-            request.Topics[0].Partitions.Add(new() { CommittedMetadata = new string('m', 5000) });
-            request.Topics.Insert(0, new() { Name = "absent", Partitions = [new()] });
-        }));
-        Assert.Equal([ErrorCode.InvalidGroupId], await _producer.TrySendAsync(3, static request => request.GroupId = ""));
-        Assert.Equal([ErrorCode.UnknownMemberId], await _producer.TrySendAsync(3, static request => (request.MemberId, request.GenerationId) = ("gone", 1)));
-        Assert.Equal([ErrorCode.InvalidProducerIdMapping], await _producer.TrySendAsync(3, static request => request.TransactionalId = "another"));
-        Assert.Equal([ErrorCode.InvalidProducerIdMapping], await _producer.TrySendAsync(3, static request => request.ProducerId = -1));
+        Assert.Equal(
+            [ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.OffsetMetadataTooLarge],
+            await _producer.TrySendAsync(2, static request =>
+            {
+                request.Topics[0].Partitions.Add(new() { CommittedMetadata = new string('m', 5000) });
+                request.Topics.Insert(0, new() { Name = "absent", Partitions = [new()] });
+            })
+        );
+        Assert.Equal(
+            [ErrorCode.InvalidGroupId],
+            await _producer.TrySendAsync(3, static request => request.GroupId = "")
+        );
+        Assert.Equal(
+            [ErrorCode.UnknownMemberId],
+            await _producer.TrySendAsync(3, static request => (request.MemberId, request.GenerationId) = ("gone", 1))
+        );
+        Assert.Equal(
+            [ErrorCode.InvalidProducerIdMapping],
+            await _producer.TrySendAsync(3, static request => request.TransactionalId = "another")
+        );
+        Assert.Equal(
+            [ErrorCode.InvalidProducerIdMapping],
+            await _producer.TrySendAsync(3, static request => request.ProducerId = -1)
+        );
         await _producer.EndAsync(commits: true);
 
         Assert.Equal(2, await _producer.StablePositionAsync());

@@ -9,7 +9,9 @@ public sealed class ResponseMemoryTests
     [Fact]
     public async Task Without_memory_small_batches_are_served_and_a_large_one_gets_an_early_empty_response()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesHardMax = -1 } });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesHardMax = -1 } }
+        );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
         await client.ProduceAsync("t", Batches.Of("small"));
@@ -23,7 +25,12 @@ public sealed class ResponseMemoryTests
     public async Task A_client_that_stops_reading_is_disconnected_when_others_need_the_memory()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Elsewhere the kernel may buffer the whole response.");
-        var options = new ConnectionOptions { UnsentBytesHardMax = 500_000, SendBytesMax = 16 << 10, SweepInterval = TimeSpan.FromMilliseconds(20) };
+        var options = new ConnectionOptions
+        {
+            UnsentBytesHardMax = 500_000,
+            SendBytesMax = 16 << 10,
+            SweepInterval = TimeSpan.FromMilliseconds(20),
+        };
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = options });
         using var stalled = await RawClient.ConnectAsync(broker.EndPoint, receiveBufferBytes: 4096);
         await stalled.CreateTopicAsync("t");
@@ -36,5 +43,10 @@ public sealed class ResponseMemoryTests
     }
 
     private static async Task<FetchResponse.PartitionData> FetchAsync(RawClient client, long offset) =>
-        (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, offset, maxWaitMs: 3_600_000), 11)).Only();
+        (
+            await client.RoundTripAsync<FetchRequest, FetchResponse>(
+                Batches.Fetch("t", 0, offset, maxWaitMs: 3_600_000),
+                11
+            )
+        ).Only();
 }

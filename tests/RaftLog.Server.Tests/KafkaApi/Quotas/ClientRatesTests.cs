@@ -8,7 +8,9 @@ public sealed class ClientRatesTests
     private static readonly QuotaName Alice = new("alice");
     private static readonly QuotaName App = new("app");
 
-    /// <summary>The eight kinds of entities, the one that counts most first, and who shares the quota of each.</summary>
+    /// <summary>
+    /// The eight kinds of entities, the one that counts most first, and who shares the quota of each.
+    /// </summary>
     private static readonly (QuotaEntity Entity, string? User, string? ClientId)[] Kinds =
     [
         (new(Alice, App, null), "alice", "app"),

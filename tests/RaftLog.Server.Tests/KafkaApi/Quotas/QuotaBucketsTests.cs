@@ -9,7 +9,8 @@ public sealed class QuotaBucketsTests
     public void Names_from_unauthenticated_clients_use_bounded_memory()
     {
         var buckets = new QuotaBuckets();
-        for (var i = 0; i < 2 * QuotaBuckets.CountMax; i++) Take(buckets, i, at: 0);
+        for (var i = 0; i < 2 * QuotaBuckets.CountMax; i++)
+            Take(buckets, i, at: 0);
         Assert.Equal(QuotaBuckets.CountMax + 1, buckets.Count);
 
         // Clients that do not fit in the table share one overflow bucket.
@@ -27,10 +28,14 @@ public sealed class QuotaBucketsTests
         var buckets = new QuotaBuckets();
         var name = new string('x', 30_000);
 
-        Assert.Same(buckets.Of(ClientQuota.Produced, null, name + "1", default), buckets.Of(ClientQuota.Produced, null, name + "2", default));
+        Assert.Same(
+            buckets.Of(ClientQuota.Produced, null, name + "1", default),
+            buckets.Of(ClientQuota.Produced, null, name + "2", default)
+        );
     }
 
-    private static void Take(QuotaBuckets buckets, int name, double at) => Find(buckets, name, at).Take(1, 1, TimeSpan.FromSeconds(at));
+    private static void Take(QuotaBuckets buckets, int name, double at) =>
+        Find(buckets, name, at).Take(1, 1, TimeSpan.FromSeconds(at));
 
     private static TokenBucket Find(QuotaBuckets buckets, int name, double at) =>
         buckets.Of(ClientQuota.Produced, null, name.ToString(CultureInfo.InvariantCulture), TimeSpan.FromSeconds(at));

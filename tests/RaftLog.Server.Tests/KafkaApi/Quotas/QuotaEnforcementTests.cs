@@ -6,7 +6,9 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.KafkaApi.Quotas;
 
-/// <summary>What a broker does with clients that are over a quota (KIP-219). The clock stands still unless a test moves it.</summary>
+/// <summary>
+/// What a broker does with clients that are over a quota (KIP-219). The clock stands still unless a test moves it.
+/// </summary>
 public sealed class QuotaEnforcementTests : IAsyncLifetime
 {
     private static readonly QuotaEntity Everybody = new(null, QuotaName.Default, null);
@@ -15,7 +17,10 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     private readonly RecordingAuthorizer _authorizer = new();
     private TestBroker _broker = null!; // started before each test
 
-    public async ValueTask InitializeAsync() => _broker = await TestBroker.StartAsync(new TestBrokerOptions { ConnectionTime = _time, Authorizer = _authorizer });
+    public async ValueTask InitializeAsync() =>
+        _broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { ConnectionTime = _time, Authorizer = _authorizer }
+        );
 
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 
@@ -28,7 +33,10 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         var first = await ProduceAsync(client, 500);
         var second = await ProduceAsync(client, 1000);
 
-        Assert.Equal((0, ErrorCode.None, ErrorCode.None), (first.ThrottleTimeMs, first.Only().ErrorCode, second.Only().ErrorCode));
+        Assert.Equal(
+            (0, ErrorCode.None, ErrorCode.None),
+            (first.ThrottleTimeMs, first.Only().ErrorCode, second.Only().ErrorCode)
+        );
         Assert.InRange(second.ThrottleTimeMs, 5_000, 10_000);
         var pause = TimeSpan.FromMilliseconds(second.ThrottleTimeMs);
         await AssertMutedForAsync(client, pause);
@@ -54,7 +62,8 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     public async Task A_consumer_over_its_rate_gets_a_second_s_worth_at_a_time_and_nothing_while_others_have_used_it_up()
     {
         using var client = await ConnectAsync("t");
-        for (var i = 0; i < 30; i++) await ProduceAsync(client, 1000);
+        for (var i = 0; i < 30; i++)
+            await ProduceAsync(client, 1000);
         await SetAsync(Everybody, QuotaKeys.ConsumerByteRate, 1000);
 
         var burst = await FetchAsync(client);
@@ -68,7 +77,10 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
 
         using var other = await ConnectAsync();
         var nothing = await FetchAsync(other);
-        Assert.Equal((ErrorCode.None, 0, 30), (nothing.Only().ErrorCode, nothing.Only().Records.Length, (int)nothing.Only().HighWatermark));
+        Assert.Equal(
+            (ErrorCode.None, 0, 30),
+            (nothing.Only().ErrorCode, nothing.Only().Records.Length, (int)nothing.Only().HighWatermark)
+        );
         Assert.Equal(next.ThrottleTimeMs, nothing.ThrottleTimeMs);
         await AssertMutedForAsync(other, TimeSpan.FromMilliseconds(nothing.ThrottleTimeMs));
     }
@@ -87,11 +99,17 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
             left = TimeSpan.Zero;
             return false;
         };
-        var slow = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = "t" }] }, 9);
+        var slow = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+            new() { Topics = [new() { Name = "t" }] },
+            9
+        );
 
         // The clock is not moved again: that would count as the time of sending this answer.
         Assert.InRange(slow.ThrottleTimeMs, 500, 501);
-        Assert.Contains((QuotaKeys.RequestPercentage, TimeSpan.FromMilliseconds(slow.ThrottleTimeMs)), _broker.Metrics.Pauses);
+        Assert.Contains(
+            (QuotaKeys.RequestPercentage, TimeSpan.FromMilliseconds(slow.ThrottleTimeMs)),
+            _broker.Metrics.Pauses
+        );
     }
 
     [Fact]
@@ -126,14 +144,25 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         using var client = await ConnectAsync();
         await SetAsync(Everybody, QuotaKeys.ControllerMutationRate, 1);
 
-        // The second may be larger than what is left, the third comes too late, and what fails or is only looked at takes nothing.
-        var request = new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [New("a", 9), New("a!", 9), New("b", 5), New("c", 1)] };
+        // The second may be larger than what is left, the third comes too late, and what fails or is only looked at
+        // takes nothing.
+        var request = new CreateTopicsRequest
+        {
+            TimeoutMs = 10_000,
+            Topics = [New("a", 9), New("a!", 9), New("b", 5), New("c", 1)],
+        };
         request.ValidateOnly = true;
-        Assert.Equal(0, (await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7)).ThrottleTimeMs);
+        Assert.Equal(
+            0,
+            (await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7)).ThrottleTimeMs
+        );
         request.ValidateOnly = false;
         request.Topics.RemoveAt(1);
         var strict = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
-        Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.ThrottlingQuotaExceeded], strict.Topics.Select(static row => row.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.None, ErrorCode.ThrottlingQuotaExceeded],
+            strict.Topics.Select(static row => row.ErrorCode)
+        );
         Assert.Equal(4_000, strict.ThrottleTimeMs);
 
         _time.Advance(TimeSpan.FromSeconds(4));
@@ -149,12 +178,18 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     {
         using var client = await ConnectAsync();
         await SetAsync(Everybody, QuotaKeys.ControllerMutationRate, 1);
-        Task AskForAsync(string topic) => client.RoundTripAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = topic }], AllowAutoTopicCreation = true }, 9);
+        Task AskForAsync(string topic) =>
+            client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+                new() { Topics = [new() { Name = topic }], AllowAutoTopicCreation = true },
+                9
+            );
 
         _broker.Cluster.Unavailable = ErrorCode.NotController;
-        for (var i = 0; i < 20; i++) await AskForAsync("t0");
+        for (var i = 0; i < 20; i++)
+            await AskForAsync("t0");
         _broker.Cluster.Unavailable = ErrorCode.None;
-        for (var i = 0; i < 20; i++) await AskForAsync($"t{i}");
+        for (var i = 0; i < 20; i++)
+            await AskForAsync($"t{i}");
 
         // Ten seconds' worth, and the one that makes the debt.
         Assert.Equal(11, _broker.Cluster.Image.TopicsByName.Count);
@@ -165,7 +200,8 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     {
         using var first = await ConnectAsync();
         await SetAsync(new QuotaEntity(null, null, new QuotaName("127.0.0.1")), QuotaKeys.ConnectionCreationRate, 1);
-        for (var i = 0; i < 10; i++) (await ConnectAsync()).Dispose();
+        for (var i = 0; i < 10; i++)
+            (await ConnectAsync()).Dispose();
 
         using var late = await RawClient.ConnectAsync(_broker.EndPoint);
         await late.SendAsync(new ApiVersionsRequest(), 0);
@@ -179,32 +215,48 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         Assert.Equal(ErrorCode.None, (await late.ReadAsync<ApiVersionsResponse>()).ErrorCode);
     }
 
-    private static CreateTopicsRequest.CreatableTopic New(string name, int partitions) => new() { Name = name, NumPartitions = partitions, ReplicationFactor = 1 };
+    private static CreateTopicsRequest.CreatableTopic New(string name, int partitions) =>
+        new()
+        {
+            Name = name,
+            NumPartitions = partitions,
+            ReplicationFactor = 1,
+        };
 
-    private static Task<ApiVersionsResponse> AskAsync(RawClient client) => client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+    private static Task<ApiVersionsResponse> AskAsync(RawClient client) =>
+        client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
 
     private static Task<ProduceResponse> ProduceAsync(RawClient client, int bytes) =>
-        client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of(new string('x', bytes))), 9);
+        client.RoundTripAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce("t", 0, Batches.Of(new string('x', bytes))),
+            9
+        );
 
-    private static Task<FetchResponse> FetchAsync(RawClient client) => client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12);
+    private static Task<FetchResponse> FetchAsync(RawClient client) =>
+        client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12);
 
     /// <summary>A connection that the broker has begun to serve, and a topic when one is named.</summary>
     private async Task<RawClient> ConnectAsync(string? topic = null)
     {
         var client = await _broker.ConnectAsync();
         await AskAsync(client);
-        if (topic is not null) await client.CreateTopicAsync(topic);
+        if (topic is not null)
+            await client.CreateTopicAsync(topic);
         return client;
     }
 
     private async Task SetAsync(QuotaEntity entity, string quota, double? value)
     {
         var results = await _broker.Cluster.DecideAsync(
-            machine => machine.DecideAlterQuotas([new QuotaAlteration(entity, [new QuotaChange(quota, value)])], false), CancellationToken.None);
+            machine => machine.DecideAlterQuotas([new QuotaAlteration(entity, [new QuotaChange(quota, value)])], false),
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.None, results.Single().Error);
     }
 
-    /// <summary>What a muted client asks is answered when its time is over, however often others are answered meanwhile.</summary>
+    /// <summary>
+    /// What a muted client asks is answered when its time is over, however often others are answered meanwhile.
+    /// </summary>
     private async Task AssertMutedForAsync(RawClient client, TimeSpan pause)
     {
         await client.SendAsync(new ApiVersionsRequest(), 0);

@@ -24,15 +24,20 @@ public sealed class ThrottleTimeTrackerTests
     [Fact]
     public void A_full_book_takes_newcomers_in_place_of_those_who_wait_no_more()
     {
-        for (var i = 0; i <= ThrottleTimeTracker.CountMax; i++) _book.Add(Client(i), 1, Seconds(i == 0 ? 60 : 5), now: Seconds(0));
+        for (var i = 0; i <= ThrottleTimeTracker.CountMax; i++)
+            _book.Add(Client(i), 1, Seconds(i == 0 ? 60 : 5), now: Seconds(0));
         Assert.Equal(ThrottleTimeTracker.CountMax, _book.Read(Seconds(0)).Count);
 
         _book.Add(Client(-1), 1, Seconds(5), now: Seconds(10));
 
-        Assert.Equal(["-1", "0"], _book.Read(Seconds(10)).Keys.Select(static who => who.Client.Id).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["-1", "0"],
+            _book.Read(Seconds(10)).Keys.Select(static who => who.Client.Id).Order(StringComparer.Ordinal)
+        );
     }
 
     private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);
 
-    private static ThrottleTimeTracker.ThrottledClient Client(int number) => new(ClientQuota.Produced, "User:alice", new ClientName($"{number}", "127.0.0.1"));
+    private static ThrottleTimeTracker.ThrottledClient Client(int number) =>
+        new(ClientQuota.Produced, "User:alice", new ClientName($"{number}", "127.0.0.1"));
 }

@@ -66,5 +66,6 @@ public sealed class TokenBucketTests
         Assert.True(_bucket.IsFull(TimeSpan.FromSeconds(5.1)));
     }
 
-    private double Take(double amount, double at, double rate = 100) => _bucket.Take(amount, rate, TimeSpan.FromSeconds(at));
+    private double Take(double amount, double at, double rate = 100) =>
+        _bucket.Take(amount, rate, TimeSpan.FromSeconds(at));
 }

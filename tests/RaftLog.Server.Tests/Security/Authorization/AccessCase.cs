@@ -8,10 +8,19 @@ namespace RaftLog.Server.Tests.Security.Authorization;
 /// <param name="Api">The API.</param>
 /// <param name="Version">Its version.</param>
 /// <param name="Request">The request, made with the ids of topics.</param>
-/// <param name="Works">What is seen of the answer when all permissions are there: <see cref="ResponseInspector.ErrorsIn"/>, or what <see cref="Sees"/> finds.</param>
+/// <param name="Works">
+/// What is seen of the answer when all permissions are there: <see cref="ResponseInspector.ErrorsIn"/>, or what
+/// <see cref="Sees"/> finds.
+/// </param>
 /// <param name="Needs">The permissions.</param>
 internal sealed record AccessCase(
-    string Title, ApiKey Api, short Version, Func<Func<string, Guid>, IWireMessage> Request, string Works, params AccessNeed[] Needs)
+    string Title,
+    ApiKey Api,
+    short Version,
+    Func<Func<string, Guid>, IWireMessage> Request,
+    string Works,
+    params AccessNeed[] Needs
+)
 {
     /// <summary>What to look at in the answer; its errors when null.</summary>
     internal Func<IWireMessage, string>? Sees { get; init; }

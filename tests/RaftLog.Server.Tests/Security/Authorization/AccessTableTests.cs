@@ -8,8 +8,8 @@ using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 namespace RaftLog.Server.Tests.Security.Authorization;
 
 /// <summary>
-/// Each request of the <see cref="AccessTable"/> from a user of its own: refused for each permission that is missing, and carried out with exactly those
-/// that are stated. The same table holds for Apache Kafka.
+/// Each request of the <see cref="AccessTable"/> from a user of its own: refused for each permission that is missing,
+/// and carried out with exactly those that are stated. The same table holds for Apache Kafka.
 /// </summary>
 public sealed class AccessTableTests
 {
@@ -38,7 +38,9 @@ public sealed class AccessTableTests
     public async Task Every_permission_that_an_API_asks_for_is_in_the_table()
     {
         await using var broker = await TestBroker.StartAsync();
-        var asked = ServedApis.Build(broker.Handlers).All.SelectMany(static api => api.Checks.Select(check => (api.Key, check)));
+        var asked = ServedApis
+            .Build(broker.Handlers)
+            .All.SelectMany(static api => api.Checks.Select(check => (api.Key, check)));
         var tried = AccessTable.Cases.SelectMany(static row => row.Needs.Select(need => (row.Api, need.Check)));
 
         Assert.Empty(asked.Except(tried));
@@ -55,13 +57,25 @@ public sealed class AccessTableTests
         {
             foreach (var missing in row.Needs)
             {
-                var seen = await TryAsync(broker, admin, row, users.Dequeue(), ids, row.Needs.Where(need => need != missing), missing.Without);
-                if (seen != missing.Without) differences.Add($"{row} without {missing.Check.Operation} on {missing.Check.Resource}: '{seen}', not '{missing.Without}'");
+                var seen = await TryAsync(
+                    broker,
+                    admin,
+                    row,
+                    users.Dequeue(),
+                    ids,
+                    row.Needs.Where(need => need != missing),
+                    missing.Without
+                );
+                if (seen != missing.Without)
+                    differences.Add(
+                        $"{row} without {missing.Check.Operation} on {missing.Check.Resource}: '{seen}', not '{missing.Without}'"
+                    );
             }
 
             var works = isKafka ? row.WorksInKafka ?? row.Works : row.Works;
             var outcome = await TryAsync(broker, admin, row, users.Dequeue(), ids, row.Needs, works);
-            if (outcome != works) differences.Add($"{row} with all permissions: '{outcome}', not '{works}'");
+            if (outcome != works)
+                differences.Add($"{row} with all permissions: '{outcome}', not '{works}'");
         }
 
         Assert.True(differences.Count == 0, string.Join('\n', differences));
@@ -70,44 +84,91 @@ public sealed class AccessTableTests
     /// <summary>Makes the topics, a group that has committed, and an ongoing transaction.</summary>
     private static async Task<Func<string, Guid>> PrepareAsync(RawClient admin)
     {
-        var topics = AdminRequests.Create([.. AccessTable.Doomed.Append(AccessTable.Topic).Select(static name => AdminRequests.Topic(name))]);
+        var topics = AdminRequests.Create([
+            .. AccessTable.Doomed.Append(AccessTable.Topic).Select(static name => AdminRequests.Topic(name)),
+        ]);
         var created = (CreateTopicsResponse)await admin.RoundTripAsync(ApiKey.CreateTopics, topics, 7);
         Assert.Empty(ResponseInspector.ErrorsIn(created));
-        await UntilAsync(() => admin.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = [AccessTable.Group] }, 4), "");
+        await UntilAsync(
+            () =>
+                admin.RoundTripAsync(
+                    ApiKey.FindCoordinator,
+                    new FindCoordinatorRequest { CoordinatorKeys = [AccessTable.Group] },
+                    4
+                ),
+            ""
+        );
         await UntilAsync(() => admin.RoundTripAsync(ApiKey.OffsetCommit, AccessTable.Commit(AccessTable.Group), 8), "");
-        await UntilAsync(() => admin.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find(TransactionAccess.Ongoing), 4), "");
+        await UntilAsync(
+            () => admin.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find(TransactionAccess.Ongoing), 4),
+            ""
+        );
         InitProducerIdResponse given = new();
-        await UntilAsync(async () => given = (InitProducerIdResponse)await admin.RoundTripAsync(ApiKey.InitProducerId, TransactionRequests.Init(TransactionAccess.Ongoing), 4), "");
-        var add = TransactionRequests.Add(TransactionAccess.Ongoing, new(given.ProducerId, given.ProducerEpoch), AccessTable.Topic);
+        await UntilAsync(
+            async () =>
+                given = (InitProducerIdResponse)
+                    await admin.RoundTripAsync(
+                        ApiKey.InitProducerId,
+                        TransactionRequests.Init(TransactionAccess.Ongoing),
+                        4
+                    ),
+            ""
+        );
+        var add = TransactionRequests.Add(
+            TransactionAccess.Ongoing,
+            new(given.ProducerId, given.ProducerEpoch),
+            AccessTable.Topic
+        );
         await UntilAsync(() => admin.RoundTripAsync(ApiKey.AddPartitionsToTxn, add, 3), "");
         return name => created.Topics.Single(topic => topic.Name == name).TopicId;
     }
 
     /// <summary>What a user sees who has these permissions. In Kafka they take a moment to be in force.</summary>
     private static async Task<string> TryAsync(
-        SecuredBroker broker, RawClient admin, AccessCase row, string user, Func<string, Guid> ids, IEnumerable<AccessNeed> needs, string expected)
+        SecuredBroker broker,
+        RawClient admin,
+        AccessCase row,
+        string user,
+        Func<string, Guid> ids,
+        IEnumerable<AccessNeed> needs,
+        string expected
+    )
     {
-        var rules = needs.Select(need => new CreateAclsRequest.AclCreation
-        {
-            ResourceType = (sbyte)need.Check.Resource,
-            ResourceName = need.Name,
-            Principal = $"User:{user}",
-            Host = "*",
-            Operation = (sbyte)need.Check.Operation,
-            PermissionType = (sbyte)AclPermission.Allow,
-        }).ToList();
-        if (rules.Count > 0) Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = rules }, 3)));
+        var rules = needs
+            .Select(need => new CreateAclsRequest.AclCreation
+            {
+                ResourceType = (sbyte)need.Check.Resource,
+                ResourceName = need.Name,
+                Principal = $"User:{user}",
+                Host = "*",
+                Operation = (sbyte)need.Check.Operation,
+                PermissionType = (sbyte)AclPermission.Allow,
+            })
+            .ToList();
+        if (rules.Count > 0)
+            Assert.Empty(
+                ResponseInspector.ErrorsIn(
+                    await admin.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = rules }, 3)
+                )
+            );
         using var client = await broker.ConnectAsync(user);
         return await UntilAsync(() => client.RoundTripAsync(row.Api, row.Request(ids), row.Version), expected, row.See);
     }
 
-    private static async Task<string> UntilAsync(Func<Task<IWireMessage>> ask, string expected, Func<IWireMessage, string>? see = null)
+    private static async Task<string> UntilAsync(
+        Func<Task<IWireMessage>> ask,
+        string expected,
+        Func<IWireMessage, string>? see = null
+    )
     {
         var began = Stopwatch.GetTimestamp();
         while (true)
         {
-            var seen = (see ?? ResponseInspector.ErrorsIn)(await ask().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken));
-            if (seen == expected || Stopwatch.GetElapsedTime(began) > WaitTimeout) return seen;
+            var seen = (see ?? ResponseInspector.ErrorsIn)(
+                await ask().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken)
+            );
+            if (seen == expected || Stopwatch.GetElapsedTime(began) > WaitTimeout)
+                return seen;
         }
     }
 }

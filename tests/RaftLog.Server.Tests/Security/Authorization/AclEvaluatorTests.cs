@@ -10,7 +10,15 @@ public class AclEvaluatorTests
 {
     private const string Alice = "User:alice";
 
-    private static readonly StandardAcl Rule = new(Alice, AclResource.Topic, AclPattern.Literal, "orders", "*", AclOperation.Read, AclPermission.Allow);
+    private static readonly StandardAcl Rule = new(
+        Alice,
+        AclResource.Topic,
+        AclPattern.Literal,
+        "orders",
+        "*",
+        AclOperation.Read,
+        AclPermission.Allow
+    );
 
     [Fact]
     public void Without_a_rule_nothing_is_allowed()
@@ -31,7 +39,9 @@ public class AclEvaluatorTests
     {
         var deny = Rule with { Permission = AclPermission.Deny, Pattern = pattern, Name = name, Principal = principal };
 
-        Assert.False(Allows([Rule, Rule with { Name = "*" }, Rule with { Pattern = AclPattern.Prefixed }, deny], "orders"));
+        Assert.False(
+            Allows([Rule, Rule with { Name = "*" }, Rule with { Pattern = AclPattern.Prefixed }, deny], "orders")
+        );
     }
 
     [Theory]
@@ -44,7 +54,11 @@ public class AclEvaluatorTests
     [InlineData(AclOperation.AlterConfigs, AclOperation.Describe, false)]
     [InlineData(AclOperation.Create, AclOperation.Describe, false)]
     [InlineData(AclOperation.Describe, AclOperation.Read, false)]
-    public void Permission_to_change_implies_permission_to_describe(AclOperation allowed, AclOperation asked, bool expected)
+    public void Permission_to_change_implies_permission_to_describe(
+        AclOperation allowed,
+        AclOperation asked,
+        bool expected
+    )
     {
         Assert.Equal(expected, Allows([Rule with { Operation = allowed }], "orders", asked));
     }
@@ -68,7 +82,16 @@ public class AclEvaluatorTests
     [InlineData("node1.example", "10.1.2.3", false)]
     public void Hosts_are_compared_as_addresses(string host, string client, bool expected)
     {
-        Assert.Equal(expected, new AclEvaluator(Sorted([Rule with { Host = host }]), Alice, IPAddress.Parse(client), AclOperation.Read, AclResource.Topic).Allows("orders"));
+        Assert.Equal(
+            expected,
+            new AclEvaluator(
+                Sorted([Rule with { Host = host }]),
+                Alice,
+                IPAddress.Parse(client),
+                AclOperation.Read,
+                AclResource.Topic
+            ).Allows("orders")
+        );
     }
 
     [Theory]
@@ -87,10 +110,16 @@ public class AclEvaluatorTests
     {
         var rules = Sorted([.. RulesOf(allowed, AclPermission.Allow), .. RulesOf(denied, AclPermission.Deny)]);
 
-        Assert.Equal(expected, new AclEvaluator(rules, Alice, IPAddress.Loopback, AclOperation.Read, AclResource.Topic).AllowsAny());
+        Assert.Equal(
+            expected,
+            new AclEvaluator(rules, Alice, IPAddress.Loopback, AclOperation.Read, AclResource.Topic).AllowsAny()
+        );
     }
 
-    /// <summary>Rules from few names and values, so that most of them have to do with each other, against a look at each rule in turn.</summary>
+    /// <summary>
+    /// Rules from few names and values, so that most of them have to do with each other, against a look at each rule in
+    /// turn.
+    /// </summary>
     [Fact]
     public void The_search_finds_what_a_look_at_every_rule_finds()
     {
@@ -106,10 +135,18 @@ public class AclEvaluatorTests
             var search = new AclEvaluator(Sorted(rules), principal, IPAddress.Parse(host), operation, resource);
             var oracle = new ReferenceAclEvaluator(rules, principal, host, operation, resource);
 
-            Assert.True(oracle.Allows(name) == search.Allows(name), $"case {i} of seed {Seed}: {principal} {host} {operation} {resource} '{name}' with\n{string.Join('\n', rules.AsEnumerable())}");
-            Assert.True(oracle.AllowsSome() == search.AllowsAny(), $"case {i} of seed {Seed}: {principal} {host} {operation} some {resource} with\n{string.Join('\n', rules.AsEnumerable())}");
-            if (search.Allows(name)) allowed++;
-            if (search.AllowsAny()) some++;
+            Assert.True(
+                oracle.Allows(name) == search.Allows(name),
+                $"case {i} of seed {Seed}: {principal} {host} {operation} {resource} '{name}' with\n{string.Join('\n', rules.AsEnumerable())}"
+            );
+            Assert.True(
+                oracle.AllowsSome() == search.AllowsAny(),
+                $"case {i} of seed {Seed}: {principal} {host} {operation} some {resource} with\n{string.Join('\n', rules.AsEnumerable())}"
+            );
+            if (search.Allows(name))
+                allowed++;
+            if (search.AllowsAny())
+                some++;
         }
 
         Assert.InRange(allowed, cases / 20, cases - (cases / 20));
@@ -131,19 +168,34 @@ public class AclEvaluatorTests
             random.Next(6) == 0 ? "*" : NameOf(random, 4),
             Pick(random, [.. Addresses, "*", "*"]),
             Pick(random, [.. Operations, AclOperation.All]),
-            random.Next(4) == 0 ? AclPermission.Deny : AclPermission.Allow);
+            random.Next(4) == 0 ? AclPermission.Deny : AclPermission.Allow
+        );
     }
 
-    private static string NameOf(Random random, int charsMax) => string.Concat(Enumerable.Range(0, random.Next(1, charsMax + 1)).Select(_ => Pick(random, ["a", "b"])));
+    private static string NameOf(Random random, int charsMax) =>
+        string.Concat(Enumerable.Range(0, random.Next(1, charsMax + 1)).Select(_ => Pick(random, ["a", "b"])));
 
     private static T Pick<T>(Random random, T[] values) => values[random.Next(values.Length)];
 
-    private static ImmutableSortedSet<StandardAcl> Sorted(IEnumerable<StandardAcl> rules) => rules.ToImmutableSortedSet(StandardAcl.Order);
+    private static ImmutableSortedSet<StandardAcl> Sorted(IEnumerable<StandardAcl> rules) =>
+        rules.ToImmutableSortedSet(StandardAcl.Order);
 
-    private static IEnumerable<StandardAcl> RulesOf(string words, AclPermission permission) => words.Length == 0
-        ? []
-        : [Rule with { Permission = permission, Pattern = words[0] == 'l' ? AclPattern.Literal : AclPattern.Prefixed, Name = words.Split(' ')[1] }];
+    private static IEnumerable<StandardAcl> RulesOf(string words, AclPermission permission) =>
+        words.Length == 0
+            ? []
+            :
+            [
+                Rule with
+                {
+                    Permission = permission,
+                    Pattern = words[0] == 'l' ? AclPattern.Literal : AclPattern.Prefixed,
+                    Name = words.Split(' ')[1],
+                },
+            ];
 
-    private static bool Allows(IEnumerable<StandardAcl> rules, string name, AclOperation operation = AclOperation.Read) =>
-        new AclEvaluator(Sorted(rules), Alice, IPAddress.Loopback, operation, AclResource.Topic).Allows(name);
+    private static bool Allows(
+        IEnumerable<StandardAcl> rules,
+        string name,
+        AclOperation operation = AclOperation.Read
+    ) => new AclEvaluator(Sorted(rules), Alice, IPAddress.Loopback, operation, AclResource.Topic).Allows(name);
 }

@@ -15,15 +15,23 @@ namespace RaftLog.Server.Tests.Security.Authorization;
 /// <summary>When a change of the rules is felt, and by whom.</summary>
 public sealed class AuthorizerTests : IAsyncDisposable
 {
-    private static readonly StandardAcl MayRead =
-        new(ClientIdentity.Anonymous, AclResource.Topic, AclPattern.Literal, "orders", StandardAcl.AnyHost, AclOperation.Read, AclPermission.Allow);
+    private static readonly StandardAcl MayRead = new(
+        ClientIdentity.Anonymous,
+        AclResource.Topic,
+        AclPattern.Literal,
+        "orders",
+        StandardAcl.AnyHost,
+        AclOperation.Read,
+        AclPermission.Allow
+    );
 
     private readonly TestBroker _broker;
     private readonly LateAuthorizer _authorizer = new();
 
     public AuthorizerTests()
     {
-        _broker = TestBroker.StartAsync(new TestBrokerOptions { Authorizer = _authorizer }).GetAwaiter().GetResult(); // listens at once
+        // listens at once
+        _broker = TestBroker.StartAsync(new TestBrokerOptions { Authorizer = _authorizer }).GetAwaiter().GetResult();
         _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, ["User:admin"]);
     }
 
@@ -45,15 +53,37 @@ public sealed class AuthorizerTests : IAsyncDisposable
     [InlineData(AclResource.Topic, AclPattern.Literal, "ord", true, true)]
     [InlineData(AclResource.Topic, AclPattern.Prefixed, "orders-eu", true, true)]
     [InlineData(AclResource.Group, AclPattern.Literal, "*", true, true)]
-    public async Task Allow_everyone_ends_with_any_ACL_that_matches_the_resource(AclResource resource, AclPattern pattern, string name, bool isOpen, bool isAnyOpen)
+    public async Task Allow_everyone_ends_with_any_ACL_that_matches_the_resource(
+        AclResource resource,
+        AclPattern pattern,
+        string name,
+        bool isOpen,
+        bool isAnyOpen
+    )
     {
-        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, []) { AllowsEveryoneIfNoAcl = static () => true };
+        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, [])
+        {
+            AllowsEveryoneIfNoAcl = static () => true,
+        };
         var client = NewClient(ClientIdentity.Anonymous);
         Assert.True(Ask(client));
 
-        await GiveAsync(new StandardAcl("User:other", resource, pattern, name, StandardAcl.AnyHost, AclOperation.Describe, AclPermission.Allow));
+        await GiveAsync(
+            new StandardAcl(
+                "User:other",
+                resource,
+                pattern,
+                name,
+                StandardAcl.AnyHost,
+                AclOperation.Describe,
+                AclPermission.Allow
+            )
+        );
 
-        Assert.Equal((isOpen, isAnyOpen), (Ask(client), _authorizer.AllowsAny(ContextOf(client), AclOperation.Write, AclResource.Topic)));
+        Assert.Equal(
+            (isOpen, isAnyOpen),
+            (Ask(client), _authorizer.AllowsAny(ContextOf(client), AclOperation.Write, AclResource.Topic))
+        );
     }
 
     [Fact]
@@ -78,7 +108,10 @@ public sealed class AuthorizerTests : IAsyncDisposable
         var authorizer = _authorizer.Inner!; // set
         Assert.True(authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "orders"));
 
-        Assert.Equal(0, Allocations.Of(() => authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "orders")));
+        Assert.Equal(
+            0,
+            Allocations.Of(() => authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "orders"))
+        );
     }
 
     [Fact]
@@ -104,7 +137,10 @@ public sealed class AuthorizerTests : IAsyncDisposable
         await TakeAsync();
         await GiveAsync(MayRead with { Operation = AclOperation.Write });
         using var writer = await _broker.ConnectAsync();
-        var written = await writer.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("orders", 0, Batches.Of("secret")), 9);
+        var written = await writer.RoundTripAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce("orders", 0, Batches.Of("secret")),
+            9
+        );
         var response = (await reader.ReadAsync<FetchResponse>()).Only();
 
         Assert.Equal(ErrorCode.None, written.Only().ErrorCode);
@@ -124,7 +160,15 @@ public sealed class AuthorizerTests : IAsyncDisposable
         Assert.Equal(ErrorCode.None, session.Only().ErrorCode);
 
         await TakeAsync();
-        var next = new FetchRequest { ReplicaId = -1, MaxWaitMs = 0, MinBytes = 1, MaxBytes = 1 << 20, SessionId = session.SessionId, SessionEpoch = 1 };
+        var next = new FetchRequest
+        {
+            ReplicaId = -1,
+            MaxWaitMs = 0,
+            MinBytes = 1,
+            MaxBytes = 1 << 20,
+            SessionId = session.SessionId,
+            SessionEpoch = 1,
+        };
         var response = await reader.RoundTripAsync<FetchRequest, FetchResponse>(next, 12);
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, response.Only().ErrorCode);
@@ -134,7 +178,13 @@ public sealed class AuthorizerTests : IAsyncDisposable
     public void Observed_permissions_refuse_nothing_and_tell_what_is_missing()
     {
         var missing = new List<(AclOperation, AclResource)>();
-        var observing = new ObservingAuthorizer(_authorizer.Inner!, (operation, resource) => missing.Add((operation, resource)), TimeProvider.System, NullLogger.Instance); // set
+        // set
+        var observing = new ObservingAuthorizer(
+            _authorizer.Inner!,
+            (operation, resource) => missing.Add((operation, resource)),
+            TimeProvider.System,
+            NullLogger.Instance
+        );
         var context = ContextOf(NewClient(ClientIdentity.Anonymous));
 
         Assert.True(observing.Allows(context, AclOperation.Read, AclResource.Topic, "orders"));
@@ -143,7 +193,15 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
         // Nobody misses what was not asked for, and of two ways the second one tells.
         Assert.True(observing.Allows(context, AclOperation.Describe, AclResource.Topic, "orders", OnDenial.Omit));
-        Assert.False(observing.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.TryAlternative));
+        Assert.False(
+            observing.Allows(
+                context,
+                AclOperation.Create,
+                AclResource.Cluster,
+                IAuthorizer.ClusterName,
+                OnDenial.TryAlternative
+            )
+        );
         Assert.Equal(2, missing.Count);
     }
 
@@ -151,12 +209,20 @@ public sealed class AuthorizerTests : IAsyncDisposable
     public void A_client_that_repeats_requests_is_logged_once_a_minute_and_not_for_every_name()
     {
         var (time, log) = (new FakeTimeProvider(), new RecordedLog());
-        var observing = new ObservingAuthorizer(_authorizer.Inner!, static (_, _) => { }, time, log.CreateLogger("access")); // set
+        // set
+        var observing = new ObservingAuthorizer(
+            _authorizer.Inner!,
+            static (_, _) => { },
+            time,
+            log.CreateLogger("access")
+        );
         var context = ContextOf(NewClient(ClientIdentity.Anonymous));
-        for (var i = 0; i < 1000; i++) observing.Allows(context, AclOperation.Read, AclResource.Topic, "orders");
+        for (var i = 0; i < 1000; i++)
+            observing.Allows(context, AclOperation.Read, AclResource.Topic, "orders");
         Assert.Single(log.Lines);
 
-        for (var i = 0; i < 1000; i++) observing.Allows(context, AclOperation.Read, AclResource.Topic, $"invented-{i}");
+        for (var i = 0; i < 1000; i++)
+            observing.Allows(context, AclOperation.Read, AclResource.Topic, $"invented-{i}");
         Assert.InRange(log.Lines.Count(), 2, 100);
 
         var before = log.Lines.Count();
@@ -165,23 +231,42 @@ public sealed class AuthorizerTests : IAsyncDisposable
         Assert.Equal(before + 1, log.Lines.Count());
     }
 
-    private static ClientIdentity NewClient(string principal) => new("external", new IPEndPoint(IPAddress.Loopback, 1)) { Principal = principal };
+    private static ClientIdentity NewClient(string principal) =>
+        new("external", new IPEndPoint(IPAddress.Loopback, 1)) { Principal = principal };
 
-    private static RequestContext ContextOf(ClientIdentity client) => new(new NullResponseQueue(), client, new RequestHeader(), TimeProvider.System);
+    private static RequestContext ContextOf(ClientIdentity client) =>
+        new(new NullResponseQueue(), client, new RequestHeader(), TimeProvider.System);
 
     private bool Ask(string principal) => Ask(NewClient(principal));
 
-    private bool Ask(ClientIdentity client) => _authorizer.Allows(ContextOf(client), AclOperation.Read, AclResource.Topic, "orders", OnDenial.Fail);
+    private bool Ask(ClientIdentity client) =>
+        _authorizer.Allows(ContextOf(client), AclOperation.Read, AclResource.Topic, "orders", OnDenial.Fail);
 
-    private async Task GiveAsync(StandardAcl rule) => await _broker.Cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), CancellationToken.None);
+    private async Task GiveAsync(StandardAcl rule) =>
+        await _broker.Cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), CancellationToken.None);
 
-    private async Task TakeAsync() => await _broker.Cluster.DecideAsync(
-        static machine => machine.DecideDeleteAcls([new(AclResource.Any, AclPattern.Any, null, null, null, AclOperation.Any, AclPermission.Any)]), CancellationToken.None);
+    private async Task TakeAsync() =>
+        await _broker.Cluster.DecideAsync(
+            static machine =>
+                machine.DecideDeleteAcls([
+                    new(AclResource.Any, AclPattern.Any, null, null, null, AclOperation.Any, AclPermission.Any),
+                ]),
+            CancellationToken.None
+        );
 
     private async Task CreateTopicAsync()
     {
-        var topic = new NewTopic { Name = "orders", Id = _broker.Cluster.NewTopicId(), Partitions = 1, ReplicationFactor = 1 };
-        var results = await _broker.Cluster.DecideAsync(machine => machine.DecideCreateTopics([topic], validateOnly: false), CancellationToken.None);
+        var topic = new NewTopic
+        {
+            Name = "orders",
+            Id = _broker.Cluster.NewTopicId(),
+            Partitions = 1,
+            ReplicationFactor = 1,
+        };
+        var results = await _broker.Cluster.DecideAsync(
+            machine => machine.DecideCreateTopics([topic], validateOnly: false),
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.None, results.Single().Error);
     }
 
@@ -194,19 +279,30 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
         public bool HasAcls => true;
 
-        public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial)
+        public bool Allows(
+            IAuthorizableRequest context,
+            AclOperation operation,
+            AclResource resource,
+            string name,
+            OnDenial onDenial
+        )
         {
             var isAllowed = Inner!.Allows(context, operation, resource, name, onDenial); // set before the first request
             Asked(operation).TrySetResult();
             return isAllowed;
         }
 
-        public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Inner!.AllowsAny(context, operation, resource); // as above
+        // as above
+        public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
+            Inner!.AllowsAny(context, operation, resource);
 
-        internal Task AskedAsync(AclOperation operation) => Asked(operation).Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        internal Task AskedAsync(AclOperation operation) =>
+            Asked(operation).Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
         private TaskCompletionSource Asked(AclOperation operation) =>
-            _asked.GetOrAdd(operation, static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            _asked.GetOrAdd(operation, static _ => new TaskCompletionSource(
+                TaskCreationOptions.RunContinuationsAsynchronously
+            ));
     }
 
     private sealed class NullResponseQueue : IResponseQueue

@@ -8,16 +8,20 @@ namespace RaftLog.Server.Tests.Security.Authorization;
 internal static class ResponseInspector
 {
     /// <summary>All different errors, wherever they are in it; empty when there are none.</summary>
-    internal static string ErrorsIn(object response) => string.Join(' ', CodesIn(response).Where(static code => code != ErrorCode.None).Distinct().Order());
+    internal static string ErrorsIn(object response) =>
+        string.Join(' ', CodesIn(response).Where(static code => code != ErrorCode.None).Distinct().Order());
 
     /// <summary>All error codes in it, in their order.</summary>
-    internal static IEnumerable<ErrorCode> CodesIn(object? value) => value switch
-    {
-        ErrorCode code => [code],
-        null or string => [],
-        IEnumerable rows => rows.Cast<object?>().SelectMany(CodesIn),
-        _ when value.GetType().Assembly == typeof(IWireMessage).Assembly && value.GetType().IsClass =>
-            value.GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance).SelectMany(property => CodesIn(property.GetValue(value))),
-        _ => [],
-    };
+    internal static IEnumerable<ErrorCode> CodesIn(object? value) =>
+        value switch
+        {
+            ErrorCode code => [code],
+            null or string => [],
+            IEnumerable rows => rows.Cast<object?>().SelectMany(CodesIn),
+            _ when value.GetType().Assembly == typeof(IWireMessage).Assembly && value.GetType().IsClass => value
+                .GetType()
+                .GetProperties(BindingFlags.Public | BindingFlags.Instance)
+                .SelectMany(property => CodesIn(property.GetValue(value))),
+            _ => [],
+        };
 }

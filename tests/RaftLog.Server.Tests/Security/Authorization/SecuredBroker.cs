@@ -17,7 +17,8 @@ internal abstract class SecuredBroker : IAsyncDisposable
     internal IPEndPoint Address { get; private protected set; } = new(IPAddress.None, 0);
 
     /// <summary>The users' names.</summary>
-    internal static IReadOnlyList<string> Users { get; } = [.. Enumerable.Range(0, 250).Select(static i => $"user-{i}")];
+    internal static IReadOnlyList<string> Users { get; } =
+    [.. Enumerable.Range(0, 250).Select(static i => $"user-{i}")];
 
     internal static async Task<SecuredBroker> StartAsync() => await InProcess.CreateAsync();
 
@@ -42,16 +43,36 @@ internal abstract class SecuredBroker : IAsyncDisposable
         {
             var options = new BrokerOptions
             {
-                Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.SaslPlaintext, Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] } }],
-                Security = new() { Authorizer = AuthorizerKind.Acl, Administrator = new() { Name = SuperUser, Password = Password } },
+                Listeners =
+                [
+                    new ListenerOptions
+                    {
+                        Port = 0,
+                        Security = ListenerSecurity.SaslPlaintext,
+                        Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] },
+                    },
+                ],
+                Security = new()
+                {
+                    Authorizer = AuthorizerKind.Acl,
+                    Administrator = new() { Name = SuperUser, Password = Password },
+                },
             };
             options.Node.DataDir = NodeOptions.InMemoryDataDir;
             options.Admin.Port = 0;
-            var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+            var broker = await BrokerServer.StartAsync(
+                options,
+                cancellationToken: TestContext.Current.CancellationToken
+            );
             var guarded = new InProcess(broker) { Address = broker.KafkaEndpoints[0] };
             using var admin = await guarded.ConnectAsync();
-            var users = new AlterUserScramCredentialsRequest { Upsertions = [.. Users.Select(static user => AdminRequests.Upsertion(user, 1, Password))] };
-            Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.AlterUserScramCredentials, users, 0)));
+            var users = new AlterUserScramCredentialsRequest
+            {
+                Upsertions = [.. Users.Select(static user => AdminRequests.Upsertion(user, 1, Password))],
+            };
+            Assert.Empty(
+                ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.AlterUserScramCredentials, users, 0))
+            );
             return guarded;
         }
 
@@ -63,7 +84,10 @@ internal abstract class SecuredBroker : IAsyncDisposable
     {
         internal static async Task<SecuredBroker> CreateAsync(string kafka)
         {
-            var guarded = new ApacheKafka(new KafkaProcess(kafka)) { Address = new(IPAddress.Loopback, KafkaProcess.FreePort()) };
+            var guarded = new ApacheKafka(new KafkaProcess(kafka))
+            {
+                Address = new(IPAddress.Loopback, KafkaProcess.FreePort()),
+            };
             try
             {
                 await guarded.StartBrokerAsync();
@@ -81,19 +105,27 @@ internal abstract class SecuredBroker : IAsyncDisposable
         private async Task StartBrokerAsync()
         {
             var users = string.Concat(Users.Append(SuperUser).Select(static user => $" user_{user}=\"{Password}\""));
-            await process.StartAsync($"LOGIN://{Address}",
-            [
-                $"advertised.listeners=LOGIN://{Address}",
-                "listener.security.protocol.map=LOGIN:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
-                "inter.broker.listener.name=LOGIN",
-                "sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "sasl.mechanism.controller.protocol=PLAIN",
-                .. new[] { "login", "controller" }.Select(name =>
-                    $"listener.name.{name}.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
-                    + $" username=\"{SuperUser}\" password=\"{Password}\"{users};"),
-                "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", $"super.users=User:{SuperUser}",
-                "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0",
-            ]);
-            while (!await IsListeningAsync()) Assert.True(process.IsRunning);
+            await process.StartAsync(
+                $"LOGIN://{Address}",
+                [
+                    $"advertised.listeners=LOGIN://{Address}",
+                    "listener.security.protocol.map=LOGIN:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+                    "inter.broker.listener.name=LOGIN",
+                    "sasl.enabled.mechanisms=PLAIN",
+                    "sasl.mechanism.inter.broker.protocol=PLAIN",
+                    "sasl.mechanism.controller.protocol=PLAIN",
+                    .. new[] { "login", "controller" }.Select(name =>
+                        $"listener.name.{name}.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
+                        + $" username=\"{SuperUser}\" password=\"{Password}\"{users};"
+                    ),
+                    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                    $"super.users=User:{SuperUser}",
+                    "offsets.topic.num.partitions=1",
+                    "group.initial.rebalance.delay.ms=0",
+                ]
+            );
+            while (!await IsListeningAsync())
+                Assert.True(process.IsRunning);
         }
 
         private async Task<bool> IsListeningAsync()
@@ -101,7 +133,10 @@ internal abstract class SecuredBroker : IAsyncDisposable
             try
             {
                 using var client = await ConnectAsync();
-                var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
+                var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+                    new MetadataRequest { Topics = [] },
+                    9
+                );
                 return response.Brokers.Count == 1;
             }
             catch (SocketException)

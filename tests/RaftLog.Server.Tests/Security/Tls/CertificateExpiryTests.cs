@@ -9,7 +9,9 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security.Tls;
 
-/// <summary>An operator hears of a certificate's end before it comes, also when no broker connects for months.</summary>
+/// <summary>
+/// An operator hears of a certificate's end before it comes, also when no broker connects for months.
+/// </summary>
 public sealed class CertificateExpiryTests : IDisposable
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
@@ -29,17 +31,28 @@ public sealed class CertificateExpiryTests : IDisposable
         using var ours = new TestAuthority("ours");
         using var broker = Open(_folder.Write("one", ours.Issue("one", until: 33), ours.Pem));
 
-        for (var i = 0; i < 2; i++) _time.Advance(Day);
+        for (var i = 0; i < 2; i++)
+            _time.Advance(Day);
         Assert.Empty(Lines);
 
-        for (var i = 0; i < 3; i++) _time.Advance(Day);
+        for (var i = 0; i < 3; i++)
+            _time.Advance(Day);
         Assert.Equal(
-            Enumerable.Range(0, 3).Select(static day =>
-                $"tls: The certificate CN=one of cluster.listener.tls expires in {29 - day} days. Renew it: other brokers will reject it once it expires"),
-            Lines);
+            Enumerable
+                .Range(0, 3)
+                .Select(static day =>
+                    $"tls: The certificate CN=one of cluster.listener.tls expires in {29 - day} days. Renew it: other brokers will reject it once it expires"
+                ),
+            Lines
+        );
 
-        for (var i = 0; i < 28; i++) _time.Advance(Day);
-        Assert.StartsWith("tls: The certificate CN=one of cluster.listener.tls has expired", Lines[^1], StringComparison.Ordinal);
+        for (var i = 0; i < 28; i++)
+            _time.Advance(Day);
+        Assert.StartsWith(
+            "tls: The certificate CN=one of cluster.listener.tls has expired",
+            Lines[^1],
+            StringComparison.Ordinal
+        );
         Assert.Equal(31, Lines.Count);
     }
 
@@ -49,7 +62,11 @@ public sealed class CertificateExpiryTests : IDisposable
         using var ours = new TestAuthority("ours", daysLeft: 5);
         using var broker = Open(_folder.Write("one", ours));
 
-        Assert.StartsWith("tls: The certificate CN=ours of cluster.listener.tls expires in 4 days.", Assert.Single(Lines), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "tls: The certificate CN=ours of cluster.listener.tls expires in 4 days.",
+            Assert.Single(Lines),
+            StringComparison.Ordinal
+        );
         Assert.Equal([("cluster.listener.tls", 4)], _shown);
     }
 
@@ -59,13 +76,20 @@ public sealed class CertificateExpiryTests : IDisposable
         var registry = Metrics.NewCustomRegistry();
         var metrics = new CertificateMetrics(Metrics.WithCustomRegistry(registry));
         using var ours = new TestAuthority("ours");
-        using var broker = PeerTls.Open(_folder.Write("one", ours.Issue("one", until: 40), ours.Pem), metrics.Expire, _time, _log.CreateLogger("tls"));
+        using var broker = PeerTls.Open(
+            _folder.Write("one", ours.Issue("one", until: 40), ours.Pem),
+            metrics.Expire,
+            _time,
+            _log.CreateLogger("tls")
+        );
 
         using var text = new MemoryStream();
         await registry.CollectAndExportAsTextAsync(text, TestContext.Current.CancellationToken);
 
         const string name = "raftlog_certificate_expiry_timestamp_seconds{section=\"cluster.listener.tls\"} ";
-        var line = Assert.Single(Encoding.UTF8.GetString(text.ToArray()).Split('\n'), static line => line.StartsWith(name, StringComparison.Ordinal));
+        var line = Assert.Single(Encoding.UTF8.GetString(text.ToArray()).Split('\n'), static line =>
+            line.StartsWith(name, StringComparison.Ordinal)
+        );
         var at = DateTimeOffset.FromUnixTimeSeconds(long.Parse(line[name.Length..], CultureInfo.InvariantCulture));
         Assert.InRange((at - _time.GetUtcNow()).TotalDays, 39, 40.1);
     }
@@ -85,7 +109,13 @@ public sealed class CertificateExpiryTests : IDisposable
 
     private PeerTls Open(PeerTlsOptions files)
     {
-        var broker = PeerTls.Open(files, (section, at) => _shown.Add((section, (int)(at - _time.GetUtcNow()).TotalDays)), _time, _log.CreateLogger("tls"))!; // the files are named
+        // the files are named
+        var broker = PeerTls.Open(
+            files,
+            (section, at) => _shown.Add((section, (int)(at - _time.GetUtcNow()).TotalDays)),
+            _time,
+            _log.CreateLogger("tls")
+        )!;
         broker.Watch();
         return broker;
     }

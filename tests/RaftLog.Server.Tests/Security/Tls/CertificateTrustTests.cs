@@ -17,7 +17,9 @@ public sealed class CertificateTrustTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>The issuer is missing, so .NET would ask for it where the certificate says, and wait for an answer.</summary>
+    /// <summary>
+    /// The issuer is missing, so .NET would ask for it where the certificate says, and wait for an answer.
+    /// </summary>
     [Fact]
     public async Task Nothing_is_fetched_from_an_address_in_a_certificate()
     {
@@ -46,15 +48,26 @@ public sealed class CertificateTrustTests : IDisposable
         using var root = new TestAuthority("root");
         using var ours = new TestAuthority("ours", root);
         using var theirs = new TestAuthority("theirs", root);
-        var (one, other) = (Open(_folder.Write("one", ours)), Open(_folder.Write("other", ours.Issue("other"), ours.Pem, chain: [ours.Pem, root.Pem])));
+        var (one, other) = (
+            Open(_folder.Write("one", ours)),
+            Open(_folder.Write("other", ours.Issue("other"), ours.Pem, chain: [ours.Pem, root.Pem]))
+        );
 
         Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
         Assert.Equal((null, null), await ShakeHandsAsync(other.Dialling(), one.ServerOptions()));
         Assert.Empty(_log.Lines);
 
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(theirs.Issue("a"), theirs.Pem, root.Pem), one.ServerOptions())).Accepting);
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(root.Issue("b"), root.Pem), one.ServerOptions())).Accepting);
-        Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(one.Dialling(), StrangerAccepting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling);
+        Assert.IsType<AuthenticationException>(
+            (
+                await ShakeHandsAsync(StrangerDialling(theirs.Issue("a"), theirs.Pem, root.Pem), one.ServerOptions())
+            ).Accepting
+        );
+        Assert.IsType<AuthenticationException>(
+            (await ShakeHandsAsync(StrangerDialling(root.Issue("b"), root.Pem), one.ServerOptions())).Accepting
+        );
+        Assert.IsType<PeerCertificateException>(
+            (await ShakeHandsAsync(one.Dialling(), StrangerAccepting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling
+        );
     }
 
     /// <summary>Names and serial numbers can be copied; keys cannot.</summary>
@@ -69,14 +82,31 @@ public sealed class CertificateTrustTests : IDisposable
         using var forged = new TestAuthority("ours", isIntermediate ? forgedRoot : null);
         var broker = Open(_folder.Write("broker", ours));
 
-        foreach (var chain in (string[][])[[], [forged.Pem], [ours.Pem], [forged.Pem, forgedRoot.Pem], [ours.Pem, forged.Pem, root.Pem, forgedRoot.Pem]])
+        foreach (
+            var chain in (string[][])
+                [
+                    [],
+                    [forged.Pem],
+                    [ours.Pem],
+                    [forged.Pem, forgedRoot.Pem],
+                    [ours.Pem, forged.Pem, root.Pem, forgedRoot.Pem],
+                ]
+        )
         {
-            Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(forged.Issue("intruder"), chain), broker.ServerOptions())).Accepting);
-            Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(forged.Issue("intruder"), chain))).Dialling);
+            Assert.IsType<AuthenticationException>(
+                (
+                    await ShakeHandsAsync(StrangerDialling(forged.Issue("intruder"), chain), broker.ServerOptions())
+                ).Accepting
+            );
+            Assert.IsType<PeerCertificateException>(
+                (await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(forged.Issue("intruder"), chain))).Dialling
+            );
         }
     }
 
-    /// <summary>A leaked certificate and key allow impersonating that broker, but not issuing other certificates.</summary>
+    /// <summary>
+    /// A leaked certificate and key allow impersonating that broker, but not issuing other certificates.
+    /// </summary>
     [Fact]
     public async Task A_broker_s_certificate_issues_no_others()
     {
@@ -85,7 +115,11 @@ public sealed class CertificateTrustTests : IDisposable
         var broker = Open(_folder.Write("broker", stolen, ours.Pem));
         var made = TestAuthority.IssueWith(stolen, "intruder");
 
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(made, stolen.Certificate, ours.Pem), broker.ServerOptions())).Accepting);
+        Assert.IsType<AuthenticationException>(
+            (
+                await ShakeHandsAsync(StrangerDialling(made, stolen.Certificate, ours.Pem), broker.ServerOptions())
+            ).Accepting
+        );
     }
 
     /// <summary>One certificate for all brokers, without any authority.</summary>
@@ -108,16 +142,32 @@ public sealed class CertificateTrustTests : IDisposable
         using var late = new TestAuthority("late", daysLeft: -2);
 
         AssertRefused(ours.Issue("a", until: -1), ours, @"it expired on \d{4}-\d\d-\d\d \d\d:\d\d UTC; renew it$");
-        AssertRefused(ours.Issue("a", from: 1), ours, @"it is not valid before .* UTC, and this machine's clock reads .* UTC; correct the clock or wait$");
+        AssertRefused(
+            ours.Issue("a", from: 1),
+            ours,
+            @"it is not valid before .* UTC, and this machine's clock reads .* UTC; correct the clock or wait$"
+        );
         AssertRefused(late.Issue("a"), late, @"the certificate of its CA CN=late expired on .*; renew it$");
-        AssertRefused(theirs.Issue("a"), ours, @"it chains to CN=theirs, which is not a trusted CA in .*a\.ca\. If that is an intermediate .*$");
-        AssertRefused(ours.Issue("a", usages: [ServerOnly]), ours, @"its extended key usage does not allow both server and client authentication.*$");
+        AssertRefused(
+            theirs.Issue("a"),
+            ours,
+            @"it chains to CN=theirs, which is not a trusted CA in .*a\.ca\. If that is an intermediate .*$"
+        );
+        AssertRefused(
+            ours.Issue("a", usages: [ServerOnly]),
+            ours,
+            @"its extended key usage does not allow both server and client authentication.*$"
+        );
 
         void AssertRefused((string, string) own, TestAuthority believed, string why)
         {
             var files = _folder.Write("a", own, believed.Pem);
             var rejection = Assert.Throws<BrokerStartException>(() => Open(files));
-            Assert.StartsWith($"cluster.listener.tls.certificate: {files.Certificate} cannot be used: ", rejection.Message, StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"cluster.listener.tls.certificate: {files.Certificate} cannot be used: ",
+                rejection.Message,
+                StringComparison.Ordinal
+            );
             Assert.Matches(why, rejection.Message);
         }
     }
@@ -138,5 +188,7 @@ public sealed class CertificateTrustTests : IDisposable
         }
     }
 
-    private PeerTls Open(PeerTlsOptions files) => PeerTls.Open(files, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"))!; // the files are named
+    // the files are named
+    private PeerTls Open(PeerTlsOptions files) =>
+        PeerTls.Open(files, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"))!;
 }

@@ -34,11 +34,18 @@ public sealed class PeerTlsTests : IDisposable
         using var outsider = new TestAuthority("theirs");
         var acceptor = Open(_folder.Write("broker", authority));
 
-        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(outsider.Issue("intruder")), acceptor.ServerOptions());
+        var (_, accepting) = await ShakeHandsAsync(
+            StrangerDialling(outsider.Issue("intruder")),
+            acceptor.ServerOptions()
+        );
 
         Assert.IsType<AuthenticationException>(accepting);
         var line = Assert.Single(_log.Lines);
-        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: CN=intruder is not trusted: ", line, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "tls: Rejected the certificate of a connecting broker: CN=intruder is not trusted: ",
+            line,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -52,7 +59,11 @@ public sealed class PeerTlsTests : IDisposable
 
         Assert.IsType<PeerCertificateException>(dialling);
         var line = Assert.Single(_log.Lines);
-        Assert.StartsWith("tls: Rejected the certificate of localhost:1: CN=intruder is not trusted: ", line, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "tls: Rejected the certificate of localhost:1: CN=intruder is not trusted: ",
+            line,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -67,10 +78,15 @@ public sealed class PeerTlsTests : IDisposable
                 TargetHost = "localhost",
                 RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == "CN=broker",
             },
-            acceptor.ServerOptions());
+            acceptor.ServerOptions()
+        );
 
         Assert.IsType<AuthenticationException>(accepting);
-        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: no certificate was presented", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "tls: Rejected the certificate of a connecting broker: no certificate was presented",
+            Assert.Single(_log.Lines),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -79,7 +95,10 @@ public sealed class PeerTlsTests : IDisposable
         using var authority = new TestAuthority("ours");
         var acceptor = Open(_folder.Write("broker", authority));
 
-        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(authority.Issue("late", until: -1)), acceptor.ServerOptions());
+        var (_, accepting) = await ShakeHandsAsync(
+            StrangerDialling(authority.Issue("late", until: -1)),
+            acceptor.ServerOptions()
+        );
 
         Assert.IsType<AuthenticationException>(accepting);
         Assert.Contains("CN=late is not trusted", Assert.Single(_log.Lines), StringComparison.Ordinal);
@@ -92,10 +111,14 @@ public sealed class PeerTlsTests : IDisposable
         using var next = new TestAuthority("next");
         var files = _folder.Write("one", authority);
         var (one, other) = (Open(files), Open(_folder.Write("other", next)));
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting);
+        Assert.IsType<AuthenticationException>(
+            (await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting
+        );
 
         File.WriteAllText(files.Key!, "half a file");
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting);
+        Assert.IsType<AuthenticationException>(
+            (await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting
+        );
         _folder.Write("one", next);
 
         Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
@@ -109,13 +132,22 @@ public sealed class PeerTlsTests : IDisposable
         using var authority = new TestAuthority("ours");
         using var next = new TestAuthority("next");
         var files = _folder.Write("one", authority);
-        foreach (var generation in (string[])["before", "after"]) Directory.CreateDirectory(Path.Combine(_folder.Path, generation));
-        var linked = new PeerTlsOptions { Certificate = Link(files.Certificate!), Key = Link(files.Key!), Ca = Link(files.Ca!) };
+        foreach (var generation in (string[])["before", "after"])
+            Directory.CreateDirectory(Path.Combine(_folder.Path, generation));
+        var linked = new PeerTlsOptions
+        {
+            Certificate = Link(files.Certificate!),
+            Key = Link(files.Key!),
+            Ca = Link(files.Ca!),
+        };
         Point("before");
         _folder.Write("one", next);
-        foreach (var path in (string[])[files.Certificate!, files.Key!, files.Ca!]) File.Move(path, Path.Combine(_folder.Path, "after", Path.GetFileName(path)));
+        foreach (var path in (string[])[files.Certificate!, files.Key!, files.Ca!])
+            File.Move(path, Path.Combine(_folder.Path, "after", Path.GetFileName(path)));
         var (one, other) = (Open(linked), Open(_folder.Write("other", next)));
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting);
+        Assert.IsType<AuthenticationException>(
+            (await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting
+        );
 
         Directory.Delete(Path.Combine(_folder.Path, "current"));
         Point("after");
@@ -127,7 +159,10 @@ public sealed class PeerTlsTests : IDisposable
         {
             var name = Path.GetFileName(path);
             File.Move(path, Path.Combine(_folder.Path, "before", name));
-            return File.CreateSymbolicLink(Path.Combine(_folder.Path, $"linked-{name}"), Path.Combine("current", name)).FullName;
+            return File.CreateSymbolicLink(
+                Path.Combine(_folder.Path, $"linked-{name}"),
+                Path.Combine("current", name)
+            ).FullName;
         }
 
         void Point(string folder) => Directory.CreateSymbolicLink(Path.Combine(_folder.Path, "current"), folder);
@@ -141,14 +176,27 @@ public sealed class PeerTlsTests : IDisposable
     {
         using var authority = new TestAuthority("ours");
         var files = _folder.Write("one", authority);
-        var path = key switch { "certificate" => files.Certificate!, "key" => files.Key!, _ => files.Ca! };
+        var path = key switch
+        {
+            "certificate" => files.Certificate!,
+            "key" => files.Key!,
+            _ => files.Ca!,
+        };
         File.WriteAllText(path, "nonsense");
 
         var rejection = Assert.Throws<BrokerStartException>(() => Open(files));
 
-        Assert.StartsWith($"cluster.listener.tls.{key}: {path} cannot be used: ", rejection.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"cluster.listener.tls.{key}: {path} cannot be used: ",
+            rejection.Message,
+            StringComparison.Ordinal
+        );
         File.Delete(path);
-        Assert.StartsWith($"cluster.listener.tls.{key}: {path} cannot be used: ", Assert.Throws<BrokerStartException>(() => Open(files)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"cluster.listener.tls.{key}: {path} cannot be used: ",
+            Assert.Throws<BrokerStartException>(() => Open(files)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -159,13 +207,20 @@ public sealed class PeerTlsTests : IDisposable
         var key = File.ReadAllText(others.Key!);
 
         AssertRefused(key, $"it is not the key of the certificate in {files.Certificate}");
-        AssertRefused(key.Replace("PRIVATE", "ENCRYPTED PRIVATE", StringComparison.Ordinal), "it is encrypted; openssl pkey -in FILE -out NEWFILE decrypts it");
+        AssertRefused(
+            key.Replace("PRIVATE", "ENCRYPTED PRIVATE", StringComparison.Ordinal),
+            "it is encrypted; openssl pkey -in FILE -out NEWFILE decrypts it"
+        );
         AssertRefused(File.ReadAllText(files.Certificate!), "it holds no private key in PEM form");
 
         void AssertRefused(string text, string why)
         {
             File.WriteAllText(files.Key!, text);
-            Assert.EndsWith($"{files.Key} cannot be used: {why}", Assert.Throws<BrokerStartException>(() => Open(files)).Message, StringComparison.Ordinal);
+            Assert.EndsWith(
+                $"{files.Key} cannot be used: {why}",
+                Assert.Throws<BrokerStartException>(() => Open(files)).Message,
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -173,16 +228,35 @@ public sealed class PeerTlsTests : IDisposable
     public void Half_of_it_is_refused_and_none_of_it_is_no_tls()
     {
         var options = new BrokerOptions();
-        Assert.DoesNotContain(BrokerOptionsChecks.Of(options), e => e.ToString().Contains("tls", StringComparison.Ordinal));
-        Assert.Null(PeerTls.Open(options.Cluster.Listener.Tls, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls")));
+        Assert.DoesNotContain(BrokerOptionsChecks.Of(options), e =>
+            e.ToString().Contains("tls", StringComparison.Ordinal)
+        );
+        Assert.Null(
+            PeerTls.Open(
+                options.Cluster.Listener.Tls,
+                static (_, _) => { },
+                TimeProvider.System,
+                _log.CreateLogger("tls")
+            )
+        );
         options.Cluster.Listener.Tls.Certificate = "node.crt";
 
         var errors = BrokerOptionsChecks.Of(options).Select(e => e.ToString()).ToList();
 
         Assert.Equal(2, errors.Count);
-        Assert.Contains("cluster.listener.tls.key: is required because cluster.listener.tls.certificate is set", errors[0], StringComparison.Ordinal);
-        Assert.Contains("cluster.listener.tls.ca: is required because cluster.listener.tls.certificate is set", errors[1], StringComparison.Ordinal);
+        Assert.Contains(
+            "cluster.listener.tls.key: is required because cluster.listener.tls.certificate is set",
+            errors[0],
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "cluster.listener.tls.ca: is required because cluster.listener.tls.certificate is set",
+            errors[1],
+            StringComparison.Ordinal
+        );
     }
 
-    private PeerTls Open(PeerTlsOptions files) => PeerTls.Open(files, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"))!; // the files are named
+    // the files are named
+    private PeerTls Open(PeerTlsOptions files) =>
+        PeerTls.Open(files, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"))!;
 }

@@ -18,14 +18,21 @@ internal sealed class TestAuthority : IDisposable
 
         // Always the same serial number: who forges an authority copies it.
         using var bare = request.Create(
-            issuer?._certificate.SubjectName ?? request.SubjectName, X509SignatureGenerator.CreateForECDsa(issuer?._certificate.GetECDsaPrivateKey() ?? key), from, until, [7]);
+            issuer?._certificate.SubjectName ?? request.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(issuer?._certificate.GetECDsaPrivateKey() ?? key),
+            from,
+            until,
+            [7]
+        );
         _certificate = bare.CopyWithPrivateKey(key);
     }
 
     internal string Pem => _certificate.ExportCertificatePem();
 
     /// <summary>The authority's own certificate and key.</summary>
-    internal (string Certificate, string Key) Self => (Pem, _certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()); // made with one
+    // made with one
+    internal (string Certificate, string Key) Self =>
+        (Pem, _certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
 
     public void Dispose() => _certificate.Dispose();
 
@@ -37,19 +44,36 @@ internal sealed class TestAuthority : IDisposable
     /// <param name="issuerAddress">Where it says that its issuer's certificate can be fetched.</param>
     /// <param name="extension">One more extension.</param>
     internal (string Certificate, string Key) Issue(
-        string name, int from = -20, int until = 1000, string[]? usages = null, string? issuerAddress = null, X509Extension? extension = null)
+        string name,
+        int from = -20,
+        int until = 1000,
+        string[]? usages = null,
+        string? issuerAddress = null,
+        X509Extension? extension = null
+    )
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        if (usages is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([.. usages.Select(static usage => new Oid(usage))], critical: false));
-        if (extension is not null) request.CertificateExtensions.Add(extension);
-        if (issuerAddress is not null) request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [issuerAddress]));
+        if (usages is not null)
+            request.CertificateExtensions.Add(
+                new X509EnhancedKeyUsageExtension([.. usages.Select(static usage => new Oid(usage))], critical: false)
+            );
+        if (extension is not null)
+            request.CertificateExtensions.Add(extension);
+        if (issuerAddress is not null)
+            request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [issuerAddress]));
         return (Sign(_certificate, request, from, until, [1, ++_serial]), key.ExportPkcs8PrivateKeyPem());
     }
 
     /// <summary>A certificate, as PEM, for a public key of any algorithm.</summary>
     internal string IssueForKey(PublicKey key) =>
-        Sign(_certificate, new CertificateRequest(new X500DistinguishedName("CN=any"), key, HashAlgorithmName.SHA256), -1, 1, [1, ++_serial]);
+        Sign(
+            _certificate,
+            new CertificateRequest(new X500DistinguishedName("CN=any"), key, HashAlgorithmName.SHA256),
+            -1,
+            1,
+            [1, ++_serial]
+        );
 
     /// <summary>A revocation list that names these certificates, as PEM.</summary>
     internal string Revoke(params string[] certificates)
@@ -61,7 +85,10 @@ internal sealed class TestAuthority : IDisposable
             list.AddEntry(certificate);
         }
 
-        return PemEncoding.WriteString("X509 CRL", list.Build(_certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256));
+        return PemEncoding.WriteString(
+            "X509 CRL",
+            list.Build(_certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256)
+        );
     }
 
     /// <summary>Issues a certificate signed by the given certificate and key, even if the issuer is not a CA.</summary>
@@ -69,13 +96,22 @@ internal sealed class TestAuthority : IDisposable
     {
         using var certificate = X509Certificate2.CreateFromPem(issuer.Certificate, issuer.Key);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return (Sign(certificate, new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256), -1, 1, [9]), key.ExportPkcs8PrivateKeyPem());
+        return (
+            Sign(certificate, new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256), -1, 1, [9]),
+            key.ExportPkcs8PrivateKeyPem()
+        );
     }
 
     private static string Sign(X509Certificate2 issuer, CertificateRequest request, int from, int until, byte[] serial)
     {
         var signer = X509SignatureGenerator.CreateForECDsa(issuer.GetECDsaPrivateKey()!); // an issuer has one
-        using var certificate = request.Create(issuer.SubjectName, signer, DateTimeOffset.UtcNow.AddDays(from), DateTimeOffset.UtcNow.AddDays(until), serial);
+        using var certificate = request.Create(
+            issuer.SubjectName,
+            signer,
+            DateTimeOffset.UtcNow.AddDays(from),
+            DateTimeOffset.UtcNow.AddDays(until),
+            serial
+        );
         return certificate.ExportCertificatePem();
     }
 }

@@ -9,13 +9,27 @@ internal sealed class TlsFolder : IDisposable
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 
-    /// <summary>Writes the TLS files of a broker that has a certificate from <paramref name="issuer"/> and trusts <paramref name="believed"/>.</summary>
-    internal PeerTlsOptions Write(string name, TestAuthority issuer, TestAuthority? believed = null) => Write(name, issuer.Issue(name), (believed ?? issuer).Pem);
+    /// <summary>
+    /// Writes the TLS files of a broker that has a certificate from <paramref name="issuer"/> and trusts
+    /// <paramref name="believed"/>.
+    /// </summary>
+    internal PeerTlsOptions Write(string name, TestAuthority issuer, TestAuthority? believed = null) =>
+        Write(name, issuer.Issue(name), (believed ?? issuer).Pem);
 
     /// <summary>The files of a broker with this certificate.</summary>
-    internal PeerTlsOptions Write(string name, (string Certificate, string Key) own, string authorities, params string[] chain)
+    internal PeerTlsOptions Write(
+        string name,
+        (string Certificate, string Key) own,
+        string authorities,
+        params string[] chain
+    )
     {
-        var files = new PeerTlsOptions { Certificate = In($"{name}.crt"), Key = In($"{name}.key"), Ca = In($"{name}.ca") };
+        var files = new PeerTlsOptions
+        {
+            Certificate = In($"{name}.crt"),
+            Key = In($"{name}.key"),
+            Ca = In($"{name}.ca"),
+        };
         File.WriteAllText(files.Certificate!, string.Join('\n', [own.Certificate, .. chain]));
         File.WriteAllText(files.Key!, own.Key);
         File.WriteAllText(files.Ca!, authorities);

@@ -8,27 +8,43 @@ using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Tests.Security.Tls;
 
-/// <summary>TLS handshakes over loopback, with brokers and with test peers that present arbitrary certificates and skip validation.</summary>
+/// <summary>
+/// TLS handshakes over loopback, with brokers and with test peers that present arbitrary certificates and skip
+/// validation.
+/// </summary>
 internal static class TlsHandshake
 {
-    internal static SslClientAuthenticationOptions Dialling(this PeerTls broker) => broker.ClientOptions(new PeerAddress("localhost", 1));
+    internal static SslClientAuthenticationOptions Dialling(this PeerTls broker) =>
+        broker.ClientOptions(new PeerAddress("localhost", 1));
 
     /// <summary>Options for a TLS client that presents this certificate.</summary>
-    internal static SslClientAuthenticationOptions StrangerDialling((string Certificate, string Key) shown, params string[] chain) => new()
-    {
-        TargetHost = "localhost",
-        ClientCertificateContext = Context(shown, chain),
+    internal static SslClientAuthenticationOptions StrangerDialling(
+        (string Certificate, string Key) shown,
+        params string[] chain
+    ) =>
+        new()
+        {
+            TargetHost = "localhost",
+            ClientCertificateContext = Context(shown, chain),
 #pragma warning disable CA5359 // These tests need a peer that skips certificate validation; the product has none.
-        RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359
-    };
+        };
 
     /// <summary>Options for a TLS server that presents this certificate.</summary>
-    internal static SslServerAuthenticationOptions StrangerAccepting((string Certificate, string Key) shown, params string[] chain) =>
-        new() { ServerCertificateContext = Context(shown, chain) };
+    internal static SslServerAuthenticationOptions StrangerAccepting(
+        (string Certificate, string Key) shown,
+        params string[] chain
+    ) => new() { ServerCertificateContext = Context(shown, chain) };
 
-    /// <summary>What each side ends with. A byte each way proves that both have taken the other's certificate: a client learns of a refusal only when it reads.</summary>
-    internal static async Task<(Exception? Dialling, Exception? Accepting)> ShakeHandsAsync(SslClientAuthenticationOptions dialler, SslServerAuthenticationOptions acceptor)
+    /// <summary>
+    /// What each side ends with. A byte each way proves that both have taken the other's certificate: a client learns
+    /// of a refusal only when it reads.
+    /// </summary>
+    internal static async Task<(Exception? Dialling, Exception? Accepting)> ShakeHandsAsync(
+        SslClientAuthenticationOptions dialler,
+        SslServerAuthenticationOptions acceptor
+    )
     {
         var cancel = TestContext.Current.CancellationToken;
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -45,7 +61,11 @@ internal static class TlsHandshake
     }
 
     private static SslStreamCertificateContext Context((string Certificate, string Key) shown, string[] chain) =>
-        SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(shown.Certificate, shown.Key), [.. chain.Select(static pem => X509Certificate2.CreateFromPem(pem))], offline: true);
+        SslStreamCertificateContext.Create(
+            X509Certificate2.CreateFromPem(shown.Certificate, shown.Key),
+            [.. chain.Select(static pem => X509Certificate2.CreateFromPem(pem))],
+            offline: true
+        );
 
     private static async Task<Exception?> OutcomeAsync(SslStream stream, Func<Task> shakeHands, TcpClient socket)
     {

@@ -12,7 +12,8 @@ internal static class BuiltInAssignors
     {
         foreach (var assignor in All)
         {
-            if (assignor.Name == name) return assignor;
+            if (assignor.Name == name)
+                return assignor;
         }
 
         return null;

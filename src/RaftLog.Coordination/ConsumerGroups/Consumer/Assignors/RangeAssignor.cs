@@ -1,9 +1,9 @@
 namespace RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 
 /// <summary>
-/// Assigns contiguous ranges of each topic's partitions to its subscribers, in id order; the first subscribers get one extra if the count does not
-/// divide evenly. Topics with the same subscribers and partition count are co-partitioned. Static members are ordered by instance id, so a restart
-/// does not change the assignment.
+/// Assigns contiguous ranges of each topic's partitions to its subscribers, in id order; the first subscribers get one
+/// extra if the count does not divide evenly. Topics with the same subscribers and partition count are co-partitioned.
+/// Static members are ordered by instance id, so a restart does not change the assignment.
 /// </summary>
 internal sealed class RangeAssignor : IAssignor
 {
@@ -11,7 +11,8 @@ internal sealed class RangeAssignor : IAssignor
 
     public IReadOnlyList<PartitionSet> Assign(AssignorInput input)
     {
-        var order = Enumerable.Range(0, input.Members.Count)
+        var order = Enumerable
+            .Range(0, input.Members.Count)
             .OrderBy(i => input.Members[i].InstanceId ?? input.Members[i].Id, StringComparer.Ordinal)
             .ThenBy(i => input.Members[i].Id, StringComparer.Ordinal)
             .ToList();
@@ -20,7 +21,8 @@ internal sealed class RangeAssignor : IAssignor
         {
             foreach (var topic in input.Members[i].Topics)
             {
-                if (!subscribers.TryGetValue(topic, out var list)) subscribers.Add(topic, list = []);
+                if (!subscribers.TryGetValue(topic, out var list))
+                    subscribers.Add(topic, list = []);
                 list.Add(i);
             }
         }
@@ -32,7 +34,8 @@ internal sealed class RangeAssignor : IAssignor
             var next = 0;
             for (var place = 0; place < members.Count; place++)
             {
-                for (var count = each + (place < more ? 1 : 0); count > 0; count--) assigned[members[place]].Add(new TopicIdPartition(topic, next++));
+                for (var count = each + (place < more ? 1 : 0); count > 0; count--)
+                    assigned[members[place]].Add(new TopicIdPartition(topic, next++));
             }
         }
 

@@ -22,11 +22,19 @@ public sealed class AclApisTests : IDisposable
     [InlineData(3)]
     public async Task Rules_are_described_by_resource(short version)
     {
-        var created = await CreateAsync(version, Row(Topic, "orders", Literal, 3), Row(Topic, "orders", Literal, 4), Row(Topic, "orders", Prefixed, 3), Row(Group, "g", Literal, 3));
+        var created = await CreateAsync(
+            version,
+            Row(Topic, "orders", Literal, 3),
+            Row(Topic, "orders", Literal, 4),
+            Row(Topic, "orders", Prefixed, 3),
+            Row(Group, "g", Literal, 3)
+        );
 
         var described = await DescribeAsync(version, Topic, "orders");
 
-        Assert.All(created.Results, static row => Assert.Equal((ErrorCode.None, null), (row.ErrorCode, row.ErrorMessage)));
+        Assert.All(created.Results, static row =>
+            Assert.Equal((ErrorCode.None, null), (row.ErrorCode, row.ErrorMessage))
+        );
         Assert.Equal(["2 orders 3: 3 4", "2 orders 4: 3"], described);
     }
 
@@ -35,17 +43,35 @@ public sealed class AclApisTests : IDisposable
     {
         await CreateAsync(3, Row(Topic, "orders", Literal, 3), Row(Group, "g", Literal, 3));
 
-        var response = await _bench.RoundTripAsync<DeleteAclsRequest, DeleteAclsResponse>(new DeleteAclsRequest
-        {
-            Filters =
-            [
-                new() { ResourceTypeFilter = Topic, PatternTypeFilter = Any, Operation = Any, PermissionType = Any },
-                new() { ResourceTypeFilter = 99, PatternTypeFilter = Any, Operation = Any, PermissionType = Any },
-            ],
-        }, 3);
+        var response = await _bench.RoundTripAsync<DeleteAclsRequest, DeleteAclsResponse>(
+            new DeleteAclsRequest
+            {
+                Filters =
+                [
+                    new()
+                    {
+                        ResourceTypeFilter = Topic,
+                        PatternTypeFilter = Any,
+                        Operation = Any,
+                        PermissionType = Any,
+                    },
+                    new()
+                    {
+                        ResourceTypeFilter = 99,
+                        PatternTypeFilter = Any,
+                        Operation = Any,
+                        PermissionType = Any,
+                    },
+                ],
+            },
+            3
+        );
 
         Assert.Equal("orders", Assert.Single(response.FilterResults[0].MatchingAcls).ResourceName);
-        Assert.Equal((ErrorCode.InvalidRequest, "Unknown patternFilter."), (response.FilterResults[1].ErrorCode, response.FilterResults[1].ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.InvalidRequest, "Unknown patternFilter."),
+            (response.FilterResults[1].ErrorCode, response.FilterResults[1].ErrorMessage)
+        );
         Assert.Equal(["3 g 3: 3"], await DescribeAsync(3, Any, null));
         Assert.Empty(await DescribeAsync(3, 99, null));
     }
@@ -60,24 +86,37 @@ public sealed class AclApisTests : IDisposable
         Assert.Single(_bench.Cluster.Image.Acls);
     }
 
-    private static CreateAclsRequest.AclCreation Row(sbyte type, string name, sbyte pattern, sbyte operation) => new()
-    {
-        ResourceType = type,
-        ResourceName = name,
-        ResourcePatternType = pattern,
-        Principal = "User:alice",
-        Host = "*",
-        Operation = operation,
-        PermissionType = (sbyte)AclPermission.Allow,
-    };
+    private static CreateAclsRequest.AclCreation Row(sbyte type, string name, sbyte pattern, sbyte operation) =>
+        new()
+        {
+            ResourceType = type,
+            ResourceName = name,
+            ResourcePatternType = pattern,
+            Principal = "User:alice",
+            Host = "*",
+            Operation = operation,
+            PermissionType = (sbyte)AclPermission.Allow,
+        };
 
     private Task<CreateAclsResponse> CreateAsync(short version, params CreateAclsRequest.AclCreation[] rows) =>
-        _bench.RoundTripAsync<CreateAclsRequest, CreateAclsResponse>(new CreateAclsRequest { Creations = [.. rows] }, version);
+        _bench.RoundTripAsync<CreateAclsRequest, CreateAclsResponse>(
+            new CreateAclsRequest { Creations = [.. rows] },
+            version
+        );
 
     private async Task<IEnumerable<string>> DescribeAsync(short version, sbyte type, string? name)
     {
-        var request = new DescribeAclsRequest { ResourceTypeFilter = type, ResourceNameFilter = name, PatternTypeFilter = Any, Operation = Any, PermissionType = Any };
+        var request = new DescribeAclsRequest
+        {
+            ResourceTypeFilter = type,
+            ResourceNameFilter = name,
+            PatternTypeFilter = Any,
+            Operation = Any,
+            PermissionType = Any,
+        };
         var response = await _bench.RoundTripAsync<DescribeAclsRequest, DescribeAclsResponse>(request, version);
-        return response.Resources.Select(static row => $"{row.ResourceType} {row.ResourceName} {row.PatternType}: {string.Join(' ', row.Acls.Select(static acl => acl.Operation))}");
+        return response.Resources.Select(static row =>
+            $"{row.ResourceType} {row.ResourceName} {row.PatternType}: {string.Join(' ', row.Acls.Select(static acl => acl.Operation))}"
+        );
     }
 }

@@ -29,10 +29,16 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
 /// <summary>
-/// The admin handlers over real metadata and no partitions, called without sockets. Every question and every answer goes through the codec
-/// in the version asked, and no handler may ask for a permission that its row does not declare.
+/// The admin handlers over real metadata and no partitions, called without sockets. Every question and every answer
+/// goes through the codec in the version asked, and no handler may ask for a permission that its row does not declare.
 /// </summary>
-internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirectories, IMetadataQuorum, IBlockingThreads, IAuthorizer
+internal sealed class AdminHarness
+    : IDisposable,
+        IPartitionLookup,
+        ILogDirectories,
+        IMetadataQuorum,
+        IBlockingThreads,
+        IAuthorizer
 {
     internal static readonly Guid NodeUuid = new("11111111-2222-3333-4444-555555555555");
 
@@ -44,13 +50,14 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
     private TaskCompletionSource<MetadataImage>? _change;
 
     internal AdminHarness(params (string Name, string Value)[] configs)
-        : this(ClusterFeatures.FormatLevelMax, configs)
-    {
-    }
+        : this(ClusterFeatures.FormatLevelMax, configs) { }
 
     internal AdminHarness(int formatLevel, params (string Name, string Value)[] configs)
     {
-        var statics = StaticConfigs.Create(configs.Select(static c => KeyValuePair.Create(c.Name, c.Value)), out var problems);
+        var statics = StaticConfigs.Create(
+            configs.Select(static c => KeyValuePair.Create(c.Name, c.Value)),
+            out var problems
+        );
         Assert.Empty(problems);
         _quotas = new ClientQuotas(Time, new TestMetrics());
         Cluster = new TestClusterMetadata(NodeUuid, statics, (_, after) => Changed(after), formatLevel);
@@ -82,7 +89,13 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
             Transactions = _transactions,
             LogDirectories = this,
             Transfers = Transfers,
-            UncleanElections = new UncleanElections(Cluster, static (_, _, _) => [], new NoPeerCalls(), Time, NullLogger.Instance),
+            UncleanElections = new UncleanElections(
+                Cluster,
+                static (_, _, _) => [],
+                new NoPeerCalls(),
+                Time,
+                NullLogger.Instance
+            ),
             Time = Time,
             Logger = NullLogger.Instance,
             Fetch = new FetchOptions(),
@@ -105,20 +118,35 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
     /// <summary>The first error the last answered request noted, which metrics count.</summary>
     internal ErrorCode Noted { get; private set; }
 
-    public StateMachineReplicaStatus Status { get; set; } = new(
-        ReplicaHealth.Healthy,
-        true,
-        new NodeId(1),
-        new Term(3),
-        new LogIndex(7),
-        new LogIndex(8),
-        new RaftConfiguration { Voters = [new Member(new NodeId(1), NodeUuid)] });
+    public StateMachineReplicaStatus Status { get; set; } =
+        new(
+            ReplicaHealth.Healthy,
+            true,
+            new NodeId(1),
+            new Term(3),
+            new LogIndex(7),
+            new LogIndex(8),
+            new RaftConfiguration { Voters = [new Member(new NodeId(1), NodeUuid)] }
+        );
 
     /// <summary>The members of the metadata group as this broker knows them, which leads it.</summary>
     public List<PeerProgress> Members { get; } =
-        [new(new Member(new NodeId(1), NodeUuid), IsVoter: true, new LogIndex(8), new LogIndex(8), IsActive: true, IsInSync: true, false, false, LagTicks: 0)];
+    [
+        new(
+            new Member(new NodeId(1), NodeUuid),
+            IsVoter: true,
+            new LogIndex(8),
+            new LogIndex(8),
+            IsActive: true,
+            IsInSync: true,
+            false,
+            false,
+            LagTicks: 0
+        ),
+    ];
 
-    public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() => Task.FromResult<IReadOnlyList<PeerProgress>>(Members);
+    public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() =>
+        Task.FromResult<IReadOnlyList<PeerProgress>>(Members);
 
     /// <summary>Has the metadata group's configuration follow what is decided about its voters.</summary>
     internal void VotersFollow() => _votersFollow = true;
@@ -143,7 +171,8 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
         var versions = new TheoryData<ApiKey, short>();
         foreach (var row in bench.Rows.Where(only ?? (static _ => true)))
         {
-            for (var version = row.Versions.Lowest; version <= row.Versions.Highest; version++) versions.Add(row.Key, version);
+            for (var version = row.Versions.Lowest; version <= row.Versions.Highest; version++)
+                versions.Add(row.Key, version);
         }
 
         return versions;
@@ -168,15 +197,23 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
 
     public bool TryRun(IThreadPoolWorkItem work) => false;
 
-    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Allows(context, operation, resource, "");
+    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
+        Allows(context, operation, resource, "");
 
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail)
+    public bool Allows(
+        IAuthorizableRequest context,
+        AclOperation operation,
+        AclResource resource,
+        string name,
+        OnDenial onDenial = OnDenial.Fail
+    )
     {
         // The bits of authorized-operations fields are no permission anything depends on.
         Asking = context.Client;
         var asked = Rows.Single(row => row.Key == context.Api);
         var isDeclared = asked.Checks.Contains(new AccessCheck(operation, resource));
-        if (!isDeclared) Assert.True(ReportsOperations(asked.Key), $"{asked.Key} asks for {operation} on {resource} undeclared");
+        if (!isDeclared)
+            Assert.True(ReportsOperations(asked.Key), $"{asked.Key} asks for {operation} on {resource} undeclared");
         return Allowed(operation, resource, name);
     }
 
@@ -191,7 +228,9 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
     {
         if (_votersFollow && !image.MetadataVoters.IsEmpty)
         {
-            var voters = image.MetadataVoters.Select(id => new Member(new NodeId(id), image.Brokers[id].NodeUuid)).ToList();
+            var voters = image
+                .MetadataVoters.Select(id => new Member(new NodeId(id), image.Brokers[id].NodeUuid))
+                .ToList();
             Status = Status with { Configuration = new RaftConfiguration { Voters = voters } };
         }
 
@@ -209,34 +248,47 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
     /// <summary>The directory id of a broker that <see cref="RegisterAsync"/> registers.</summary>
     internal static Guid DirectoryOf(int id) => new(id, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    internal Task RegisterAsync(int id, bool fenced = false, string listener = TestClusterMetadata.Listener) => Cluster.DecideAsync(
-        machine =>
-        {
-            var register = machine.DecideRegisterBroker(new BrokerImage
+    internal Task RegisterAsync(int id, bool fenced = false, string listener = TestClusterMetadata.Listener) =>
+        Cluster.DecideAsync(
+            machine =>
             {
-                Id = new NodeId(id),
-                NodeUuid = DirectoryOf(id),
-                Endpoints = [new BrokerEndpoint(listener, $"broker{id}.test", 19090 + id, "PLAINTEXT")],
-                FormatLevelMin = ClusterFeatures.FormatLevelMin,
-                FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                IsFenced = fenced,
-            });
-            Assert.True(register.Result.Succeeded);
-            return register;
-        },
-        CancellationToken.None);
+                var register = machine.DecideRegisterBroker(
+                    new BrokerImage
+                    {
+                        Id = new NodeId(id),
+                        NodeUuid = DirectoryOf(id),
+                        Endpoints = [new BrokerEndpoint(listener, $"broker{id}.test", 19090 + id, "PLAINTEXT")],
+                        FormatLevelMin = ClusterFeatures.FormatLevelMin,
+                        FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                        IsFenced = fenced,
+                    }
+                );
+                Assert.True(register.Result.Succeeded);
+                return register;
+            },
+            CancellationToken.None
+        );
 
     internal Task<TResponse> RoundTripAsync<TRequest, TResponse>(TRequest request, short version)
         where TRequest : class, IKafkaMessage<TRequest>
-        where TResponse : class, IKafkaMessage<TResponse> => Cast<TResponse>(RoundTripAsync(TRequest.Api, request, version));
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        Cast<TResponse>(RoundTripAsync(TRequest.Api, request, version));
 
     internal async Task<IWireMessage> RoundTripAsync(ApiKey api, IWireMessage request, short version)
     {
         var output = new ArrayBufferWriter<byte>();
         FrameEncoder.WriteRequest(output, api, version, 1, "bench", request);
-        Assert.Equal(DecodeStatus.Done, RequestDecoder.TryDecode(output.WrittenMemory[4..], out var header, out var body));
+        Assert.Equal(
+            DecodeStatus.Done,
+            RequestDecoder.TryDecode(output.WrittenMemory[4..], out var header, out var body)
+        );
         var responses = new RecordingResponseQueue();
-        var context = new RequestContext(responses, new ClientIdentity(TestClusterMetadata.Listener, new IPEndPoint(IPAddress.Loopback, 1)), header, TimeProvider.System);
+        var context = new RequestContext(
+            responses,
+            new ClientIdentity(TestClusterMetadata.Listener, new IPEndPoint(IPAddress.Loopback, 1)),
+            header,
+            TimeProvider.System
+        );
         Rows.Single(row => row.Key == api).Handler.Handle(context, body!); // decoded
 
         await responses.Answered.WaitAsync(TestContext.Current.CancellationToken);
@@ -244,13 +296,18 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
         Noted = context.FirstError;
         output.ResetWrittenCount();
         FrameEncoder.WriteResponse(output, api, version, 1, context.Response);
-        Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(output.WrittenMemory[4..], api, version, out _, out var decoded));
+        Assert.Equal(
+            DecodeStatus.Done,
+            ResponseDecoder.TryDecode(output.WrittenMemory[4..], api, version, out _, out var decoded)
+        );
         return decoded!; // decoded
     }
 
-    private static bool ReportsOperations(ApiKey api) => api is ApiKey.DescribeCluster or ApiKey.DescribeTopicPartitions;
+    private static bool ReportsOperations(ApiKey api) =>
+        api is ApiKey.DescribeCluster or ApiKey.DescribeTopicPartitions;
 
-    private static async Task<TResponse> Cast<TResponse>(Task<IWireMessage> response) => Assert.IsType<TResponse>(await response);
+    private static async Task<TResponse> Cast<TResponse>(Task<IWireMessage> response) =>
+        Assert.IsType<TResponse>(await response);
 
     internal sealed class FakeTransfers : ILeadershipTransfers
     {
@@ -259,10 +316,14 @@ internal sealed class AdminHarness : IDisposable, IPartitionLookup, ILogDirector
         internal ErrorCode Outcome { get; set; }
 
         public Task<IReadOnlyDictionary<RaftGroupId, ErrorCode>> TransferAsync(
-            IReadOnlyCollection<LeadershipTransfer> transfers, CancellationToken cancellationToken)
+            IReadOnlyCollection<LeadershipTransfer> transfers,
+            CancellationToken cancellationToken
+        )
         {
             Asked.AddRange(transfers);
-            return Task.FromResult<IReadOnlyDictionary<RaftGroupId, ErrorCode>>(transfers.ToDictionary(static t => t.Group, _ => Outcome));
+            return Task.FromResult<IReadOnlyDictionary<RaftGroupId, ErrorCode>>(
+                transfers.ToDictionary(static t => t.Group, _ => Outcome)
+            );
         }
     }
 

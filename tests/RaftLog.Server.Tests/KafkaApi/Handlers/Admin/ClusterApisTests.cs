@@ -19,10 +19,14 @@ public sealed class ClusterApisTests
 
         var response = await DescribeAsync(bench, new());
 
-        Assert.Equal((ErrorCode.None, null, bench.Cluster.ClusterId, 1), (response.ErrorCode, response.ErrorMessage, response.ClusterId, response.ControllerId));
+        Assert.Equal(
+            (ErrorCode.None, null, bench.Cluster.ClusterId, 1),
+            (response.ErrorCode, response.ErrorMessage, response.ClusterId, response.ControllerId)
+        );
         Assert.Equal(
             [(1, "broker.test", 19092, "r1", false), (2, "broker2.test", 19092, null, false)],
-            response.Brokers.Select(static b => (b.BrokerId, b.Host, b.Port, b.Rack, b.IsFenced)));
+            response.Brokers.Select(static b => (b.BrokerId, b.Host, b.Port, b.Rack, b.IsFenced))
+        );
         Assert.Equal(int.MinValue, response.ClusterAuthorizedOperations);
     }
 
@@ -60,7 +64,11 @@ public sealed class ClusterApisTests
     }
 
     [Theory]
-    [InlineData(2, ErrorCode.MismatchedEndpointType, "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER")]
+    [InlineData(
+        2,
+        ErrorCode.MismatchedEndpointType,
+        "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER"
+    )]
     [InlineData(0, ErrorCode.UnsupportedEndpointType, "Unsupported endpoint type 0")]
     [InlineData(7, ErrorCode.UnsupportedEndpointType, "Unsupported endpoint type 7")]
     public async Task Only_brokers_can_be_described(sbyte endpointType, ErrorCode error, string message)
@@ -82,7 +90,8 @@ public sealed class ClusterApisTests
         bench.Allowed = static (operation, _, _) => operation != AclOperation.Describe;
         var none = await DescribeAsync(bench, new() { IncludeClusterAuthorizedOperations = true });
 
-        // Create 5, alter 7, describe 8, cluster action 9, describe configs 10, alter configs 11, idempotent write 12 (KP-26).
+        // Create 5, alter 7, describe 8, cluster action 9, describe configs 10, alter configs 11, idempotent write 12
+        // (KP-26).
         Assert.Equal(0b1_1111_1010_0000, all.ClusterAuthorizedOperations);
         Assert.Equal((1 << 7) | (1 << 8), some.ClusterAuthorizedOperations);
         Assert.Equal(0, none.ClusterAuthorizedOperations);
@@ -104,20 +113,56 @@ public sealed class ClusterApisTests
             },
         };
 
-        bench.Members.Add(new(new Member(new NodeId(2), leaving), IsVoter: true, new LogIndex(6), new LogIndex(5), IsActive: true, IsInSync: false, false, false, LagTicks: 0));
-        bench.Members.Add(new(new Member(new NodeId(5), learner), IsVoter: false, new LogIndex(0), new LogIndex(0), IsActive: false, IsInSync: false, false, false, LagTicks: 0));
+        bench.Members.Add(
+            new(
+                new Member(new NodeId(2), leaving),
+                IsVoter: true,
+                new LogIndex(6),
+                new LogIndex(5),
+                IsActive: true,
+                IsInSync: false,
+                false,
+                false,
+                LagTicks: 0
+            )
+        );
+        bench.Members.Add(
+            new(
+                new Member(new NodeId(5), learner),
+                IsVoter: false,
+                new LogIndex(0),
+                new LogIndex(0),
+                IsActive: false,
+                IsInSync: false,
+                false,
+                false,
+                LagTicks: 0
+            )
+        );
 
         var response = await QuorumAsync(bench, DescribeQuorum("__cluster_metadata", 0), 2);
 
         var topic = Assert.Single(response.Topics);
         var row = Assert.Single(topic.Partitions);
-        Assert.Equal((ErrorCode.None, null, "__cluster_metadata"), (response.ErrorCode, response.ErrorMessage, topic.TopicName));
-        Assert.Equal((ErrorCode.None, null, 0, 1, 3, 8L), (row.ErrorCode, row.ErrorMessage, row.PartitionIndex, row.LeaderId, row.LeaderEpoch, row.HighWatermark));
+        Assert.Equal(
+            (ErrorCode.None, null, "__cluster_metadata"),
+            (response.ErrorCode, response.ErrorMessage, topic.TopicName)
+        );
+        Assert.Equal(
+            (ErrorCode.None, null, 0, 1, 3, 8L),
+            (row.ErrorCode, row.ErrorMessage, row.PartitionIndex, row.LeaderId, row.LeaderEpoch, row.HighWatermark)
+        );
         var nowMs = bench.Time.GetUtcNow().ToUnixTimeMilliseconds();
         Assert.Equal(
             [(1, AdminHarness.NodeUuid, 9L, nowMs, nowMs), (2, leaving, 7L, nowMs, -1L)],
-            row.CurrentVoters.Select(static v => (v.ReplicaId, v.ReplicaDirectoryId, v.LogEndOffset, v.LastFetchTimestamp, v.LastCaughtUpTimestamp)));
-        Assert.Equal([(5, learner, 1L)], row.Observers.Select(static o => (o.ReplicaId, o.ReplicaDirectoryId, o.LogEndOffset)));
+            row.CurrentVoters.Select(static v =>
+                (v.ReplicaId, v.ReplicaDirectoryId, v.LogEndOffset, v.LastFetchTimestamp, v.LastCaughtUpTimestamp)
+            )
+        );
+        Assert.Equal(
+            [(5, learner, 1L)],
+            row.Observers.Select(static o => (o.ReplicaId, o.ReplicaDirectoryId, o.LogEndOffset))
+        );
         Assert.Equal([1, 2], response.Nodes.Select(static node => node.NodeId));
         var listener = Assert.Single(response.Nodes[0].Listeners);
         Assert.Equal(("EXTERNAL", "broker.test", (ushort)19092), (listener.Name, listener.Host, listener.Port));
@@ -130,11 +175,14 @@ public sealed class ClusterApisTests
     {
         using var bench = new AdminHarness();
 
-        var row = Assert.Single(Assert.Single((await QuorumAsync(bench, DescribeQuorum(topic, partition), 2)).Topics).Partitions);
+        var row = Assert.Single(
+            Assert.Single((await QuorumAsync(bench, DescribeQuorum(topic, partition), 2)).Topics).Partitions
+        );
 
         Assert.Equal(
             (ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition.", partition),
-            (row.ErrorCode, row.ErrorMessage, row.PartitionIndex));
+            (row.ErrorCode, row.ErrorMessage, row.PartitionIndex)
+        );
     }
 
     [Fact]
@@ -143,7 +191,9 @@ public sealed class ClusterApisTests
         using var bench = new AdminHarness();
         bench.Status = bench.Status with { Leader = new NodeId(2) };
 
-        var row = Assert.Single(Assert.Single((await QuorumAsync(bench, DescribeQuorum("__cluster_metadata", 0), 0)).Topics).Partitions);
+        var row = Assert.Single(
+            Assert.Single((await QuorumAsync(bench, DescribeQuorum("__cluster_metadata", 0), 0)).Topics).Partitions
+        );
 
         Assert.Equal(ErrorCode.NotLeaderOrFollower, row.ErrorCode);
     }
@@ -160,7 +210,10 @@ public sealed class ClusterApisTests
         var response = await FinalizeAsync(bench, Features(("metadata.version", 29)), version);
 
         Assert.Equal((ErrorCode.None, null), (response.ErrorCode, response.ErrorMessage));
-        Assert.Equal(version <= 1 ? ["metadata.version"] : Array.Empty<string>(), response.Results.Select(static row => row.Feature));
+        Assert.Equal(
+            version <= 1 ? ["metadata.version"] : Array.Empty<string>(),
+            response.Results.Select(static row => row.Feature)
+        );
         Assert.All(response.Results, static row => Assert.Equal(ErrorCode.None, row.ErrorCode));
         Assert.Equal(epoch, bench.Cluster.Image.FeaturesEpoch);
     }
@@ -178,8 +231,9 @@ public sealed class ClusterApisTests
         Assert.Equal(ErrorCode.InvalidUpdateVersion, response.ErrorCode);
         Assert.Equal(
             "The update failed for all features since the following feature had an error: "
-            + "Invalid update version 1 for feature share.version: this cluster does not support the feature.",
-            response.ErrorMessage);
+                + "Invalid update version 1 for feature share.version: this cluster does not support the feature.",
+            response.ErrorMessage
+        );
         Assert.Empty(response.Results);
     }
 
@@ -194,8 +248,15 @@ public sealed class ClusterApisTests
         var second = await FinalizeAsync(bench, Features(("metadata.version", 29), ("metadata.version", 29)), 2);
 
         Assert.Equal(ErrorCode.InvalidUpdateVersion, first.ErrorCode);
-        Assert.EndsWith("The controller does not support the given upgrade type.", first.ErrorMessage, StringComparison.Ordinal);
-        Assert.Equal((ErrorCode.InvalidRequest, "Each feature must appear at most once."), (second.ErrorCode, second.ErrorMessage));
+        Assert.EndsWith(
+            "The controller does not support the given upgrade type.",
+            first.ErrorMessage,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            (ErrorCode.InvalidRequest, "Each feature must appear at most once."),
+            (second.ErrorCode, second.ErrorMessage)
+        );
     }
 
     [Fact]
@@ -203,8 +264,10 @@ public sealed class ClusterApisTests
     {
         using var bench = new AdminHarness();
 
-        var response = await bench.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-            new() { Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }, 0);
+        var response = await bench.RoundTripAsync<
+            ListPartitionReassignmentsRequest,
+            ListPartitionReassignmentsResponse
+        >(new() { Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }, 0);
 
         Assert.Equal((ErrorCode.None, null, 0), (response.ErrorCode, response.ErrorMessage, response.Topics.Count));
     }
@@ -217,17 +280,31 @@ public sealed class ClusterApisTests
         creations.Creations.Add(((CreateAclsRequest)Ordinary(ApiKey.CreateAcls, 3, "b")).Creations[0]);
 
         var described = await bench.RoundTripAsync<DescribeAclsRequest, DescribeAclsResponse>(
-            (DescribeAclsRequest)Ordinary(ApiKey.DescribeAcls, 3, "a"), 3);
+            (DescribeAclsRequest)Ordinary(ApiKey.DescribeAcls, 3, "a"),
+            3
+        );
         var created = await bench.RoundTripAsync<CreateAclsRequest, CreateAclsResponse>(creations, 3);
-        var deleted = await bench.RoundTripAsync<DeleteAclsRequest, DeleteAclsResponse>((DeleteAclsRequest)Ordinary(ApiKey.DeleteAcls, 3, "a"), 3);
+        var deleted = await bench.RoundTripAsync<DeleteAclsRequest, DeleteAclsResponse>(
+            (DeleteAclsRequest)Ordinary(ApiKey.DeleteAcls, 3, "a"),
+            3
+        );
 
         Assert.Equal(
             (ErrorCode.SecurityDisabled, "No Authorizer is configured on the broker", 0),
-            (described.ErrorCode, described.ErrorMessage, described.Resources.Count));
+            (described.ErrorCode, described.ErrorMessage, described.Resources.Count)
+        );
         Assert.Equal(2, created.Results.Count);
-        Assert.All(created.Results, static row => Assert.Equal((ErrorCode.SecurityDisabled, "No Authorizer is configured."), (row.ErrorCode, row.ErrorMessage)));
+        Assert.All(created.Results, static row =>
+            Assert.Equal(
+                (ErrorCode.SecurityDisabled, "No Authorizer is configured."),
+                (row.ErrorCode, row.ErrorMessage)
+            )
+        );
         var filter = Assert.Single(deleted.FilterResults);
-        Assert.Equal((ErrorCode.SecurityDisabled, "No Authorizer is configured.", 0), (filter.ErrorCode, filter.ErrorMessage, filter.MatchingAcls.Count));
+        Assert.Equal(
+            (ErrorCode.SecurityDisabled, "No Authorizer is configured.", 0),
+            (filter.ErrorCode, filter.ErrorMessage, filter.MatchingAcls.Count)
+        );
     }
 
     [Fact]
@@ -241,7 +318,10 @@ public sealed class ClusterApisTests
         var refusedWithoutCode = await LogDirsAsync(bench, 2);
 
         var directory = Assert.Single(response.Results);
-        Assert.Equal((ErrorCode.None, "/data", 1000L, 400L), (directory.ErrorCode, directory.LogDir, directory.TotalBytes, directory.UsableBytes));
+        Assert.Equal(
+            (ErrorCode.None, "/data", 1000L, 400L),
+            (directory.ErrorCode, directory.LogDir, directory.TotalBytes, directory.UsableBytes)
+        );
         Assert.Equal((ErrorCode.ClusterAuthorizationFailed, 0), (rejected.ErrorCode, rejected.Results.Count));
         Assert.Empty(refusedWithoutCode.Results);
     }
@@ -249,11 +329,17 @@ public sealed class ClusterApisTests
     private static Task<DescribeClusterResponse> DescribeAsync(AdminHarness bench, DescribeClusterRequest request) =>
         bench.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(request, 2);
 
-    private static Task<DescribeQuorumResponse> QuorumAsync(AdminHarness bench, DescribeQuorumRequest request, short version) =>
-        bench.RoundTripAsync<DescribeQuorumRequest, DescribeQuorumResponse>(request, version);
+    private static Task<DescribeQuorumResponse> QuorumAsync(
+        AdminHarness bench,
+        DescribeQuorumRequest request,
+        short version
+    ) => bench.RoundTripAsync<DescribeQuorumRequest, DescribeQuorumResponse>(request, version);
 
-    private static Task<UpdateFeaturesResponse> FinalizeAsync(AdminHarness bench, UpdateFeaturesRequest request, short version) =>
-        bench.RoundTripAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(request, version);
+    private static Task<UpdateFeaturesResponse> FinalizeAsync(
+        AdminHarness bench,
+        UpdateFeaturesRequest request,
+        short version
+    ) => bench.RoundTripAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(request, version);
 
     private static Task<DescribeLogDirsResponse> LogDirsAsync(AdminHarness bench, short version) =>
         bench.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = null }, version);

@@ -22,15 +22,22 @@ public sealed class ConfigApisTests
 
         var row = Assert.Single((await DescribeAsync(bench, request, 4)).Results);
 
-        Assert.Equal((ErrorCode.None, null, TopicType, "orders"), (row.ErrorCode, row.ErrorMessage, row.ResourceType, row.ResourceName));
+        Assert.Equal(
+            (ErrorCode.None, null, TopicType, "orders"),
+            (row.ErrorCode, row.ErrorMessage, row.ResourceType, row.ResourceName)
+        );
         Assert.True(row.Configs.Count >= 30);
         Assert.All(row.Configs, static config => Assert.False(string.IsNullOrEmpty(config.Documentation)));
         // An override equal to the default still is an override (KP-72).
         var retention = Assert.Single(row.Configs, static config => config.Name == "retention.ms");
-        Assert.Equal(("604800000", (sbyte)1, (sbyte)5, false), (retention.Value, retention.ConfigSource, retention.ConfigType, retention.ReadOnly));
+        Assert.Equal(
+            ("604800000", (sbyte)1, (sbyte)5, false),
+            (retention.Value, retention.ConfigSource, retention.ConfigType, retention.ReadOnly)
+        );
         Assert.Equal(
             [("retention.ms", "604800000", (sbyte)1), ("log.retention.ms", "604800000", (sbyte)5)],
-            retention.Synonyms.Select(static synonym => (synonym.Name, synonym.Value, synonym.Source)));
+            retention.Synonyms.Select(static synonym => (synonym.Name, synonym.Value, synonym.Source))
+        );
     }
 
     [Theory]
@@ -55,7 +62,9 @@ public sealed class ConfigApisTests
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders"));
 
-        var row = Assert.Single((await DescribeAsync(bench, DescribeConfigs(TopicType, "orders", "segment.bytes", "no.such"), 2)).Results);
+        var row = Assert.Single(
+            (await DescribeAsync(bench, DescribeConfigs(TopicType, "orders", "segment.bytes", "no.such"), 2)).Results
+        );
 
         Assert.Equal(["segment.bytes"], row.Configs.Select(static config => config.Name));
     }
@@ -72,10 +81,13 @@ public sealed class ConfigApisTests
 
         var partitions = Assert.Single(response.Results[0].Configs, static config => config.Name == "num.partitions");
         Assert.Equal(("4", (sbyte)4, true), (partitions.Value, partitions.ConfigSource, partitions.ReadOnly));
-        Assert.Contains(response.Results[0].Configs, static config => config is { Name: "inter.broker.protocol.version", Value: "4.2-IV1" });
+        Assert.Contains(response.Results[0].Configs, static config =>
+            config is { Name: "inter.broker.protocol.version", Value: "4.2-IV1" }
+        );
         Assert.Equal(
             (ErrorCode.InvalidRequest, "Unexpected broker id, expected 1 or empty string, but received 2"),
-            (response.Results[1].ErrorCode, response.Results[1].ErrorMessage));
+            (response.Results[1].ErrorCode, response.Results[1].ErrorMessage)
+        );
         Assert.Equal((ErrorCode.None, 0), (response.Results[2].ErrorCode, response.Results[2].Configs.Count));
     }
 
@@ -85,7 +97,11 @@ public sealed class ConfigApisTests
     [InlineData(32, "group", ErrorCode.None)]
     [InlineData(0, "x", ErrorCode.InvalidRequest)]
     [InlineData(99, "x", ErrorCode.InvalidRequest)]
-    public async Task Kinds_without_configs_are_described_as_empty_and_unknown_kinds_refused(sbyte type, string name, ErrorCode error)
+    public async Task Kinds_without_configs_are_described_as_empty_and_unknown_kinds_refused(
+        sbyte type,
+        string name,
+        ErrorCode error
+    )
     {
         using var bench = new AdminHarness();
 
@@ -111,7 +127,8 @@ public sealed class ConfigApisTests
                 ("gone", ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition."),
                 ("secret", ErrorCode.TopicAuthorizationFailed, "Topic authorization failed."),
             ],
-            response.Results.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage)));
+            response.Results.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage))
+        );
     }
 
     [Fact]
@@ -121,17 +138,24 @@ public sealed class ConfigApisTests
         bench.Allowed = static (_, _, _) => false;
         var request = new DescribeConfigsRequest
         {
-            Resources = [.. new sbyte[] { 2, 4, 8, 16, 32 }.Select(static type => DescribeConfigs(type, "1").Resources[0])],
+            Resources =
+            [
+                .. new sbyte[] { 2, 4, 8, 16, 32 }.Select(static type => DescribeConfigs(type, "1").Resources[0]),
+            ],
         };
 
         var response = await DescribeAsync(bench, request, 4);
 
         Assert.Equal(
             [
-                ErrorCode.TopicAuthorizationFailed, ErrorCode.ClusterAuthorizationFailed, ErrorCode.ClusterAuthorizationFailed,
-                ErrorCode.ClusterAuthorizationFailed, ErrorCode.GroupAuthorizationFailed,
+                ErrorCode.TopicAuthorizationFailed,
+                ErrorCode.ClusterAuthorizationFailed,
+                ErrorCode.ClusterAuthorizationFailed,
+                ErrorCode.ClusterAuthorizationFailed,
+                ErrorCode.GroupAuthorizationFailed,
             ],
-            response.Results.Select(static row => row.ErrorCode));
+            response.Results.Select(static row => row.ErrorCode)
+        );
     }
 
     [Fact]
@@ -140,7 +164,16 @@ public sealed class ConfigApisTests
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders", 1, 1, ("retention.ms", "1"), ("segment.bytes", "2048")));
 
-        await ChangedAsync(bench, Change(TopicType, "orders", (Set, "retention.ms", "5"), (Delete, "segment.bytes", null), (Append, "cleanup.policy", "compact")));
+        await ChangedAsync(
+            bench,
+            Change(
+                TopicType,
+                "orders",
+                (Set, "retention.ms", "5"),
+                (Delete, "segment.bytes", null),
+                (Append, "cleanup.policy", "compact")
+            )
+        );
         Assert.Equal(("5", null, "delete,compact"), Overrides(bench));
         await ChangedAsync(bench, Change(TopicType, "orders", (Subtract, "cleanup.policy", "delete")));
 
@@ -178,7 +211,8 @@ public sealed class ConfigApisTests
                 ("x", ErrorCode.InvalidRequest, "Unknown resource type 99"),
                 ("7", ErrorCode.BrokerIdNotRegistered, "No broker with id 7 found."),
             ],
-            response.Responses.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage)));
+            response.Responses.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage))
+        );
         Assert.Equal("9", bench.Cluster.Image.DefaultBrokerConfigs["log.retention.ms"]);
     }
 
@@ -189,12 +223,19 @@ public sealed class ConfigApisTests
         await bench.CreateAsync(Topic("a"));
         var request = new IncrementalAlterConfigsRequest
         {
-            Resources = [Changes(TopicType, "a", (Set, "retention.ms", "1")), Changes(TopicType, "a", (Set, "segment.bytes", "2048"))],
+            Resources =
+            [
+                Changes(TopicType, "a", (Set, "retention.ms", "1")),
+                Changes(TopicType, "a", (Set, "segment.bytes", "2048")),
+            ],
         };
 
         var row = Assert.Single((await ChangeAsync(bench, request)).Responses);
 
-        Assert.Equal((ErrorCode.InvalidRequest, "Each resource must appear at most once."), (row.ErrorCode, row.ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.InvalidRequest, "Each resource must appear at most once."),
+            (row.ErrorCode, row.ErrorMessage)
+        );
         Assert.Empty(bench.Cluster.Image.TopicsByName["a"].Configs);
     }
 
@@ -206,7 +247,11 @@ public sealed class ConfigApisTests
         var request = new IncrementalAlterConfigsRequest
         {
             ValidateOnly = true,
-            Resources = [Changes(TopicType, "a", (Set, "retention.ms", "1")), Changes(TopicType, "b", (Set, "retention.ms", "x"))],
+            Resources =
+            [
+                Changes(TopicType, "a", (Set, "retention.ms", "1")),
+                Changes(TopicType, "b", (Set, "retention.ms", "x")),
+            ],
         };
         var replacement = Replace(TopicType, "a", ("retention.ms", "1"));
         replacement.ValidateOnly = true;
@@ -225,9 +270,14 @@ public sealed class ConfigApisTests
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders", 1, 1, ("retention.ms", "1"), ("segment.bytes", "2048")));
 
-        var row = Assert.Single((await ReplaceAsync(bench, Replace(TopicType, "orders", ("cleanup.policy", "compact")))).Responses);
+        var row = Assert.Single(
+            (await ReplaceAsync(bench, Replace(TopicType, "orders", ("cleanup.policy", "compact")))).Responses
+        );
 
-        Assert.Equal((ErrorCode.None, null, TopicType, "orders"), (row.ErrorCode, row.ErrorMessage, row.ResourceType, row.ResourceName));
+        Assert.Equal(
+            (ErrorCode.None, null, TopicType, "orders"),
+            (row.ErrorCode, row.ErrorMessage, row.ResourceType, row.ResourceName)
+        );
         Assert.Equal((null, null, "compact"), Overrides(bench));
     }
 
@@ -237,11 +287,21 @@ public sealed class ConfigApisTests
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"));
 
-        var replaced = Assert.Single((await ReplaceAsync(bench, Replace(TopicType, "a", ("retention.ms", null)))).Responses);
-        var changed = Assert.Single((await ChangeAsync(bench, Change(TopicType, "a", (Set, "retention.ms", null)))).Responses);
+        var replaced = Assert.Single(
+            (await ReplaceAsync(bench, Replace(TopicType, "a", ("retention.ms", null)))).Responses
+        );
+        var changed = Assert.Single(
+            (await ChangeAsync(bench, Change(TopicType, "a", (Set, "retention.ms", null)))).Responses
+        );
 
-        Assert.Equal((ErrorCode.InvalidConfig, "Null value not supported for topic configs: retention.ms"), (replaced.ErrorCode, replaced.ErrorMessage));
-        Assert.Equal((ErrorCode.InvalidRequest, "Null value not supported for : retention.ms"), (changed.ErrorCode, changed.ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.InvalidConfig, "Null value not supported for topic configs: retention.ms"),
+            (replaced.ErrorCode, replaced.ErrorMessage)
+        );
+        Assert.Equal(
+            (ErrorCode.InvalidRequest, "Null value not supported for : retention.ms"),
+            (changed.ErrorCode, changed.ErrorMessage)
+        );
     }
 
     [Fact]
@@ -249,7 +309,8 @@ public sealed class ConfigApisTests
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("mine"), Topic("theirs"));
-        bench.Allowed = static (operation, resource, name) => operation == AclOperation.AlterConfigs && resource == AclResource.Topic && name == "mine";
+        bench.Allowed = static (operation, resource, name) =>
+            operation == AclOperation.AlterConfigs && resource == AclResource.Topic && name == "mine";
         var request = new IncrementalAlterConfigsRequest
         {
             Resources =
@@ -268,7 +329,8 @@ public sealed class ConfigApisTests
                 (ErrorCode.ClusterAuthorizationFailed, "Cluster authorization failed."),
                 (ErrorCode.None, null),
             ],
-            response.Responses.Select(static row => (row.ErrorCode, row.ErrorMessage)));
+            response.Responses.Select(static row => (row.ErrorCode, row.ErrorMessage))
+        );
         Assert.Empty(bench.Cluster.Image.TopicsByName["theirs"].Configs);
         Assert.Single(bench.Cluster.Image.TopicsByName["mine"].Configs);
     }
@@ -284,10 +346,14 @@ public sealed class ConfigApisTests
         var metrics = await ListAsync(bench, new(), 0);
         var unknown = await ListAsync(bench, new() { ResourceTypes = [TopicType, 99] }, 1);
 
-        Assert.Equal([("a", TopicType), ("b", TopicType)], topics.ConfigResources.Select(static r => (r.ResourceName, r.ResourceType)));
+        Assert.Equal(
+            [("a", TopicType), ("b", TopicType)],
+            topics.ConfigResources.Select(static r => (r.ResourceName, r.ResourceType))
+        );
         Assert.Equal(
             [("a", (sbyte)2), ("b", (sbyte)2), ("1", (sbyte)4), ("1", (sbyte)8)],
-            all.ConfigResources.Select(static r => (r.ResourceName, r.ResourceType)));
+            all.ConfigResources.Select(static r => (r.ResourceName, r.ResourceType))
+        );
         Assert.Empty(metrics.ConfigResources);
         Assert.Equal((ErrorCode.UnsupportedVersion, 0), (unknown.ErrorCode, unknown.ConfigResources.Count));
     }
@@ -295,14 +361,23 @@ public sealed class ConfigApisTests
     private static (string? Retention, string? Segment, string? Policy) Overrides(AdminHarness bench)
     {
         var configs = bench.Cluster.Image.TopicsByName["orders"].Configs;
-        return (configs.GetValueOrDefault("retention.ms"), configs.GetValueOrDefault("segment.bytes"), configs.GetValueOrDefault("cleanup.policy"));
+        return (
+            configs.GetValueOrDefault("retention.ms"),
+            configs.GetValueOrDefault("segment.bytes"),
+            configs.GetValueOrDefault("cleanup.policy")
+        );
     }
 
-    private static Task<DescribeConfigsResponse> DescribeAsync(AdminHarness bench, DescribeConfigsRequest request, short version) =>
-        bench.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, version);
+    private static Task<DescribeConfigsResponse> DescribeAsync(
+        AdminHarness bench,
+        DescribeConfigsRequest request,
+        short version
+    ) => bench.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, version);
 
-    private static Task<IncrementalAlterConfigsResponse> ChangeAsync(AdminHarness bench, IncrementalAlterConfigsRequest request) =>
-        bench.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(request, 1);
+    private static Task<IncrementalAlterConfigsResponse> ChangeAsync(
+        AdminHarness bench,
+        IncrementalAlterConfigsRequest request
+    ) => bench.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(request, 1);
 
     private static async Task ChangedAsync(AdminHarness bench, IncrementalAlterConfigsRequest request)
     {
@@ -313,6 +388,9 @@ public sealed class ConfigApisTests
     private static Task<AlterConfigsResponse> ReplaceAsync(AdminHarness bench, AlterConfigsRequest request) =>
         bench.RoundTripAsync<AlterConfigsRequest, AlterConfigsResponse>(request, 2);
 
-    private static Task<ListConfigResourcesResponse> ListAsync(AdminHarness bench, ListConfigResourcesRequest request, short version) =>
-        bench.RoundTripAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(request, version);
+    private static Task<ListConfigResourcesResponse> ListAsync(
+        AdminHarness bench,
+        ListConfigResourcesRequest request,
+        short version
+    ) => bench.RoundTripAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(request, version);
 }

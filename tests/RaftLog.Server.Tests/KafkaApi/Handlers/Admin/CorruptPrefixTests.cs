@@ -27,7 +27,12 @@ public sealed class CorruptPrefixTests
     [InlineData($"a=1|b={Corrupt}|a=2 a=3", 1, 3, true)] // the offset splits a batch
     [InlineData($"a=1|a={Corrupt}|c=1", 1, 2, false)] // a corrupt record supersedes nothing
     [InlineData($"a=1|a=2|b={Corrupt}|c=1", 2, 1, false)] // superseded, but no corruption before the offset
-    public async Task It_is_accepted_only_if_no_live_readable_record_is_lost(string batches, long corruptOffset, long before, bool isAccepted)
+    public async Task It_is_accepted_only_if_no_live_readable_record_is_lost(
+        string batches,
+        long corruptOffset,
+        long before,
+        bool isAccepted
+    )
     {
         await using var topic = await CorruptTopic.CreateAsync(1, "compact");
         await topic.ProduceAsync(batches.Split('|'));
@@ -37,7 +42,10 @@ public sealed class CorruptPrefixTests
 
         var row = await DeleteAsync(topic, before);
 
-        Assert.Equal(isAccepted ? (ErrorCode.None, before) : (ErrorCode.PolicyViolation, -1), (row.ErrorCode, row.LowWatermark));
+        Assert.Equal(
+            isAccepted ? (ErrorCode.None, before) : (ErrorCode.PolicyViolation, -1),
+            (row.ErrorCode, row.LowWatermark)
+        );
         Assert.Equal(isAccepted, (await topic.FetchAsync(0)).ErrorCode == ErrorCode.OffsetOutOfRange);
     }
 
@@ -54,8 +62,20 @@ public sealed class CorruptPrefixTests
         await topic.Kafka.CoordinatorAsync();
         var init = await topic.Kafka.RoundTripAsync<InitProducerIdResponse>(TransactionRequests.Init("tx"), 4);
         var producer = new ProducerIdentity(init.ProducerId, init.ProducerEpoch);
-        var options = new RecordBatchOptions { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0, IsTransactional = true };
-        var produce = Batches.Produce("t", 0, new RecordBatchBuilder(options).Append(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "a"u8.ToArray(), "2"u8.ToArray()).ToArray());
+        var options = new RecordBatchOptions
+        {
+            ProducerId = producer.Id,
+            ProducerEpoch = producer.Epoch,
+            BaseSequence = 0,
+            IsTransactional = true,
+        };
+        var produce = Batches.Produce(
+            "t",
+            0,
+            new RecordBatchBuilder(options)
+                .Append(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "a"u8.ToArray(), "2"u8.ToArray())
+                .ToArray()
+        );
         produce.TransactionalId = "tx";
         await topic.Kafka.RoundTripAsync<AddPartitionsToTxnResponse>(TransactionRequests.Add("tx", producer, "t"), 3);
         Assert.Equal(ErrorCode.None, await topic.Kafka.ErrorAsync<ProduceResponse>(produce, 9));
@@ -67,6 +87,11 @@ public sealed class CorruptPrefixTests
         Assert.Equal(expected, (await DeleteAsync(topic, 2)).ErrorCode);
     }
 
-    private static async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> DeleteAsync(CorruptTopic topic, long before) =>
-        (await topic.Kafka.RoundTripAsync<DeleteRecordsResponse>(AdminRequests.DeleteRecords("t", (0, before)), 2)).Topics[0].Partitions[0];
+    private static async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> DeleteAsync(
+        CorruptTopic topic,
+        long before
+    ) =>
+        (await topic.Kafka.RoundTripAsync<DeleteRecordsResponse>(AdminRequests.DeleteRecords("t", (0, before)), 2))
+            .Topics[0]
+            .Partitions[0];
 }

@@ -17,9 +17,15 @@ public sealed class DescribeTopicPartitionsTests
 
         var row = Assert.Single((await AskAsync(bench, DescribePartitions("orders"))).Topics);
 
-        Assert.Equal((ErrorCode.None, "orders", bench.Cluster.Image.TopicsByName["orders"].Id, false), (row.ErrorCode, row.Name, row.TopicId, row.IsInternal));
+        Assert.Equal(
+            (ErrorCode.None, "orders", bench.Cluster.Image.TopicsByName["orders"].Id, false),
+            (row.ErrorCode, row.Name, row.TopicId, row.IsInternal)
+        );
         var partition = Assert.Single(row.Partitions);
-        Assert.Equal((ErrorCode.LeaderNotAvailable, 0, -1, -1), (partition.ErrorCode, partition.PartitionIndex, partition.LeaderId, partition.LeaderEpoch));
+        Assert.Equal(
+            (ErrorCode.LeaderNotAvailable, 0, -1, -1),
+            (partition.ErrorCode, partition.PartitionIndex, partition.LeaderId, partition.LeaderEpoch)
+        );
         Assert.Equal([2, 1], partition.ReplicaNodes);
         Assert.Equal([1], partition.IsrNodes);
         Assert.Equal([2], partition.OfflineReplicas);
@@ -48,7 +54,9 @@ public sealed class DescribeTopicPartitionsTests
 
         async Task<(ErrorCode Error, int Leader, string InSync)> SeeAsync()
         {
-            var partition = Assert.Single(Assert.Single((await AskAsync(bench, DescribePartitions("orders"))).Topics).Partitions);
+            var partition = Assert.Single(
+                Assert.Single((await AskAsync(bench, DescribePartitions("orders"))).Topics).Partitions
+            );
             return (partition.ErrorCode, partition.LeaderId, string.Join(',', partition.IsrNodes!));
         }
     }
@@ -65,7 +73,9 @@ public sealed class DescribeTopicPartitionsTests
         bench.Cluster.Fence(3);
         bench.Cluster.Register(3, disk: 2);
 
-        var partition = Assert.Single(Assert.Single((await AskAsync(bench, DescribePartitions("orders"))).Topics).Partitions);
+        var partition = Assert.Single(
+            Assert.Single((await AskAsync(bench, DescribePartitions("orders"))).Topics).Partitions
+        );
         Assert.Equal((ErrorCode.LeaderNotAvailable, -1), (partition.ErrorCode, partition.LeaderId));
     }
 
@@ -80,10 +90,13 @@ public sealed class DescribeTopicPartitionsTests
 
         Assert.Equal(
             [
-                ("a", ErrorCode.None), ("b", ErrorCode.None), ("gone", ErrorCode.UnknownTopicOrPartition),
+                ("a", ErrorCode.None),
+                ("b", ErrorCode.None),
+                ("gone", ErrorCode.UnknownTopicOrPartition),
                 ("x x", ErrorCode.InvalidTopicException),
             ],
-            named.Topics.Select(static row => (row.Name!, row.ErrorCode)));
+            named.Topics.Select(static row => (row.Name!, row.ErrorCode))
+        );
         Assert.Equal(["a", "b", "c"], all.Topics.Select(static row => row.Name));
         Assert.Null(all.NextCursor);
     }
@@ -111,13 +124,16 @@ public sealed class DescribeTopicPartitionsTests
         do
         {
             var page = await AskAsync(bench, request);
-            var partitions = page.Topics.SelectMany(static topic => topic.Partitions.Select(p => $"{topic.Name}-{p.PartitionIndex}")).ToList();
+            var partitions = page
+                .Topics.SelectMany(static topic => topic.Partitions.Select(p => $"{topic.Name}-{p.PartitionIndex}"))
+                .ToList();
             Assert.InRange(partitions.Count, 1, Math.Max(limit, 1));
             seen.AddRange(partitions);
-            request.Cursor = page.NextCursor is { } next ? new() { TopicName = next.TopicName, PartitionIndex = next.PartitionIndex } : null;
+            request.Cursor = page.NextCursor is { } next
+                ? new() { TopicName = next.TopicName, PartitionIndex = next.PartitionIndex }
+                : null;
             Assert.True(++pages <= 8);
-        }
-        while (request.Cursor is not null);
+        } while (request.Cursor is not null);
 
         Assert.Equal(["a-0", "a-1", "a-2", "b-0", "c-0", "c-1", "c-2", "c-3"], seen);
     }
@@ -148,7 +164,10 @@ public sealed class DescribeTopicPartitionsTests
 
         var response = await AskAsync(bench, request);
 
-        Assert.Equal([("a", ErrorCode.InvalidRequest), ("b", ErrorCode.InvalidRequest)], response.Topics.Select(static row => (row.Name!, row.ErrorCode)));
+        Assert.Equal(
+            [("a", ErrorCode.InvalidRequest), ("b", ErrorCode.InvalidRequest)],
+            response.Topics.Select(static row => (row.Name!, row.ErrorCode))
+        );
     }
 
     [Theory]
@@ -195,10 +214,13 @@ public sealed class DescribeTopicPartitionsTests
         Assert.Equal("c", all.NextCursor!.TopicName);
         Assert.Equal(
             [("a", ErrorCode.None), ("c", ErrorCode.None), ("b-secret", ErrorCode.TopicAuthorizationFailed)],
-            named.Topics.Select(static row => (row.Name!, row.ErrorCode)));
+            named.Topics.Select(static row => (row.Name!, row.ErrorCode))
+        );
         Assert.Equal(Guid.Empty, named.Topics[2].TopicId);
     }
 
-    private static Task<DescribeTopicPartitionsResponse> AskAsync(AdminHarness bench, DescribeTopicPartitionsRequest request) =>
-        bench.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(request, 0);
+    private static Task<DescribeTopicPartitionsResponse> AskAsync(
+        AdminHarness bench,
+        DescribeTopicPartitionsRequest request
+    ) => bench.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(request, 0);
 }

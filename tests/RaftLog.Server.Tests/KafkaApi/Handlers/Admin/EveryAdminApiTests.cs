@@ -3,7 +3,9 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
-/// <summary>What holds for each API and each of its versions; <see cref="AdminHarness"/> takes each answer through the codec.</summary>
+/// <summary>
+/// What holds for each API and each of its versions; <see cref="AdminHarness"/> takes each answer through the codec.
+/// </summary>
 public sealed class EveryAdminApiTests
 {
     public static TheoryData<ApiKey, short> Versions => AdminHarness.EveryVersion();
@@ -13,16 +15,42 @@ public sealed class EveryAdminApiTests
     {
         using var bench = new AdminHarness();
 
-        var offered = bench.Rows.Select(static row => $"{row.Key} {row.Versions.Lowest}-{row.Versions.Highest}").Order(StringComparer.Ordinal);
+        var offered = bench
+            .Rows.Select(static row => $"{row.Key} {row.Versions.Lowest}-{row.Versions.Highest}")
+            .Order(StringComparer.Ordinal);
 
         Assert.Equal(
             [
-                "AddRaftVoter 0-1", "AlterClientQuotas 0-1", "AlterConfigs 0-2", "AlterPartitionReassignments 0-1", "AlterReplicaLogDirs 1-2", "AlterUserScramCredentials 0-0", "CreateAcls 1-3", "CreatePartitions 0-3",
-                "CreateTopics 2-7", "DeleteAcls 1-3", "DeleteRecords 0-2", "DeleteTopics 1-6", "DescribeAcls 1-3", "DescribeClientQuotas 0-1", "DescribeCluster 0-2", "DescribeConfigs 1-4", "DescribeLogDirs 1-4",
-                "DescribeQuorum 0-2", "DescribeTopicPartitions 0-0", "DescribeUserScramCredentials 0-0", "ElectLeaders 0-2", "IncrementalAlterConfigs 0-1",
-                "ListConfigResources 0-1", "ListPartitionReassignments 0-0", "RemoveRaftVoter 0-0", "UnregisterBroker 0-0", "UpdateFeatures 0-2",
+                "AddRaftVoter 0-1",
+                "AlterClientQuotas 0-1",
+                "AlterConfigs 0-2",
+                "AlterPartitionReassignments 0-1",
+                "AlterReplicaLogDirs 1-2",
+                "AlterUserScramCredentials 0-0",
+                "CreateAcls 1-3",
+                "CreatePartitions 0-3",
+                "CreateTopics 2-7",
+                "DeleteAcls 1-3",
+                "DeleteRecords 0-2",
+                "DeleteTopics 1-6",
+                "DescribeAcls 1-3",
+                "DescribeClientQuotas 0-1",
+                "DescribeCluster 0-2",
+                "DescribeConfigs 1-4",
+                "DescribeLogDirs 1-4",
+                "DescribeQuorum 0-2",
+                "DescribeTopicPartitions 0-0",
+                "DescribeUserScramCredentials 0-0",
+                "ElectLeaders 0-2",
+                "IncrementalAlterConfigs 0-1",
+                "ListConfigResources 0-1",
+                "ListPartitionReassignments 0-0",
+                "RemoveRaftVoter 0-0",
+                "UnregisterBroker 0-0",
+                "UpdateFeatures 0-2",
             ],
-            offered);
+            offered
+        );
     }
 
     [Theory]
@@ -30,10 +58,16 @@ public sealed class EveryAdminApiTests
     public async Task Each_version_responds_to_an_ordinary_request(ApiKey api, short version)
     {
         using var bench = new AdminHarness();
-        if (api != ApiKey.CreateTopics) await bench.CreateAsync(AdminRequests.Topic("orders"));
+        if (api != ApiKey.CreateTopics)
+            await bench.CreateAsync(AdminRequests.Topic("orders"));
         await bench.RegisterAsync(2);
         bench.VotersFollow();
-        if (api == ApiKey.RemoveRaftVoter) await bench.RoundTripAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, "orders"), 1);
+        if (api == ApiKey.RemoveRaftVoter)
+            await bench.RoundTripAsync(
+                ApiKey.AddRaftVoter,
+                AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, "orders"),
+                1
+            );
 
         await bench.RoundTripAsync(api, AdminRequests.Ordinary(api, version, "orders"), version);
 
@@ -55,7 +89,8 @@ public sealed class EveryAdminApiTests
     public async Task Each_version_can_say_that_the_client_is_not_authorized(ApiKey api, short version)
     {
         using var bench = new AdminHarness();
-        if (api != ApiKey.CreateTopics) await bench.CreateAsync(AdminRequests.Topic("orders"));
+        if (api != ApiKey.CreateTopics)
+            await bench.CreateAsync(AdminRequests.Topic("orders"));
         bench.Allowed = static (_, _, _) => false;
 
         await bench.RoundTripAsync(api, AdminRequests.Ordinary(api, version, "orders"), version);
@@ -64,8 +99,14 @@ public sealed class EveryAdminApiTests
         {
             // Any connected client may request the broker's address; the response lists no authorized operations.
             ApiKey.DescribeCluster => ErrorCode.None,
-            ApiKey.CreateTopics or ApiKey.DeleteTopics or ApiKey.DeleteRecords or ApiKey.CreatePartitions or ApiKey.DescribeConfigs
-                or ApiKey.AlterConfigs or ApiKey.IncrementalAlterConfigs or ApiKey.DescribeTopicPartitions => ErrorCode.TopicAuthorizationFailed,
+            ApiKey.CreateTopics
+            or ApiKey.DeleteTopics
+            or ApiKey.DeleteRecords
+            or ApiKey.CreatePartitions
+            or ApiKey.DescribeConfigs
+            or ApiKey.AlterConfigs
+            or ApiKey.IncrementalAlterConfigs
+            or ApiKey.DescribeTopicPartitions => ErrorCode.TopicAuthorizationFailed,
             _ => ErrorCode.ClusterAuthorizationFailed,
         };
         Assert.Equal(expected, bench.Noted);
@@ -84,7 +125,11 @@ public sealed class EveryAdminApiTests
         {
             for (var version = row.Versions.Lowest; version <= row.Versions.Highest; version++)
             {
-                var response = await bench.RoundTripAsync(row.Key, AdminRequests.Ordinary(row.Key, version, "orders"), version);
+                var response = await bench.RoundTripAsync(
+                    row.Key,
+                    AdminRequests.Ordinary(row.Key, version, "orders"),
+                    version
+                );
 
                 Assert.Equal(error, bench.Noted);
                 Assert.Equal(ErrorVersions.KnownTo(row.Key, version, error), ErrorOfTheOne(response));
@@ -128,27 +173,40 @@ public sealed class EveryAdminApiTests
         Assert.True((await change.WaitAsync(TestContext.Current.CancellationToken)).TryGetTopic("orders", out _));
     }
 
-    private static bool ChangesMetadata(ApiKey api) => api is ApiKey.CreateTopics or ApiKey.DeleteTopics or ApiKey.CreatePartitions
-        or ApiKey.AlterConfigs or ApiKey.IncrementalAlterConfigs or ApiKey.UpdateFeatures or ApiKey.AlterPartitionReassignments
-        or ApiKey.ListPartitionReassignments or ApiKey.ElectLeaders or ApiKey.UnregisterBroker or ApiKey.AddRaftVoter or ApiKey.RemoveRaftVoter
-        or ApiKey.AlterUserScramCredentials or ApiKey.AlterClientQuotas;
+    private static bool ChangesMetadata(ApiKey api) =>
+        api
+            is ApiKey.CreateTopics
+                or ApiKey.DeleteTopics
+                or ApiKey.CreatePartitions
+                or ApiKey.AlterConfigs
+                or ApiKey.IncrementalAlterConfigs
+                or ApiKey.UpdateFeatures
+                or ApiKey.AlterPartitionReassignments
+                or ApiKey.ListPartitionReassignments
+                or ApiKey.ElectLeaders
+                or ApiKey.UnregisterBroker
+                or ApiKey.AddRaftVoter
+                or ApiKey.RemoveRaftVoter
+                or ApiKey.AlterUserScramCredentials
+                or ApiKey.AlterClientQuotas;
 
-    private static ErrorCode ErrorOfTheOne(IWireMessage response) => response switch
-    {
-        CreateTopicsResponse r => Assert.Single(r.Topics).ErrorCode,
-        DeleteTopicsResponse r => Assert.Single(r.Responses).ErrorCode,
-        CreatePartitionsResponse r => Assert.Single(r.Results).ErrorCode,
-        AlterConfigsResponse r => Assert.Single(r.Responses).ErrorCode,
-        IncrementalAlterConfigsResponse r => Assert.Single(r.Responses).ErrorCode,
-        UpdateFeaturesResponse r => r.ErrorCode,
-        AlterPartitionReassignmentsResponse r => r.ErrorCode,
-        ListPartitionReassignmentsResponse r => r.ErrorCode,
-        ElectLeadersResponse r => Assert.Single(Assert.Single(r.ReplicaElectionResults).PartitionResult).ErrorCode,
-        AlterClientQuotasResponse r => Assert.Single(r.Entries).ErrorCode,
-        AlterUserScramCredentialsResponse r => Assert.Single(r.Results).ErrorCode,
-        UnregisterBrokerResponse r => r.ErrorCode,
-        AddRaftVoterResponse r => r.ErrorCode,
-        RemoveRaftVoterResponse r => r.ErrorCode,
-        _ => throw new ArgumentOutOfRangeException(nameof(response), response, "changes nothing"),
-    };
+    private static ErrorCode ErrorOfTheOne(IWireMessage response) =>
+        response switch
+        {
+            CreateTopicsResponse r => Assert.Single(r.Topics).ErrorCode,
+            DeleteTopicsResponse r => Assert.Single(r.Responses).ErrorCode,
+            CreatePartitionsResponse r => Assert.Single(r.Results).ErrorCode,
+            AlterConfigsResponse r => Assert.Single(r.Responses).ErrorCode,
+            IncrementalAlterConfigsResponse r => Assert.Single(r.Responses).ErrorCode,
+            UpdateFeaturesResponse r => r.ErrorCode,
+            AlterPartitionReassignmentsResponse r => r.ErrorCode,
+            ListPartitionReassignmentsResponse r => r.ErrorCode,
+            ElectLeadersResponse r => Assert.Single(Assert.Single(r.ReplicaElectionResults).PartitionResult).ErrorCode,
+            AlterClientQuotasResponse r => Assert.Single(r.Entries).ErrorCode,
+            AlterUserScramCredentialsResponse r => Assert.Single(r.Results).ErrorCode,
+            UnregisterBrokerResponse r => r.ErrorCode,
+            AddRaftVoterResponse r => r.ErrorCode,
+            RemoveRaftVoterResponse r => r.ErrorCode,
+            _ => throw new ArgumentOutOfRangeException(nameof(response), response, "changes nothing"),
+        };
 }

@@ -17,12 +17,33 @@ public sealed class OperationsApisTests
 
         var response = await MoveAsync(bench, Move(("t", 1, [3, 2]), ("gone", 0, [1]), ("t", 7, null)));
 
-        Assert.Equal((ErrorCode.None, null, true), (response.ErrorCode, response.ErrorMessage, response.AllowReplicationFactorChange));
         Assert.Equal(
-            [("t", 1, ErrorCode.None), ("gone", 0, ErrorCode.UnknownTopicOrPartition), ("t", 7, ErrorCode.UnknownTopicOrPartition)],
-            response.Responses.SelectMany(static topic => topic.Partitions.Select(row => (topic.Name, row.PartitionIndex, row.ErrorCode))));
+            (ErrorCode.None, null, true),
+            (response.ErrorCode, response.ErrorMessage, response.AllowReplicationFactorChange)
+        );
+        Assert.Equal(
+            [
+                ("t", 1, ErrorCode.None),
+                ("gone", 0, ErrorCode.UnknownTopicOrPartition),
+                ("t", 7, ErrorCode.UnknownTopicOrPartition),
+            ],
+            response.Responses.SelectMany(static topic =>
+                topic.Partitions.Select(row => (topic.Name, row.PartitionIndex, row.ErrorCode))
+            )
+        );
         Assert.Equal(["t-1: 3,2,1 +3 -1"], Describe(await ListAsync(bench, null)));
-        Assert.Equal(["t-1: 3,2,1 +3 -1"], Describe(await ListAsync(bench, [new() { Name = "t", PartitionIndexes = [0, 1, 9] }, new() { Name = "gone", PartitionIndexes = [0] }])));
+        Assert.Equal(
+            ["t-1: 3,2,1 +3 -1"],
+            Describe(
+                await ListAsync(
+                    bench,
+                    [
+                        new() { Name = "t", PartitionIndexes = [0, 1, 9] },
+                        new() { Name = "gone", PartitionIndexes = [0] },
+                    ]
+                )
+            )
+        );
         Assert.Empty(Describe(await ListAsync(bench, [new() { Name = "t", PartitionIndexes = [0] }])));
 
         await MoveAsync(bench, Move(("t", 1, null)));
@@ -39,7 +60,10 @@ public sealed class OperationsApisTests
 
         var row = Assert.Single(Assert.Single((await MoveAsync(bench, request)).Responses).Partitions);
 
-        Assert.Equal((ErrorCode.InvalidReplicationFactor, "The replication factor is changed from 2 to 3"), (row.ErrorCode, row.ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.InvalidReplicationFactor, "The replication factor is changed from 2 to 3"),
+            (row.ErrorCode, row.ErrorMessage)
+        );
         Assert.Empty(Describe(await ListAsync(bench, null)));
         await MoveAsync(bench, Move(("t", 0, [1, 2, 3])));
         Assert.Equal(["t-0: 1,2,3 +3 -"], Describe(await ListAsync(bench, null)));
@@ -60,7 +84,10 @@ public sealed class OperationsApisTests
 
         Assert.Equal(
             [(0, outcome), (1, ErrorCode.ElectionNotNeeded)],
-            Assert.Single(response.ReplicaElectionResults).PartitionResult.Select(static row => (row.PartitionId, row.ErrorCode)));
+            Assert
+                .Single(response.ReplicaElectionResults)
+                .PartitionResult.Select(static row => (row.PartitionId, row.ErrorCode))
+        );
         var transfer = Assert.Single(bench.Transfers.Asked);
         Assert.Equal((2, 5, 1), (transfer.From.Value, transfer.Epoch.Value, transfer.To.Value));
     }
@@ -71,14 +98,21 @@ public sealed class OperationsApisTests
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("a", [1, 2], [1, 2], [1, 2]);
         bench.Cluster.CreateOn("b", [3, 2]);
-        for (var i = 0; i < 3; i++) bench.Cluster.Report("a", i, leader: i == 1 ? 1 : 2, epoch: 1);
+        for (var i = 0; i < 3; i++)
+            bench.Cluster.Report("a", i, leader: i == 1 ? 1 : 2, epoch: 1);
         bench.Cluster.Report("b", 0, leader: 2, epoch: 1);
 
-        var response = await bench.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(new() { TopicPartitions = null, TimeoutMs = 1000 }, 2);
+        var response = await bench.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(
+            new() { TopicPartitions = null, TimeoutMs = 1000 },
+            2
+        );
 
         Assert.Equal(
             ["a 0,2", "b 0"],
-            response.ReplicaElectionResults.Select(static t => $"{t.Topic} {string.Join(",", t.PartitionResult.Select(static row => row.PartitionId))}"));
+            response.ReplicaElectionResults.Select(static t =>
+                $"{t.Topic} {string.Join(",", t.PartitionResult.Select(static row => row.PartitionId))}"
+            )
+        );
         Assert.Equal(3, bench.Transfers.Asked.Count);
     }
 
@@ -88,16 +122,34 @@ public sealed class OperationsApisTests
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("t", [1, 3]);
 
-        var first = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = 3 }, 0);
-        var second = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = 3 }, 0);
-        var third = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = -3 }, 0);
+        var first = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+            new() { BrokerId = 3 },
+            0
+        );
+        var second = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+            new() { BrokerId = 3 },
+            0
+        );
+        var third = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+            new() { BrokerId = -3 },
+            0
+        );
 
         Assert.Equal((ErrorCode.None, null), (first.ErrorCode, first.ErrorMessage));
-        Assert.Equal((ErrorCode.BrokerIdNotRegistered, "Broker ID 3 is not currently registered"), (second.ErrorCode, second.ErrorMessage));
+        Assert.Equal(
+            (ErrorCode.BrokerIdNotRegistered, "Broker ID 3 is not currently registered"),
+            (second.ErrorCode, second.ErrorMessage)
+        );
         Assert.Equal(ErrorCode.BrokerIdNotRegistered, third.ErrorCode);
-        var described = await bench.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(DescribePartitions("t"), 0);
+        var described = await bench.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
+            DescribePartitions("t"),
+            0
+        );
         var row = Assert.Single(Assert.Single(described.Topics).Partitions);
-        Assert.Equal("1,3 offline 3", $"{string.Join(",", row.ReplicaNodes)} offline {string.Join(",", row.OfflineReplicas)}");
+        Assert.Equal(
+            "1,3 offline 3",
+            $"{string.Join(",", row.ReplicaNodes)} offline {string.Join(",", row.OfflineReplicas)}"
+        );
     }
 
     [Fact]
@@ -111,7 +163,14 @@ public sealed class OperationsApisTests
         Assert.Equal([1, 2], bench.Cluster.Image.MetadataVoters);
 
         var removed = await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-            new() { VoterId = 1, VoterDirectoryId = AdminHarness.NodeUuid, ClusterId = bench.Cluster.ClusterId }, 0);
+            new()
+            {
+                VoterId = 1,
+                VoterDirectoryId = AdminHarness.NodeUuid,
+                ClusterId = bench.Cluster.ClusterId,
+            },
+            0
+        );
         Assert.Equal((ErrorCode.None, null), (removed.ErrorCode, removed.ErrorMessage));
         Assert.Equal([2], bench.Cluster.Image.MetadataVoters);
     }
@@ -125,7 +184,13 @@ public sealed class OperationsApisTests
         await change.WaitAsync(TestContext.Current.CancellationToken);
         Assert.False(pending.IsCompleted);
 
-        bench.Status = bench.Status with { Configuration = new RaftConfiguration { Voters = [new(new NodeId(1), AdminHarness.NodeUuid), new(new NodeId(2), AdminHarness.DirectoryOf(2))] } };
+        bench.Status = bench.Status with
+        {
+            Configuration = new RaftConfiguration
+            {
+                Voters = [new(new NodeId(1), AdminHarness.NodeUuid), new(new NodeId(2), AdminHarness.DirectoryOf(2))],
+            },
+        };
         while (!pending.IsCompleted)
         {
             // The handler may not have begun to wait yet.
@@ -141,7 +206,10 @@ public sealed class OperationsApisTests
     public async Task A_removal_that_is_asked_for_again_ends_like_the_first()
     {
         using var bench = await WithBrokersAsync();
-        var (one, two) = (new Member(new NodeId(1), AdminHarness.NodeUuid), new Member(new NodeId(2), AdminHarness.DirectoryOf(2)));
+        var (one, two) = (
+            new Member(new NodeId(1), AdminHarness.NodeUuid),
+            new Member(new NodeId(2), AdminHarness.DirectoryOf(2))
+        );
         bench.Status = bench.Status with { Configuration = new RaftConfiguration { Voters = [one, two] } };
         var change = bench.NextChange();
         var first = RemoveAsync(bench, 1, AdminHarness.NodeUuid);
@@ -166,12 +234,18 @@ public sealed class OperationsApisTests
         var three = new Member(new NodeId(3), AdminHarness.DirectoryOf(3));
         bench.Status = bench.Status with
         {
-            Configuration = new RaftConfiguration { Voters = [bench.Members[0].Member, new Member(new NodeId(2), AdminHarness.DirectoryOf(2)), three] },
+            Configuration = new RaftConfiguration
+            {
+                Voters = [bench.Members[0].Member, new Member(new NodeId(2), AdminHarness.DirectoryOf(2)), three],
+            },
         };
         bench.Members.Add(bench.Members[0] with { Member = three, IsActive = false, IsUnreachable = true });
         bench.VotersFollow();
 
-        var removed = await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new() { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2) }, 0);
+        var removed = await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+            new() { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2) },
+            0
+        );
 
         Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);
         Assert.EndsWith("Start or remove these voters first: 3.", removed.ErrorMessage, StringComparison.Ordinal);
@@ -184,7 +258,15 @@ public sealed class OperationsApisTests
         using var bench = await WithBrokersAsync();
 
         var response = await bench.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
-            new() { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2), TimeoutMs = 1000, AckWhenCommitted = false }, 1);
+            new()
+            {
+                VoterId = 2,
+                VoterDirectoryId = AdminHarness.DirectoryOf(2),
+                TimeoutMs = 1000,
+                AckWhenCommitted = false,
+            },
+            1
+        );
 
         Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal([1, 2], bench.Cluster.Image.MetadataVoters);
@@ -194,9 +276,18 @@ public sealed class OperationsApisTests
     public async Task Voters_that_cannot_be_are_refused()
     {
         using var bench = await WithBrokersAsync();
-        var request = new AddRaftVoterRequest { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2), ClusterId = "another", TimeoutMs = 1000 };
+        var request = new AddRaftVoterRequest
+        {
+            VoterId = 2,
+            VoterDirectoryId = AdminHarness.DirectoryOf(2),
+            ClusterId = "another",
+            TimeoutMs = 1000,
+        };
 
-        Assert.Equal(ErrorCode.InconsistentClusterId, (await bench.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(request, 1)).ErrorCode);
+        Assert.Equal(
+            ErrorCode.InconsistentClusterId,
+            (await bench.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(request, 1)).ErrorCode
+        );
         Assert.Equal(ErrorCode.DuplicateVoter, (await AddAsync(bench, 1)).ErrorCode);
         Assert.Equal(ErrorCode.InvalidVoterKey, (await AddAsync(bench, 2, AdminHarness.DirectoryOf(9))).ErrorCode);
         Assert.Equal(ErrorCode.BrokerIdNotRegistered, (await AddAsync(bench, 8)).ErrorCode);
@@ -215,21 +306,44 @@ public sealed class OperationsApisTests
         return bench;
     }
 
-    private static Task<AlterPartitionReassignmentsResponse> MoveAsync(AdminHarness bench, AlterPartitionReassignmentsRequest request) =>
-        bench.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(request, 1);
+    private static Task<AlterPartitionReassignmentsResponse> MoveAsync(
+        AdminHarness bench,
+        AlterPartitionReassignmentsRequest request
+    ) => bench.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(request, 1);
 
     private static Task<ListPartitionReassignmentsResponse> ListAsync(
-        AdminHarness bench, List<ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics>? topics) =>
-        bench.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(new() { Topics = topics }, 0);
+        AdminHarness bench,
+        List<ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics>? topics
+    ) =>
+        bench.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
+            new() { Topics = topics },
+            0
+        );
 
-    private static IEnumerable<string> Describe(ListPartitionReassignmentsResponse response) => response.Topics.SelectMany(static topic =>
-        topic.Partitions.Select(row => $"{topic.Name}-{row.PartitionIndex}: {string.Join(",", row.Replicas)}"
-            + $" +{string.Join(",", row.AddingReplicas)} -{string.Join(",", row.RemovingReplicas)}"));
+    private static IEnumerable<string> Describe(ListPartitionReassignmentsResponse response) =>
+        response.Topics.SelectMany(static topic =>
+            topic.Partitions.Select(row =>
+                $"{topic.Name}-{row.PartitionIndex}: {string.Join(",", row.Replicas)}"
+                + $" +{string.Join(",", row.AddingReplicas)} -{string.Join(",", row.RemovingReplicas)}"
+            )
+        );
 
     private static Task<AddRaftVoterResponse> AddAsync(AdminHarness bench, int id, Guid? directory = null) =>
         bench.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
-            new() { VoterId = id, VoterDirectoryId = directory ?? (id == 1 ? AdminHarness.NodeUuid : AdminHarness.DirectoryOf(id)), TimeoutMs = 30_000 }, 1);
+            new()
+            {
+                VoterId = id,
+                VoterDirectoryId = directory ?? (id == 1 ? AdminHarness.NodeUuid : AdminHarness.DirectoryOf(id)),
+                TimeoutMs = 30_000,
+            },
+            1
+        );
 
     private static async Task<ErrorCode> RemoveAsync(AdminHarness bench, int id, Guid directory) =>
-        (await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new() { VoterId = id, VoterDirectoryId = directory }, 0)).ErrorCode;
+        (
+            await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+                new() { VoterId = id, VoterDirectoryId = directory },
+                0
+            )
+        ).ErrorCode;
 }

@@ -20,7 +20,8 @@ public sealed class QuotaApisTests
             Entry(Bytes, 2, ("user", "alice"), ("client-id", "app")),
             Entry(Bytes, 3, ("user", null)),
             Entry(Bytes, 4, ("client-id", "app")),
-            Entry("connection_creation_rate", 5, ("ip", "10.1.1.1")));
+            Entry("connection_creation_rate", 5, ("ip", "10.1.1.1"))
+        );
 
         Assert.Equal([1, 2, 3, 4, 5], await FindAsync(bench, strict: false));
         Assert.Empty(await FindAsync(bench, strict: true));
@@ -41,7 +42,11 @@ public sealed class QuotaApisTests
     [InlineData("Unknown match type 5", "user", 5, null)]
     [InlineData("Entity type ip cannot appear more than once in the filter.", "ip", 2, null)]
     [InlineData(
-        "Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.", "user", 2, null)]
+        "Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.",
+        "user",
+        2,
+        null
+    )]
     public async Task An_invalid_filter_gets_Kafkas_error_message(string text, string type, sbyte match, string? name)
     {
         using var bench = new AdminHarness();
@@ -66,16 +71,21 @@ public sealed class QuotaApisTests
             Entry(Bytes, 1, ("user", "a"), ("user", "b")),
             Entry(Bytes, 1, ("user", "a"), ("ip", "::1")),
             Entry("connection_creation_rate", 1, ("ip", "one host")),
-            Entry(Bytes, 7, ("user", "alice")));
+            Entry(Bytes, 7, ("user", "alice"))
+        );
 
         Assert.Equal(
             [
-                "Invalid empty client quota entity", "Unhandled client quota entity type: group", "Empty user not supported",
+                "Invalid empty client quota entity",
+                "Unhandled client quota entity type: group",
+                "Empty user not supported",
                 "Invalid client quota entity, duplicate entity entry user",
                 "Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId",
-                "one host is not a valid IP or resolvable host.", null,
+                "one host is not a valid IP or resolvable host.",
+                null,
             ],
-            response.Entries.Select(static row => row.ErrorMessage));
+            response.Entries.Select(static row => row.ErrorMessage)
+        );
         Assert.Equal([7], await FindAsync(bench, strict: false));
     }
 
@@ -84,24 +94,42 @@ public sealed class QuotaApisTests
     {
         using var bench = new AdminHarness(ClusterFeatures.AclsLevel - 1);
         bench.Cluster.Controller = new NodeId(2);
-        bench.Cluster.RemoteController = static (_, _, _) => throw new InvalidOperationException("It does not know the API.");
+        bench.Cluster.RemoteController = static (_, _, _) =>
+            throw new InvalidOperationException("It does not know the API.");
 
         var response = await AlterAsync(bench, Entry(Bytes, 1, ("user", "alice")));
 
         Assert.Equal(ErrorCode.UnsupportedVersion, Assert.Single(response.Entries).ErrorCode);
     }
 
-    private static AlterClientQuotasRequest.EntryData Entry(string quota, double value, params (string Type, string? Name)[] entity) => new()
-    {
-        Entity = [.. entity.Select(static part => new AlterClientQuotasRequest.EntityData { EntityType = part.Type, EntityName = part.Name })],
-        Ops = [new() { Key = quota, Value = value }],
-    };
+    private static AlterClientQuotasRequest.EntryData Entry(
+        string quota,
+        double value,
+        params (string Type, string? Name)[] entity
+    ) =>
+        new()
+        {
+            Entity =
+            [
+                .. entity.Select(static part => new AlterClientQuotasRequest.EntityData
+                {
+                    EntityType = part.Type,
+                    EntityName = part.Name,
+                }),
+            ],
+            Ops = [new() { Key = quota, Value = value }],
+        };
 
-    private static Task<AlterClientQuotasResponse> AlterAsync(AdminHarness bench, params AlterClientQuotasRequest.EntryData[] entries) =>
-        bench.RoundTripAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(new() { Entries = [.. entries] }, 1);
+    private static Task<AlterClientQuotasResponse> AlterAsync(
+        AdminHarness bench,
+        params AlterClientQuotasRequest.EntryData[] entries
+    ) => bench.RoundTripAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(new() { Entries = [.. entries] }, 1);
 
     private static Task<DescribeClientQuotasResponse> DescribeAsync(
-        AdminHarness bench, bool strict, params (string Type, sbyte Match, string? Name)[] components) =>
+        AdminHarness bench,
+        bool strict,
+        params (string Type, sbyte Match, string? Name)[] components
+    ) =>
         bench.RoundTripAsync<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(
             new()
             {
@@ -116,10 +144,15 @@ public sealed class QuotaApisTests
                     }),
                 ],
             },
-            1);
+            1
+        );
 
     /// <summary>The values of the quotas found: each test gives every entity another.</summary>
-    private static async Task<IEnumerable<double>> FindAsync(AdminHarness bench, bool strict, params (string Type, sbyte Match, string? Name)[] components)
+    private static async Task<IEnumerable<double>> FindAsync(
+        AdminHarness bench,
+        bool strict,
+        params (string Type, sbyte Match, string? Name)[] components
+    )
     {
         var response = await DescribeAsync(bench, strict, components);
         Assert.Equal(ErrorCode.None, response.ErrorCode);

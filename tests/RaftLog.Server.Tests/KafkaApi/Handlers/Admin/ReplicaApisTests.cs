@@ -38,7 +38,10 @@ public sealed class ReplicaApisTests
         await client.CreateTopicAsync("orders");
         await client.ProduceAsync("orders", Batches.Of("a", "b", "c"));
 
-        Assert.Equal((ErrorCode.OffsetOutOfRange, -1L), await DeleteAsync(client, DeleteRecords("orders", (0, offset))));
+        Assert.Equal(
+            (ErrorCode.OffsetOutOfRange, -1L),
+            await DeleteAsync(client, DeleteRecords("orders", (0, offset)))
+        );
         Assert.Equal(0, broker.PartitionOf("orders").Status.LogStartOffset.Value);
     }
 
@@ -61,11 +64,20 @@ public sealed class ReplicaApisTests
 
         Assert.Equal(
             [
-                ("orders", 1, ErrorCode.NotLeaderOrFollower), ("orders", 0, ErrorCode.None), ("orders", 2, ErrorCode.UnknownTopicOrPartition),
-                ("orders", -1, ErrorCode.UnknownTopicOrPartition), ("compacted", 0, ErrorCode.PolicyViolation), ("both", 0, ErrorCode.None),
-                ("neither", 0, ErrorCode.None), ("__consumer_offsets", 0, ErrorCode.InvalidTopicException), ("gone", 0, ErrorCode.UnknownTopicOrPartition),
+                ("orders", 1, ErrorCode.NotLeaderOrFollower),
+                ("orders", 0, ErrorCode.None),
+                ("orders", 2, ErrorCode.UnknownTopicOrPartition),
+                ("orders", -1, ErrorCode.UnknownTopicOrPartition),
+                ("compacted", 0, ErrorCode.PolicyViolation),
+                ("both", 0, ErrorCode.None),
+                ("neither", 0, ErrorCode.None),
+                ("__consumer_offsets", 0, ErrorCode.InvalidTopicException),
+                ("gone", 0, ErrorCode.UnknownTopicOrPartition),
             ],
-            response.Topics.SelectMany(static topic => topic.Partitions.Select(p => (topic.Name, p.PartitionIndex, p.ErrorCode))));
+            response.Topics.SelectMany(static topic =>
+                topic.Partitions.Select(p => (topic.Name, p.PartitionIndex, p.ErrorCode))
+            )
+        );
     }
 
     [Fact]
@@ -77,16 +89,27 @@ public sealed class ReplicaApisTests
         await client.CreateTopicAsync("a", partitions: 2);
         await client.ProduceAsync("b", Batches.Of("some", "records"));
 
-        var all = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = null }, 4);
+        var all = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
+            new() { Topics = null },
+            4
+        );
         var named = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
-            new() { Topics = [new() { Topic = "a", Partitions = [1, 7] }, new() { Topic = "gone", Partitions = [0] }] }, 1);
-        var none = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = [] }, 4);
+            new() { Topics = [new() { Topic = "a", Partitions = [1, 7] }, new() { Topic = "gone", Partitions = [0] }] },
+            1
+        );
+        var none = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
+            new() { Topics = [] },
+            4
+        );
 
         var directory = Assert.Single(all.Results);
         Assert.Equal((broker.Path, 1000L, 400L), (directory.LogDir, directory.TotalBytes, directory.UsableBytes));
         Assert.Equal(["a-0", "a-1", "b-0"], Names(directory));
         var size = Assert.Single(directory.Topics, static topic => topic.Name == "b").Partitions[0];
-        Assert.Equal((broker.PartitionOf("b").SizeInBytes, 0L, false), (size.PartitionSize, size.OffsetLag, size.IsFutureKey));
+        Assert.Equal(
+            (broker.PartitionOf("b").SizeInBytes, 0L, false),
+            (size.PartitionSize, size.OffsetLag, size.IsFutureKey)
+        );
         Assert.True(size.PartitionSize > 0);
         Assert.Equal(["a-1"], Names(Assert.Single(named.Results)));
         Assert.Empty(Assert.Single(none.Results).Topics);
@@ -104,15 +127,26 @@ public sealed class ReplicaApisTests
             {
                 Dirs =
                 [
-                    new() { Path = broker.Path, Topics = [new() { Name = "a", Partitions = [0, 1] }, new() { Name = "gone", Partitions = [0] }] },
+                    new()
+                    {
+                        Path = broker.Path,
+                        Topics = [new() { Name = "a", Partitions = [0, 1] }, new() { Name = "gone", Partitions = [0] }],
+                    },
                     new() { Path = "/elsewhere", Topics = [new() { Name = "a", Partitions = [0] }] },
                 ],
             },
-            2);
+            2
+        );
 
         Assert.Equal(
-            [("a", ErrorCode.None), ("a", ErrorCode.ReplicaNotAvailable), ("gone", ErrorCode.ReplicaNotAvailable), ("a", ErrorCode.LogDirNotFound)],
-            response.Results.SelectMany(static topic => topic.Partitions.Select(p => (topic.TopicName, p.ErrorCode))));
+            [
+                ("a", ErrorCode.None),
+                ("a", ErrorCode.ReplicaNotAvailable),
+                ("gone", ErrorCode.ReplicaNotAvailable),
+                ("a", ErrorCode.LogDirNotFound),
+            ],
+            response.Results.SelectMany(static topic => topic.Partitions.Select(p => (topic.TopicName, p.ErrorCode)))
+        );
     }
 
     [Theory]
@@ -135,7 +169,8 @@ public sealed class ReplicaApisTests
                 ("orders", 3, ErrorCode.UnknownTopicOrPartition, "No such partition as orders-3"),
                 ("gone", 0, ErrorCode.UnknownTopicOrPartition, "No such topic as gone"),
             ],
-            Rows(response));
+            Rows(response)
+        );
     }
 
     [Theory]
@@ -150,9 +185,14 @@ public sealed class ReplicaApisTests
         broker.Hide("orders", 1);
 
         var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(
-            new() { ElectionType = type, TopicPartitions = null }, 2);
+            new() { ElectionType = type, TopicPartitions = null },
+            2
+        );
 
-        Assert.Equal([("orders", 1, error)], Rows(response).Select(static row => (row.Topic, row.Partition, row.Error)));
+        Assert.Equal(
+            [("orders", 1, error)],
+            Rows(response).Select(static row => (row.Topic, row.Partition, row.Error))
+        );
     }
 
     [Fact]
@@ -175,12 +215,16 @@ public sealed class ReplicaApisTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("orders");
 
-        var response = await client.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(DescribePartitions("orders"), 0);
+        var response = await client.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
+            DescribePartitions("orders"),
+            0
+        );
 
         var row = Assert.Single(Assert.Single(response.Topics).Partitions);
         Assert.Equal(
             (ErrorCode.None, 1, broker.PartitionOf("orders").Status.LeaderEpoch.Value),
-            (row.ErrorCode, row.LeaderId, row.LeaderEpoch));
+            (row.ErrorCode, row.LeaderId, row.LeaderEpoch)
+        );
         Assert.Equal([1], row.IsrNodes);
     }
 
@@ -196,14 +240,24 @@ public sealed class ReplicaApisTests
         await client.SendAsync(DescribePartitions("orders"), 0);
 
         Assert.Equal(ErrorCode.None, Assert.Single((await client.ReadAsync<CreateTopicsResponse>()).Topics).ErrorCode);
-        Assert.Equal(2, Assert.Single((await client.ReadAsync<DescribeTopicPartitionsResponse>()).Topics).Partitions.Count);
-        Assert.Equal(ErrorCode.None, Assert.Single((await client.ReadAsync<DeleteTopicsResponse>()).Responses).ErrorCode);
+        Assert.Equal(
+            2,
+            Assert.Single((await client.ReadAsync<DescribeTopicPartitionsResponse>()).Topics).Partitions.Count
+        );
+        Assert.Equal(
+            ErrorCode.None,
+            Assert.Single((await client.ReadAsync<DeleteTopicsResponse>()).Responses).ErrorCode
+        );
         Assert.Equal(
             ErrorCode.UnknownTopicOrPartition,
-            Assert.Single((await client.ReadAsync<DescribeTopicPartitionsResponse>()).Topics).ErrorCode);
+            Assert.Single((await client.ReadAsync<DescribeTopicPartitionsResponse>()).Topics).ErrorCode
+        );
     }
 
-    private static async Task<(ErrorCode Error, long LowWatermark)> DeleteAsync(RawClient client, DeleteRecordsRequest request)
+    private static async Task<(ErrorCode Error, long LowWatermark)> DeleteAsync(
+        RawClient client,
+        DeleteRecordsRequest request
+    )
     {
         var response = await client.RoundTripAsync<DeleteRecordsRequest, DeleteRecordsResponse>(request, 2);
         var row = Assert.Single(Assert.Single(response.Topics).Partitions);
@@ -211,9 +265,14 @@ public sealed class ReplicaApisTests
     }
 
     private static IEnumerable<string> Names(DescribeLogDirsResponse.DescribeLogDirsResult directory) =>
-        directory.Topics.SelectMany(static topic => topic.Partitions.Select(partition => $"{topic.Name}-{partition.PartitionIndex}"));
+        directory.Topics.SelectMany(static topic =>
+            topic.Partitions.Select(partition => $"{topic.Name}-{partition.PartitionIndex}")
+        );
 
-    private static IEnumerable<(string Topic, int Partition, ErrorCode Error, string? Message)> Rows(ElectLeadersResponse response) =>
+    private static IEnumerable<(string Topic, int Partition, ErrorCode Error, string? Message)> Rows(
+        ElectLeadersResponse response
+    ) =>
         response.ReplicaElectionResults.SelectMany(static topic =>
-            topic.PartitionResult.Select(row => (topic.Topic, row.PartitionId, row.ErrorCode, row.ErrorMessage)));
+            topic.PartitionResult.Select(row => (topic.Topic, row.PartitionId, row.ErrorCode, row.ErrorMessage))
+        );
 }

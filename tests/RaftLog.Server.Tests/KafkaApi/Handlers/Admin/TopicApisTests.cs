@@ -14,14 +14,24 @@ public sealed class TopicApisTests
     {
         using var bench = new AdminHarness();
 
-        var row = Assert.Single((await CreateAsync(bench, Create(Topic("orders", 3, 1, ("retention.ms", "1000"))), 7)).Topics);
+        var row = Assert.Single(
+            (await CreateAsync(bench, Create(Topic("orders", 3, 1, ("retention.ms", "1000"))), 7)).Topics
+        );
 
-        Assert.Equal((ErrorCode.None, null, 3, (short)1), (row.ErrorCode, row.ErrorMessage, row.NumPartitions, row.ReplicationFactor));
+        Assert.Equal(
+            (ErrorCode.None, null, 3, (short)1),
+            (row.ErrorCode, row.ErrorMessage, row.NumPartitions, row.ReplicationFactor)
+        );
         Assert.Equal(bench.Cluster.Image.TopicsByName["orders"].Id, row.TopicId);
         Assert.NotEqual(Guid.Empty, row.TopicId);
         var retention = Assert.Single(row.Configs!, static config => config.Name == "retention.ms");
-        Assert.Equal(("1000", (sbyte)1, false, false), (retention.Value, retention.ConfigSource, retention.ReadOnly, retention.IsSensitive));
-        Assert.Contains(row.Configs!, static config => config is { Name: "cleanup.policy", Value: "delete", ConfigSource: 5 });
+        Assert.Equal(
+            ("1000", (sbyte)1, false, false),
+            (retention.Value, retention.ConfigSource, retention.ReadOnly, retention.IsSensitive)
+        );
+        Assert.Contains(row.Configs!, static config =>
+            config is { Name: "cleanup.policy", Value: "delete", ConfigSource: 5 }
+        );
     }
 
     [Fact]
@@ -43,27 +53,61 @@ public sealed class TopicApisTests
         var response = await CreateAsync(
             bench,
             Create(
-                Topic("zoo"), Topic("orders"), Topic("a_b"), Topic("bad name"), Topic("many", 1, 3), Topic("none", 0), Topic("unknown", 1, 1, ("retention.msx", "1")),
-                Topic("wrong", 1, 1, ("retention.ms", "soon")), Topic("__cluster_metadata")),
-            6);
+                Topic("zoo"),
+                Topic("orders"),
+                Topic("a_b"),
+                Topic("bad name"),
+                Topic("many", 1, 3),
+                Topic("none", 0),
+                Topic("unknown", 1, 1, ("retention.msx", "1")),
+                Topic("wrong", 1, 1, ("retention.ms", "soon")),
+                Topic("__cluster_metadata")
+            ),
+            6
+        );
 
         Assert.Equal(
             [
                 ("zoo", ErrorCode.None, null),
                 ("orders", ErrorCode.TopicAlreadyExists, "Topic 'orders' already exists."),
                 ("a_b", ErrorCode.InvalidTopicException, "Topic 'a_b' collides with existing topic: a.b"),
-                ("bad name", ErrorCode.InvalidTopicException,
-                    "Topic name is invalid: 'bad name' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
-                ("many", ErrorCode.InvalidReplicationFactor,
-                    "Unable to replicate the partition 3 time(s): The target replication factor of 3 cannot be reached because only 1 broker(s) are registered."),
-                ("none", ErrorCode.InvalidPartitions, "Number of partitions was set to an invalid non-positive value. It is 0."),
-                ("unknown", ErrorCode.InvalidConfig, "Unknown topic config name: retention.msx. Did you mean retention.ms?"),
-                ("wrong", ErrorCode.InvalidConfig, "Invalid value soon for configuration retention.ms: Not a number of type LONG"),
-                ("__cluster_metadata", ErrorCode.InvalidRequest, "Creation of internal topic __cluster_metadata is prohibited."),
+                (
+                    "bad name",
+                    ErrorCode.InvalidTopicException,
+                    "Topic name is invalid: 'bad name' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+                ),
+                (
+                    "many",
+                    ErrorCode.InvalidReplicationFactor,
+                    "Unable to replicate the partition 3 time(s): The target replication factor of 3 cannot be reached because only 1 broker(s) are registered."
+                ),
+                (
+                    "none",
+                    ErrorCode.InvalidPartitions,
+                    "Number of partitions was set to an invalid non-positive value. It is 0."
+                ),
+                (
+                    "unknown",
+                    ErrorCode.InvalidConfig,
+                    "Unknown topic config name: retention.msx. Did you mean retention.ms?"
+                ),
+                (
+                    "wrong",
+                    ErrorCode.InvalidConfig,
+                    "Invalid value soon for configuration retention.ms: Not a number of type LONG"
+                ),
+                (
+                    "__cluster_metadata",
+                    ErrorCode.InvalidRequest,
+                    "Creation of internal topic __cluster_metadata is prohibited."
+                ),
             ],
-            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage))
+        );
         Assert.Equal(ErrorCode.TopicAlreadyExists, bench.Noted);
-        Assert.All(response.Topics.Skip(1), static row => Assert.Equal((-1, (short)-1), (row.NumPartitions, row.ReplicationFactor)));
+        Assert.All(response.Topics.Skip(1), static row =>
+            Assert.Equal((-1, (short)-1), (row.NumPartitions, row.ReplicationFactor))
+        );
     }
 
     [Fact]
@@ -75,7 +119,8 @@ public sealed class TopicApisTests
 
         Assert.Equal(
             [("a", ErrorCode.InvalidRequest, DuplicateName), ("b", ErrorCode.None, null)],
-            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage))
+        );
         Assert.Equal(["b"], bench.Cluster.Image.TopicsByName.Keys);
     }
 
@@ -105,10 +150,17 @@ public sealed class TopicApisTests
         var response = await CreateAsync(bench, Create(assigned, both), 5);
 
         Assert.Equal((ErrorCode.None, (short)2), (response.Topics[0].ErrorCode, response.Topics[0].ReplicationFactor));
-        Assert.Equal([2, 1], bench.Cluster.Image.TopicsByName["assigned"].Partitions[0].InitialVoters.Select(static v => v.Node.Value));
         Assert.Equal(
-            (ErrorCode.InvalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1."),
-            (response.Topics[1].ErrorCode, response.Topics[1].ErrorMessage));
+            [2, 1],
+            bench.Cluster.Image.TopicsByName["assigned"].Partitions[0].InitialVoters.Select(static v => v.Node.Value)
+        );
+        Assert.Equal(
+            (
+                ErrorCode.InvalidRequest,
+                "A manual partition assignment was specified, but numPartitions was not set to -1."
+            ),
+            (response.Topics[1].ErrorCode, response.Topics[1].ErrorMessage)
+        );
     }
 
     [Fact]
@@ -121,7 +173,8 @@ public sealed class TopicApisTests
 
         Assert.Equal(
             [("theirs", ErrorCode.TopicAuthorizationFailed, "Authorization failed."), ("mine", ErrorCode.None, null)],
-            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage))
+        );
     }
 
     [Fact]
@@ -132,7 +185,10 @@ public sealed class TopicApisTests
 
         var row = Assert.Single((await CreateAsync(bench, Create(Topic("orders", 3)), 7)).Topics);
 
-        Assert.Equal((ErrorCode.None, ErrorCode.TopicAuthorizationFailed, -1), (row.ErrorCode, row.TopicConfigErrorCode, row.NumPartitions));
+        Assert.Equal(
+            (ErrorCode.None, ErrorCode.TopicAuthorizationFailed, -1),
+            (row.ErrorCode, row.TopicConfigErrorCode, row.NumPartitions)
+        );
         Assert.Empty(row.Configs!);
     }
 
@@ -171,7 +227,8 @@ public sealed class TopicApisTests
                 (null, ErrorCode.UnknownTopicId, "This server does not host this topic ID."),
                 (null, ErrorCode.InvalidRequest, "Neither topic name nor id were specified."),
             ],
-            response.Responses.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Responses.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage))
+        );
     }
 
     [Fact]
@@ -186,9 +243,12 @@ public sealed class TopicApisTests
 
         Assert.Equal(["seen", null], response.Responses.Select(static row => row.Name));
         Assert.Equal([topics["seen"].Id, topics["hidden"].Id], response.Responses.Select(static row => row.TopicId));
-        Assert.All(
-            response.Responses,
-            static row => Assert.Equal((ErrorCode.TopicAuthorizationFailed, "Topic authorization failed."), (row.ErrorCode, row.ErrorMessage)));
+        Assert.All(response.Responses, static row =>
+            Assert.Equal(
+                (ErrorCode.TopicAuthorizationFailed, "Topic authorization failed."),
+                (row.ErrorCode, row.ErrorMessage)
+            )
+        );
         Assert.Equal(2, bench.Cluster.Image.TopicsByName.Count);
     }
 
@@ -202,10 +262,15 @@ public sealed class TopicApisTests
         using var bench = new AdminHarness(("delete.topic.enable", "false"));
         await bench.CreateAsync(Topic("a"));
 
-        var row = Assert.Single((await DeleteAsync(bench, new() { TopicNames = ["a"], TimeoutMs = 1000 }, version)).Responses);
+        var row = Assert.Single(
+            (await DeleteAsync(bench, new() { TopicNames = ["a"], TimeoutMs = 1000 }, version)).Responses
+        );
 
         Assert.Equal(error, row.ErrorCode);
-        Assert.Equal(version >= 5 ? "Topic deletion is disabled. Set deleteTopics: true in broker.yaml to allow it." : null, row.ErrorMessage);
+        Assert.Equal(
+            version >= 5 ? "Topic deletion is disabled. Set deleteTopics: true in broker.yaml to allow it." : null,
+            row.ErrorMessage
+        );
     }
 
     [Fact]
@@ -214,17 +279,25 @@ public sealed class TopicApisTests
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("grows", 1), Topic("same", 2), Topic("shrinks", 3));
 
-        var response = await GrowAsync(bench, Grow(("shrinks", 2), ("grows", 3), ("same", 2), ("gone", 2), ("twice", 1), ("twice", 2)));
+        var response = await GrowAsync(
+            bench,
+            Grow(("shrinks", 2), ("grows", 3), ("same", 2), ("gone", 2), ("twice", 1), ("twice", 2))
+        );
 
         Assert.Equal(
             [
-                ("shrinks", ErrorCode.InvalidPartitions, "The topic shrinks currently has 3 partition(s); 2 would not be an increase."),
+                (
+                    "shrinks",
+                    ErrorCode.InvalidPartitions,
+                    "The topic shrinks currently has 3 partition(s); 2 would not be an increase."
+                ),
                 ("grows", ErrorCode.None, null),
                 ("same", ErrorCode.InvalidPartitions, "Topic already has 2 partition(s)."),
                 ("gone", ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition."),
                 ("twice", ErrorCode.InvalidRequest, DuplicateName),
             ],
-            response.Results.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Results.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage))
+        );
         Assert.Equal(3, bench.Cluster.Image.TopicsByName["grows"].Partitions.Length);
     }
 
@@ -239,7 +312,10 @@ public sealed class TopicApisTests
 
         var response = await GrowAsync(bench, request);
 
-        Assert.Equal([ErrorCode.TopicAuthorizationFailed, ErrorCode.None], response.Results.Select(static row => row.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.TopicAuthorizationFailed, ErrorCode.None],
+            response.Results.Select(static row => row.ErrorCode)
+        );
         Assert.All(bench.Cluster.Image.TopicsByName.Values, static topic => Assert.Single(topic.Partitions));
     }
 
@@ -259,11 +335,17 @@ public sealed class TopicApisTests
         Assert.Equal([2, 1], added.Select(static partition => partition.InitialVoters[0].Node.Value));
     }
 
-    private static Task<CreateTopicsResponse> CreateAsync(AdminHarness bench, CreateTopicsRequest request, short version) =>
-        bench.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, version);
+    private static Task<CreateTopicsResponse> CreateAsync(
+        AdminHarness bench,
+        CreateTopicsRequest request,
+        short version
+    ) => bench.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, version);
 
-    private static Task<DeleteTopicsResponse> DeleteAsync(AdminHarness bench, DeleteTopicsRequest request, short version) =>
-        bench.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(request, version);
+    private static Task<DeleteTopicsResponse> DeleteAsync(
+        AdminHarness bench,
+        DeleteTopicsRequest request,
+        short version
+    ) => bench.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(request, version);
 
     private static Task<CreatePartitionsResponse> GrowAsync(AdminHarness bench, CreatePartitionsRequest request) =>
         bench.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);

@@ -29,11 +29,20 @@ public sealed class UserApisTests
         using var bench = new AdminHarness();
         await AlterAsync(bench, Upsertion("alice", 1));
 
-        var response = await DescribeAsync(bench, [new() { Name = "alice" }, new() { Name = "eve" }, new() { Name = "alice" }]);
+        var response = await DescribeAsync(
+            bench,
+            [new() { Name = "alice" }, new() { Name = "eve" }, new() { Name = "alice" }]
+        );
 
         Assert.Equal(["alice: DuplicateResource", "eve: ResourceNotFound"], response.Results.Select(Words));
-        Assert.Equal("Cannot describe SCRAM credentials for the same user twice in a single request: alice", response.Results[0].ErrorMessage);
-        Assert.Equal("Attempt to describe a user credential that does not exist: eve", response.Results[1].ErrorMessage);
+        Assert.Equal(
+            "Cannot describe SCRAM credentials for the same user twice in a single request: alice",
+            response.Results[0].ErrorMessage
+        );
+        Assert.Equal(
+            "Attempt to describe a user credential that does not exist: eve",
+            response.Results[1].ErrorMessage
+        );
     }
 
     [Fact]
@@ -47,7 +56,10 @@ public sealed class UserApisTests
 
         var response = await AlterAsync(bench, cut, strange);
 
-        Assert.Equal([ErrorCode.UnacceptableCredential, ErrorCode.UnsupportedSaslMechanism], response.Results.Select(static row => row.ErrorCode));
+        Assert.Equal(
+            [ErrorCode.UnacceptableCredential, ErrorCode.UnsupportedSaslMechanism],
+            response.Results.Select(static row => row.ErrorCode)
+        );
         Assert.Empty(bench.Cluster.Image.Users);
     }
 
@@ -58,8 +70,14 @@ public sealed class UserApisTests
         await AlterAsync(bench, Upsertion("alice", 1));
 
         var request = new AlterUserScramCredentialsRequest { Deletions = [new() { Name = "alice", Mechanism = 1 }] };
-        var first = await bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(request, 0);
-        var second = await bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(request, 0);
+        var first = await bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+            request,
+            0
+        );
+        var second = await bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+            request,
+            0
+        );
 
         Assert.Equal(ErrorCode.None, Assert.Single(first.Results).ErrorCode);
         Assert.Equal(ErrorCode.ResourceNotFound, Assert.Single(second.Results).ErrorCode);
@@ -71,7 +89,8 @@ public sealed class UserApisTests
     {
         using var bench = new AdminHarness(ClusterFeatures.UsersLevel - 1);
         bench.Cluster.Controller = new NodeId(2);
-        bench.Cluster.RemoteController = static (_, _, _) => throw new InvalidOperationException("It does not know the API.");
+        bench.Cluster.RemoteController = static (_, _, _) =>
+            throw new InvalidOperationException("It does not know the API.");
 
         var response = await AlterAsync(bench, Upsertion("alice", 1));
 
@@ -79,13 +98,29 @@ public sealed class UserApisTests
     }
 
     private static Task<AlterUserScramCredentialsResponse> AlterAsync(
-        AdminHarness bench, params AlterUserScramCredentialsRequest.ScramCredentialUpsertion[] rows) =>
-        bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(new() { Upsertions = [.. rows] }, 0);
+        AdminHarness bench,
+        params AlterUserScramCredentialsRequest.ScramCredentialUpsertion[] rows
+    ) =>
+        bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+            new() { Upsertions = [.. rows] },
+            0
+        );
 
     private static Task<DescribeUserScramCredentialsResponse> DescribeAsync(
-        AdminHarness bench, List<DescribeUserScramCredentialsRequest.UserName>? users) =>
-        bench.RoundTripAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(new() { Users = users }, 0);
+        AdminHarness bench,
+        List<DescribeUserScramCredentialsRequest.UserName>? users
+    ) =>
+        bench.RoundTripAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(
+            new() { Users = users },
+            0
+        );
 
     private static string Words(DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult row) =>
-        string.Join(' ', [$"{row.User}: {row.ErrorCode}", .. row.CredentialInfos.Select(static info => $"{info.Mechanism}/{info.Iterations}")]);
+        string.Join(
+            ' ',
+            [
+                $"{row.User}: {row.ErrorCode}",
+                .. row.CredentialInfos.Select(static info => $"{info.Mechanism}/{info.Iterations}"),
+            ]
+        );
 }
