@@ -15,15 +15,15 @@ public partial class TextTests
         Assert.Empty(wrong);
     }
 
-    /// <summary>CSharpier wraps code, but not comments.</summary>
+    /// <summary>CSharpier wraps code, but not comments. Diagrams in code elements are exempt.</summary>
     [Fact]
     public void Comments_fit_in_120_columns()
     {
         var wrong =
             from file in Repository.Files(".cs")
-            from line in Repository.Lines(file).Index()
-            where line.Item.Length > 120 && line.Item.TrimStart().StartsWith("//", StringComparison.Ordinal)
-            select $"{file}:{line.Index + 1}";
+            from line in CodeElement().Replace(Repository.Read(file), "").Split('\n')
+            where line.Length > 120 && line.TrimStart().StartsWith("//", StringComparison.Ordinal)
+            select $"{file}: {line}";
 
         Assert.Empty(wrong);
     }
@@ -109,6 +109,9 @@ public partial class TextTests
         where line.StartsWith('#')
         let kept = line.TrimStart('#', ' ').Replace(' ', '-').Where(c => char.IsLetterOrDigit(c) || c is '-' or '_')
         select string.Concat(kept.Select(char.ToLowerInvariant));
+
+    [GeneratedRegex("<code>.*?</code>", RegexOptions.Singleline)]
+    private static partial Regex CodeElement();
 
     [GeneratedRegex(@"\]\((?<file>[^)#: ]+)?(#(?<anchor>[^)]+))?\)")]
     private static partial Regex RelativeLink();
