@@ -42,7 +42,7 @@ internal static class PlantedSources
             {
                 {{string.Join("\n    ", names.Select(name => $"public static bool {name};"))}}
 
-                /// <summary>Sets the bug that the environment names, so that any program built with the bank can be run with it: test projects first of all.</summary>
+                /// <summary>Enables the bug named by RAFTLOG_BUG, in any program built with the bank.</summary>
                 [System.Runtime.CompilerServices.ModuleInitializer]
                 internal static void Choose()
                 {

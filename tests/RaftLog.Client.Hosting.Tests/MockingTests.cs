@@ -70,7 +70,7 @@ public sealed class MockingTests
         };
 
         Assert.Equal((ErrorCode.NotEnoughReplicas, true, false), (plain.ErrorCode, plain.IsRetriable, plain.IsFatal));
-        Assert.Contains("replicas", plain.Message, StringComparison.Ordinal);
+        Assert.Contains("ISR", plain.Message, StringComparison.Ordinal);
         Assert.Equal(
             ("fenced", false, true, "node1:9092"),
             (fenced.Message, fenced.IsRetriable, fenced.IsFatal, fenced.Where)
