@@ -64,7 +64,8 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
             let replicas = p
                 .State.Replicas.Except(snapshot.Reassignments?.GetValueOrDefault(p.Name)?.Adding ?? [])
                 .ToList()
-            let condition = HealthRules.ConditionOf(p.State.Leader >= 0, p.State.InSyncReplicas.Count, replicas.Count)
+            let inSync = replicas.Intersect(p.State.InSyncReplicas).Count()
+            let condition = HealthRules.ConditionOf(p.State.Leader >= 0, inSync, replicas.Count)
             select new PartitionEvidence(
                 p.Name.Topic,
                 p.Name.Partition,

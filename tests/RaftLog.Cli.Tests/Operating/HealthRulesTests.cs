@@ -1,4 +1,5 @@
 using RaftLog.Cli.Clusters;
+using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
 
@@ -34,6 +35,26 @@ public class HealthRulesTests
 
         Assert.Equal(shared, cli.Findings);
         Assert.Equal((code, fails), (shared.SingleOrDefault()?.Code, cli.Failure is not null));
+    }
+
+    [Fact]
+    public void An_added_replica_does_not_hide_a_lagging_one()
+    {
+        var partition = new PartitionDescription
+        {
+            Leader = 1,
+            Replicas = [1, 2, 3, 4],
+            InSyncReplicas = [1, 2, 4],
+        };
+        var snapshot = new ClusterStateSnapshot(
+            new ClusterDescription(),
+            [new() { Name = "t", Partitions = [partition] }],
+            new QuorumDescription { Leader = 1, Voters = [new() { Id = 1 }] },
+            new Dictionary<TopicPartition, Reassignment> { [new("t", 0)] = new() { Adding = [4] } },
+            new Dictionary<int, IReadOnlyList<LogDirDescription>>()
+        );
+
+        Assert.Equal("underReplicated", new Diagnosis(snapshot).Failure?.Code);
     }
 
     [Fact]
