@@ -18,7 +18,9 @@ public sealed class CertificateExpiryTests : IDisposable
 
     private readonly TlsFolder _folder = new();
     private readonly RecordedLog _log = new();
-    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+
+    /// <summary>Starts after the certificates are issued, so that the remaining days always round down.</summary>
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow.AddMinutes(30));
     private readonly List<(string Section, int DaysLeft)> _shown = [];
 
     private List<string> Lines => [.. _log.Lines.Select(static line => line.Trim())];
