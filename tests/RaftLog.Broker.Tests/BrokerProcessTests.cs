@@ -179,7 +179,7 @@ public sealed class BrokerProcessTests : IDisposable
         var command = unit["ExecStart"].Split(' ');
 
         Assert.Equal("notify", unit["Type"]);
-        Assert.Equal(typeof(BrokerProgram).Assembly.GetName().Name, Path.GetFileName(command[0]));
+        Assert.Equal("raftlog-broker", Path.GetFileName(command[0]));
         var arguments = BrokerCommandLine.Parse(command[1..]);
         Assert.Null(arguments.Problem);
         Assert.Equal($"/etc/raftlog/{BrokerConfiguration.DefaultFileName}", arguments.ConfigFile);

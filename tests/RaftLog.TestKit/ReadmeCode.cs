@@ -31,6 +31,6 @@ internal static partial class ReadmeCode
     private static partial Regex Code();
 
     /// <summary>White space, comments and trailing commas, all of which the formatter may move or add.</summary>
-    [GeneratedRegex(@"\s|// .*|,(?=\s*[}\]])")]
+    [GeneratedRegex(@"\s|// .*|,(?=(\s|// .*\n)*[}\]])")]
     private static partial Regex Layout();
 }
