@@ -118,8 +118,8 @@ internal sealed class SecuritySetup
     }
 
     /// <summary>
-    /// Returns true if the metadata has all users and ACLs. Salts distinguish new passwords from those in a reused data
-    /// directory.
+    /// Returns true if the metadata has all users and ACLs. Compares SCRAM salts, so that an old credential in a reused
+    /// data directory does not count.
     /// </summary>
     internal bool IsIn(MetadataImage image) =>
         _acls.All(image.Acls.Contains)

@@ -75,8 +75,8 @@ public sealed class Dormancy
     }
 
     /// <summary>
-    /// Marks a broker dead before its heartbeat timeout, because its connection broke and it has since been silent for
-    /// abnormally long.
+    /// Marks a broker dead before its heartbeat timeout, because the connection broke and the broker has since been
+    /// silent for abnormally long.
     /// </summary>
     public void Lose(NodeId broker)
     {

@@ -26,8 +26,8 @@ namespace RaftLog.Raft;
 /// The member has acknowledged the leader's log end as of this many ticks ago; <see cref="int.MaxValue"/> if unknown.
 /// </param>
 /// <param name="IsSuspect">
-/// True if the member reports that it may have lost acknowledged entries. Even if it has caught up, its vote does not
-/// count toward a majority until the leader lifts the suspicion, so callers should not depend on it.
+/// True if the member reports that it may have lost acknowledged entries. Even if the member has caught up, its vote
+/// does not count toward a majority until the leader lifts the suspicion, so callers should not depend on this member.
 /// </param>
 public readonly record struct PeerProgress(
     Member Member,

@@ -62,8 +62,8 @@ public sealed record RestoredState
 
     /// <summary>
     /// The last reported leader epoch and configuration index, stored outside this log; null if unknown. A log that
-    /// reaches this position contains that configuration. A replica that may have lost a membership change requires
-    /// every candidate, including itself, to reach it (ADR 0028).
+    /// reaches this position contains that configuration. If a replica may have lost a membership change, it votes for
+    /// a candidate (even itself) only if the candidate's log reaches this position (ADR 0028).
     /// </summary>
     public LogPosition? ElectionFloor { get; init; }
 }

@@ -111,12 +111,12 @@ public sealed class StateMachineReplica
 
         void IReplicaListener.RoleChanged()
         {
-            // Published at the end of the round.
+            // Nothing to do: RoundEnded publishes the replica's new status.
         }
 
         void IReplicaListener.Stopped()
         {
-            // Published at the end of the round.
+            // Nothing to do: RoundEnded publishes the replica's new status.
         }
 
         bool IReplicaListener.MayQuiesce => true;

@@ -47,7 +47,7 @@ internal sealed class UncleanElections(
     /// <summary>Runs unclean elections. Controller only.</summary>
     /// <param name="requested">The partitions, or null for all leaderless partitions.</param>
     /// <param name="timeout">The request timeout.</param>
-    /// <exception cref="MetadataUnavailableException">This broker is not the controller any more.</exception>
+    /// <exception cref="MetadataUnavailableException">This broker is no longer the controller.</exception>
     /// <exception cref="TimeoutException">The timeout expired before the decision was committed.</exception>
     internal async Task<ImmutableArray<ElectionResult>> ElectAsync(
         ImmutableArray<(string Topic, int Partition)>? requested,

@@ -102,7 +102,10 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         return SecretKeys.Contains(key) ? key : setting;
     }
 
-    /// <summary>Finds the configured node for a variable's key.</summary>
+    /// <summary>
+    /// Looks up an environment variable's name, without the prefix, in the configuration tree. Returns null if that
+    /// setting is absent.
+    /// </summary>
     private RawNode? Find(string key)
     {
         var node = tree;

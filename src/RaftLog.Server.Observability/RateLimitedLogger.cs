@@ -176,7 +176,7 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
 
         internal long Since => since;
 
-        /// <summary>The sequence number of the latest repeat among all suppressed lines.</summary>
+        /// <summary>The sequence number of this line's latest repeat, used to sort the suppressed lines.</summary>
         internal long Last { get; private set; }
 
         internal int Repeats { get; private set; }

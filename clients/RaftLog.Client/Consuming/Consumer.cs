@@ -221,9 +221,9 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
 
     /// <summary>
     /// Acknowledges a record from <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> and all earlier records of
-    /// its partition, then commits like <see cref="CommitAsync"/>. For a batch, pass its last record. Records that the
-    /// loop has already moved past are committed too; to commit only up to specific records, call
-    /// <see cref="CommitRecordsAsync"/>.
+    /// its partition, then commits like <see cref="CommitAsync"/>. For a batch, pass its last record. The commit also
+    /// includes the records that your read loop has finished in other partitions. To commit only up to specific
+    /// records, call <see cref="CommitRecordsAsync"/>.
     /// </summary>
     /// <remarks>
     /// In a <see cref="RunAsync"/> handler it marks only this record, and commits up to the partition's first

@@ -66,7 +66,8 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     internal bool IsFull => _tracker.IsFull;
 
     /// <summary>
-    /// The size of the records waiting for a handler. The partition is not fetched while this is full.
+    /// The total bytes of fetched records that await the application's record handler. Fetching of the partition pauses
+    /// at the limit.
     /// </summary>
     internal QueuedBytes Queued { get; } = new(QueuedBytesMax);
 

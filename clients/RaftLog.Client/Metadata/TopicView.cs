@@ -31,7 +31,9 @@ internal sealed class TopicView
     internal TopicView Missing(long since) =>
         new(Name, Id, Partitions) { IsInternal = IsInternal, MissingSince = since };
 
-    /// <summary>Reads a topic; null when it lacks a partition, as it may while it is being created.</summary>
+    /// <summary>
+    /// Reads a topic; returns null if a partition is missing, which can happen during topic creation.
+    /// </summary>
     internal static TopicView? Of(MetadataResponse.Topic topic)
     {
         var partitions = new PartitionView[topic.Partitions.Count];

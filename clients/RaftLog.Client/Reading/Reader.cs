@@ -67,7 +67,7 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
     /// A partition could not be read, or retention has deleted records that were not read.
     /// </exception>
     /// <exception cref="RecordFormatException">
-    /// A record cannot be deserialized. To skip it, set its partition's offset to the next one.
+    /// A record cannot be deserialized. To skip the record, set the partition's offset to the record's offset plus 1.
     /// </exception>
     public IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ResumeAsync(
         IDictionary<int, long> offsets,

@@ -158,7 +158,10 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             NotifyUnreachable();
     }
 
-    /// <summary>Counts dropped messages. The groups are notified when a lane next connects.</summary>
+    /// <summary>
+    /// Counts dropped messages. When a connection to the peer next opens, the Raft groups are notified that the peer
+    /// was unreachable.
+    /// </summary>
     internal void CountDropped(int count)
     {
         Interlocked.Add(ref Counters.Dropped, count);

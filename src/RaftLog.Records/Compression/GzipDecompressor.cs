@@ -6,7 +6,7 @@ namespace RaftLog.Records.Compression;
 /// <remarks>
 /// <see cref="GZipStream"/> accepts a member with a truncated trailer (CRC and length), which other decoders reject. To
 /// detect this, an empty member is appended to the input. After a complete member it adds no output. After a truncated
-/// member its bytes are read as the trailer and do not match.
+/// member, the appended bytes are read as the missing trailer, so the trailer check fails.
 /// </remarks>
 internal sealed class GzipDecompressor(int outputBytesMax) : StreamDecompressor(outputBytesMax, EmptyMember)
 {

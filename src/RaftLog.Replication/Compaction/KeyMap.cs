@@ -10,8 +10,9 @@ namespace RaftLog.Replication.Compaction;
 /// <remarks>
 /// Keys are identified by a keyed hash, with a new secret for each range: 32 bits select the slot, which stores the
 /// other 96. Neither lookup results nor capacity depend on the secret, so simulations are deterministic.
-/// One sixteenth of the memory is a bitmap that marks superseded records among the range's first offsets. These records
-/// need not be hashed again, and a fully superseded batch is not even decompressed.
+/// One sixteenth of the memory is a bitmap with one bit per offset, covering as much of the range as fits. A set bit
+/// means that a later record has the same key. Records that the bitmap covers need not be hashed again, and a fully
+/// superseded batch is not even decompressed.
 /// </remarks>
 internal sealed class KeyMap
 {

@@ -41,7 +41,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group. Thread-safe.</summary>
     internal void LivenessChanged() => replica.Post(new LivenessOperation(this));
 
-    /// <summary>Schedules a recomputation of the ISR for the end of the round.</summary>
+    /// <summary>Schedules a recomputation of the ISR for the end of the pump round.</summary>
     internal void RequestRefresh() => _isDue = true;
 
     /// <summary>Updates the report at the end of a pump round.</summary>

@@ -4,7 +4,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Holds payload references until the pump round ends, by which time the log has taken its own. Used only on the pump.
+/// Holds payload references until the pump round ends, by which time the log holds its own references. Used only on the
+/// pump.
 /// </summary>
 internal sealed class BorrowedPayloads
 {

@@ -21,9 +21,10 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
     {
         var log = open(CorruptionTolerance.KeepTail);
 
-        // A replica that lost its log tail may have acknowledged it, and could help elect a leader that lacks it. A
-        // sole replica continues after the lost range. Otherwise the replica drops the tail and continues as a suspect,
-        // because the other replicas may have lost their tails too, and then the longest remaining log must win.
+        // A replica that lost its log tail may have acknowledged the lost entries, and could help elect a leader that
+        // lacks them. A sole replica continues after the lost range. Otherwise the replica drops the tail and continues
+        // as a suspect, because the other replicas may have lost their tails too, and then the longest remaining log
+        // must win.
         if (log.Log.Corruption is { Kind: not CorruptionKind.UnreadableEnd })
         {
             var tolerance = IsAlone(log) ? CorruptionTolerance.ContinueAfterLostTail : CorruptionTolerance.DiscardTail;

@@ -27,7 +27,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private long _deferredTicks;
     private volatile bool _isDeferred;
 
-    // True from a reassignment that names another preferred replica until that replica leads.
+    // Set when a reassignment changes the preferred leader; cleared once that replica leads.
     private bool _isReassigned;
 
     /// <summary>The preferred leader.</summary>

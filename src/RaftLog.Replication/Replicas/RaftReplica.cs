@@ -514,7 +514,7 @@ internal sealed partial class RaftReplica : ILogObserver
             Node.EntriesAckable(lastIndex, term, _nodeGeneration);
     }
 
-    /// <summary>Called at the end of a round, when every replayed entry is in the log.</summary>
+    /// <summary>Called at the end of a pump round, when every replayed entry is in the log.</summary>
     private void SaveStateWhenDue()
     {
         if (_log.TakeDueState() is not { } state)

@@ -4,7 +4,8 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// A request to a group's state machine, in the decide/replay pattern. It runs on the pump and sees all appended
-/// entries. It completes when its entry is committed or, if it wrote none, when the state it read is committed.
+/// entries. A command completes when its entry is committed. A command that wrote no entry completes when the state it
+/// read is committed.
 /// </summary>
 public abstract class ReplicatedCommand
 {

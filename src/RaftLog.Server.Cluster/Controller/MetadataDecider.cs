@@ -14,8 +14,8 @@ internal sealed class MetadataDecider(
 )
 {
     /// <summary>
-    /// Runs a decision. Completes when its records are committed or, if it wrote none, when the state it read is
-    /// committed.
+    /// Runs a decision. Completes when the decision's records are committed. A decision without records completes when
+    /// the state it read is committed.
     /// </summary>
     /// <exception cref="MetadataUnavailableException">
     /// This broker is not the controller, its disk failed, or the decision threw.

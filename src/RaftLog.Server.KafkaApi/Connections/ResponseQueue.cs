@@ -214,7 +214,7 @@ internal sealed class ResponseQueue : IResponseQueue
     /// <summary>Completes when every response has been written, or the queue is closed.</summary>
     internal Task WaitUntilEmptyAsync() => WaitAsync(() => _head is null && !_isWriting);
 
-    /// <summary>Completes when no thread uses the pipe any more. Call after <see cref="Close"/>.</summary>
+    /// <summary>Completes when all threads have stopped using the pipe. Call after <see cref="Close"/>.</summary>
     internal Task WaitUntilIdleAsync() => WaitAsync(() => !_isWriting, evenIfClosed: true);
 
     /// <summary>Stops writing and abandons the in-flight requests.</summary>

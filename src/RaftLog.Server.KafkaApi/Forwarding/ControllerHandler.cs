@@ -86,7 +86,7 @@ internal sealed class ControllerHandler(
         }
     }
 
-    /// <returns>False when this broker turns out not to be the controller any more.</returns>
+    /// <returns>False if this broker is no longer the controller.</returns>
     private async Task<bool> TryLocallyAsync(RequestContext context, RequestHeader header, IWireMessage request)
     {
         var attempt = await LocalRequest.RunAsync(handler, context.Client, header, request, time);

@@ -92,7 +92,7 @@ internal sealed record BatchRejection(ErrorCode Error, string Message)
             or BatchValidationResult.LengthInvalid
             or BatchValidationResult.CrcMismatch => ErrorCode.CorruptMessage,
 
-            // As in Kafka. Clients retry CORRUPT_MESSAGE, but this batch will never be readable.
+            // As in Kafka. CORRUPT_MESSAGE would make clients retry a batch that can never be decompressed.
             BatchValidationResult.CompressionInvalid => ErrorCode.UnknownServerError,
             BatchValidationResult.TooLarge or BatchValidationResult.DecompressedTooLarge => ErrorCode.MessageTooLarge,
             BatchValidationResult.LogAppendTimeSet => ErrorCode.InvalidTimestamp,

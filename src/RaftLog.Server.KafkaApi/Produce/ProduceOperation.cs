@@ -63,7 +63,9 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     internal void Validated(int bytes, int decompressedBytes) =>
         _decompressionLeft += (CompressionRatioMax * bytes) - decompressedBytes;
 
-    /// <summary>Records a batch's size before it is posted, for the metrics reported after the append.</summary>
+    /// <summary>
+    /// Records a batch's size before the batch is queued for its partition, for the metrics reported after the append.
+    /// </summary>
     internal void Admitted(int slot, string topic, int bytes, int records) =>
         _batches[slot] = new Batch(topic, bytes, records);
 
@@ -113,7 +115,8 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     public void Paused(int slot, bool isPaused) => _context.PauseReading(isPaused);
 
     /// <summary>
-    /// Called after all batches are posted. Responds if all outcomes have arrived, otherwise starts the timeout.
+    /// Called after all batches are queued for their partitions. Responds if all outcomes have arrived, otherwise
+    /// starts the timeout.
     /// </summary>
     /// <param name="timeout">
     /// The commit timeout, used for acks=all. With acks=0, a timeout closes the connection (KP-8).

@@ -8,7 +8,10 @@ internal interface IResponseQueue
     /// </summary>
     void Completed(RequestContext request);
 
-    /// <summary>Adjusts the connection's count of actual or expected unsent response bytes.</summary>
+    /// <summary>
+    /// Adds to the connection's count of unsent response bytes; a negative value subtracts. The count includes bytes
+    /// reserved for responses that are not built yet.
+    /// </summary>
     void Retain(long bytes);
 
     /// <summary>

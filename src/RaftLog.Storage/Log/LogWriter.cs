@@ -99,8 +99,8 @@ internal sealed partial class LogWriter(
     }
 
     /// <summary>
-    /// Replaces the source segments with a sealed draft. Returns false if they were removed. Never throws: failures go
-    /// to the observer.
+    /// Replaces the source segments with their finished rewrite. Returns false if the source segments were removed.
+    /// Never throws: failures go to the observer.
     /// </summary>
     public bool TrySwap(ISegmentReplacement merge)
     {
@@ -116,7 +116,7 @@ internal sealed partial class LogWriter(
         }
         catch (Exception exception)
         {
-            // An exception boundary, as in Flush.
+            // As in Flush, an unexpected error fails this log instead of crashing the thread.
             Fail(exception);
         }
 
@@ -383,7 +383,7 @@ internal sealed partial class LogWriter(
         }
         catch (Exception exception)
         {
-            // An exception boundary, as in Flush.
+            // As in Flush, an unexpected error fails this log instead of crashing the thread.
             Fail(exception);
             return false;
         }

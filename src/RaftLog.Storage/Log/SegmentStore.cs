@@ -439,9 +439,9 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Writes entries that extend the file, padded with zeros to a round length. Later writes overwrite the zeros, so
-    /// their fsyncs need not record a new length or new blocks. The page cache also holds the file in fewer, larger
-    /// units, which halves the cost of reading it.
+    /// Writes entries that extend the file, and preallocates space after them by writing zeros. Later writes overwrite
+    /// the zeros, so their fsyncs need not record a new length or new blocks. The page cache also holds the file in
+    /// fewer, larger units, which halves the cost of reading it.
     /// </summary>
     /// <returns>
     /// False if the file is already long enough or the disk is full. The caller then writes the entries without

@@ -89,7 +89,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     public void RecordInlineWrite(TimeSpan time) => _stallPredictor.RecordWrite(time);
 
     /// <inheritdoc/>
-    /// <remarks>After <see cref="Dispose"/> it does nothing, because no thread waits for a flush any more.</remarks>
+    /// <remarks>After <see cref="Dispose"/> this does nothing, because no thread is waiting for a flush.</remarks>
     public void Schedule(IFlushable flushable)
     {
         ArgumentNullException.ThrowIfNull(flushable);

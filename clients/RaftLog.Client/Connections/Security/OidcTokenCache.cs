@@ -15,7 +15,7 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
     private const double RefreshAt = 0.75;
 
     /// <summary>
-    /// The share of its lifetime after which a token counts as expired: it must still be valid when the broker
+    /// The share of its lifetime after which a token counts as expired: the token must still be valid when the broker
     /// validates it.
     /// </summary>
     private const double ExpireAt = 0.98;

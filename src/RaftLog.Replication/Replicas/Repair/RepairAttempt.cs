@@ -5,8 +5,9 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
-/// One attempt to repair a segment (ADR 0029): scan it, check that each corrupt range is available, close it, copy it
-/// with the fetched entries, and swap. Decisions run on the pump, and disk work runs in short jobs on the I/O workers.
+/// One attempt to repair a segment (ADR 0029): scan the segment, check that each corrupt range is available, close the
+/// segment, write a copy with the fetched entries, and swap in the copy. Decisions run on the pump, and disk work runs
+/// in short jobs on the I/O workers.
 /// </summary>
 /// <param name="replica">The replica.</param>
 /// <param name="services">Shared by the broker's replicas.</param>

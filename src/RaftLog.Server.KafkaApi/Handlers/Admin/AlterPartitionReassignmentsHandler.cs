@@ -11,9 +11,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>AlterPartitionReassignments (key 45), versions 0-1.</summary>
 /// <remarks>
 /// KIP-455: a null replica list cancels a reassignment. Success means that the reassignment is accepted; the partition
-/// leader executes it, and ListPartitionReassignments shows it until it completes. v1 can forbid changing the
-/// replication factor (KIP-860). Divergences from Kafka: a reassignment cancelled after it started stays listed until
-/// its new replicas are removed.
+/// leader executes it, and ListPartitionReassignments lists the reassignment until it completes. v1 can forbid changing
+/// the replication factor (KIP-860). Divergences from Kafka: a reassignment cancelled after it started stays listed
+/// until its new replicas are removed.
 /// </remarks>
 internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(logger)
