@@ -63,8 +63,8 @@ internal sealed class OwnedPartition
     internal bool IsRevoking { get; set; }
 
     /// <summary>
-    /// True once its start offset is known. Before that, the application could produce records that the lookup of the
-    /// start would skip.
+    /// True once the offset at which to start consuming this partition is known. A consumer that starts at the log end
+    /// may skip records produced before then.
     /// </summary>
     internal bool HasStart => _fetchState.ProcessedOffset != UnknownOffset;
 

@@ -50,7 +50,7 @@ internal sealed class ReplicaSampler(
             await Task.WhenAny(sampler.FindUnreadAsync(), windowEnd);
     }
 
-    /// <summary>Takes the second sample.</summary>
+    /// <summary>Samples the replica when the observation window ends, and compares with the first sample.</summary>
     internal async Task<ReplicaObservation> EndAsync(TrafficTap tap)
     {
         var last = await partition.InspectAsync();

@@ -98,8 +98,8 @@ internal sealed record ConnectionOptions
 
     /// <summary>
     /// The maximum number of elements in a request, as counted by <see cref="Protocol.KafkaReader.Elements"/>.
-    /// Exceeding it closes the connection. <c>RequestCostTests</c> bounds the memory, CPU time and response bytes per
-    /// element.
+    /// Exceeding it closes the connection. This limits the cost of a request: <c>RequestCostTests</c> checks that each
+    /// element needs a bounded amount of memory, CPU time and response bytes.
     /// </summary>
     public int RequestElementsMax { get; init; } = 250_000;
 }

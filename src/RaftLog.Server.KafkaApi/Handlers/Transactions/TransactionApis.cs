@@ -6,7 +6,10 @@ using static RaftLog.Protocol.AclOperation;
 namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>The API table entries for transactions.</summary>
-/// <remarks>All are concurrent, because a producer waits for each response before sending its next request.</remarks>
+/// <remarks>
+/// The broker need not order these requests, because a producer waits for each response before sending its next
+/// request. All therefore use <c>RequestOrder.Concurrent</c>.
+/// </remarks>
 internal static class TransactionApis
 {
     /// <summary>One row per API of this folder.</summary>
