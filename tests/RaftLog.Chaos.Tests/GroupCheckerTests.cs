@@ -4,8 +4,8 @@ using static RaftLog.Chaos.Groups.GroupEventKind;
 namespace RaftLog.Chaos.Tests;
 
 /// <summary>
-/// One small history by hand for each anomaly: exactly this is found, and the same history without the twist is good.
-/// Then anomalies planted in long random histories that are good.
+/// Checks a small handwritten history for each anomaly: only that anomaly is reported, and the same history without it
+/// is valid. Also injects anomalies into long, valid random histories.
 /// </summary>
 public sealed class GroupCheckerTests
 {
@@ -184,7 +184,8 @@ public sealed class GroupCheckerTests
         events.Select(static (e, i) => e with { At = i + 1 });
 
     /// <summary>
-    /// A partition goes from member to member; some die before they commit what they read, and it is read again.
+    /// Generates a valid history in which a partition passes between members. Some crash before committing, so their
+    /// records are redelivered.
     /// </summary>
     private static List<GroupEvent> GoodLife(Random random, out long end)
     {
@@ -230,7 +231,7 @@ public sealed class GroupCheckerTests
         };
     }
 
-    /// <summary>The same history, but for one record that nobody got.</summary>
+    /// <summary>Copies the history, omitting the delivery of one record.</summary>
     private static IEnumerable<GroupEvent> Without(List<GroupEvent> good, long offset) =>
         good.SelectMany(e =>
             e.Kind != Delivered || offset < e.From || offset >= e.To

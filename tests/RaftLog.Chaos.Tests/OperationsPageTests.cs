@@ -2,7 +2,7 @@ using RaftLog.Chaos.Operations;
 
 namespace RaftLog.Chaos.Tests;
 
-/// <summary>Which commands of a page are run.</summary>
+/// <summary>Tests the extraction of commands from a documentation page.</summary>
 public class OperationsPageTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using RaftLog.Chaos.Proxies;
 
 namespace RaftLog.Chaos.Tests;
 
-/// <summary>Two ends of this very process, which the mesh takes for broker 0 that talks to broker 1.</summary>
+/// <summary>Both sockets are in this process; the mesh treats them as a connection from broker 0 to broker 1.</summary>
 public sealed class PeerMeshTests : IDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
@@ -117,7 +117,7 @@ public sealed class PeerMeshTests : IDisposable
     {
         _caller = 1;
 
-        // The reset may come before the connection is reported as made.
+        // The reset may arrive before ConnectAsync completes.
         await Assert.ThrowsAsync<SocketException>(async () =>
         {
             await _near.ConnectAsync(IPAddress.Loopback, _ports[1], Cancellation);

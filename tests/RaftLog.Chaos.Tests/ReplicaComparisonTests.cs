@@ -149,7 +149,7 @@ public sealed class ReplicaComparisonTests : IDisposable
         return root;
     }
 
-    /// <summary>Each segment in a pass of its own, so that none are merged.</summary>
+    /// <summary>Compacts each segment in a separate pass, so that no segments are merged.</summary>
     private static void Drop(PartitionLog log, int last)
     {
         log.Roll(Array.Empty<byte>(), null, 1);

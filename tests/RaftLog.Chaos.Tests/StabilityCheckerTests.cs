@@ -3,7 +3,9 @@ using static RaftLog.Chaos.Transactions.TransactionAnomaly;
 
 namespace RaftLog.Chaos.Tests;
 
-/// <summary>Times are seconds. The timeout is 10, the grace 1, and brokers are out from 100 to 120.</summary>
+/// <summary>
+/// Times are in seconds. The timeout is 10, the grace period is 1, and a broker outage lasts from 100 to 120.
+/// </summary>
 public sealed class StabilityCheckerTests
 {
     private static readonly StabilityChecker Checker = new(Seconds(10), Seconds(1), [(Seconds(100), Seconds(120))]);

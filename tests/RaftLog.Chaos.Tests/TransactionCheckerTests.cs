@@ -4,8 +4,8 @@ using static RaftLog.Chaos.Transactions.TransactionAnomaly;
 namespace RaftLog.Chaos.Tests;
 
 /// <summary>
-/// Each test plants one thing at a random place of many random histories that are good, and exactly its anomalies have
-/// to be found.
+/// Each test injects one defect at a random position in many valid random histories, and expects exactly the matching
+/// anomalies.
 /// </summary>
 public sealed class TransactionCheckerTests
 {
@@ -185,7 +185,7 @@ public sealed class TransactionCheckerTests
                 positions.Remove((group, partition));
         }
 
-        // No order holds between partitions.
+        // There is no ordering guarantee across partitions.
         return new TransactionHistory(groups, ends, attempts, results, [.. results.OrderBy(static r => r.Partition)]);
     }
 }

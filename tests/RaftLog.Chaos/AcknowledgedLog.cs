@@ -6,8 +6,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// What producers sent, what was acknowledged, and whether a reader finds it: nothing acknowledged is lost or moved,
-/// nothing is there twice, and each producer's records are in the order it sent them.
+/// Tracks sent and acknowledged records and verifies them by consuming: no acknowledged record is lost or changes
+/// offset, none is duplicated, and each producer's order is preserved.
 /// </summary>
 internal sealed class AcknowledgedLog
 {
@@ -39,7 +39,7 @@ internal sealed class AcknowledgedLog
             Changed++;
     }
 
-    /// <summary>Reads every partition from where the last reading ended to the end, and judges what it finds.</summary>
+    /// <summary>Reads and verifies every partition, from where the previous read stopped to the end offset.</summary>
     internal void ReadOn(string bootstrap, string topic, int partitions)
     {
         using var consumer = new ConsumerBuilder<Ignore, byte[]>(

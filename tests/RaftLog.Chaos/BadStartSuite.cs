@@ -7,9 +7,9 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// Starts that must not work, each on a fresh copy of a broker's data: the exit code and one clear message, and not a
-/// byte of the data is touched. Damage to one partition is different: the broker serves all others, and of this one all
-/// that is whole.
+/// Tests startup failures, each on a fresh copy of a data directory. Expects the right exit code, one clear message and
+/// unmodified data. Corruption in one partition is not fatal: the broker serves all other partitions and that
+/// partition's intact records.
 /// </summary>
 internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -148,7 +148,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         await ReadOnlyAsync();
     }
 
-    /// <summary>What a later version wrote is not damage: nobody is told to throw it away.</summary>
+    /// <summary>A newer format is not corruption: the error must not advise deleting the data.</summary>
     private async Task NewerFormatsAsync()
     {
         await RefusedAsync(
@@ -168,7 +168,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         );
         await ClosedAsync("newer segment format", d => FileCorruption.ReversionSegment(Segments(d)[1]));
 
-        // A hint only: without it the start reads more.
+        // The checkpoint is only an optimization: without it, recovery reads more.
         var data = Copy();
         var checkpoint = new FileInfo(Path.Combine(data, "recovery.checkpoint"));
         var crcAt = (int)checkpoint.Length - 4;
@@ -176,7 +176,9 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         await JudgeServedAsync("with a newer recovery.checkpoint", data, [Damaged, Healthy]);
     }
 
-    /// <summary>Without the cluster's metadata nothing can be served, and none of it may be made up.</summary>
+    /// <summary>
+    /// Without the cluster metadata the broker cannot serve anything, and must not invent a replacement.
+    /// </summary>
     private async Task DamagedMetadataAsync()
     {
         await RefusedAsync(
@@ -232,7 +234,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         );
     }
 
-    /// <summary>Sealed segments are not read at a start, so what rots in one is met by a reader.</summary>
+    /// <summary>Sealed segments are not read at startup, so only a fetch detects bit rot in them.</summary>
     private async Task RottenPartitionsAsync()
     {
         await RottenAsync("a flipped bit in a record", Segments(Original)[1], 30_000);
@@ -259,7 +261,8 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     }
 
     /// <summary>
-    /// A partition that has no other copy serves each record that is whole, refuses the others, and goes on.
+    /// Checks that a single-replica partition serves its intact records, returns errors for corrupt ones, and stays
+    /// online.
     /// </summary>
     private Task JudgeInUseAsync(string what, string data, int lostMax) =>
         JudgeServedAsync($"beside a partition with: {what}", data, [Healthy], async bootstrap =>
@@ -279,7 +282,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
             verdict.Check($"{what}: what is written then gets the next offset", offset == Records, $"offset {offset}");
         });
 
-    /// <summary>Reads from the start to the end, and goes on behind each offset that is refused.</summary>
+    /// <summary>Reads the whole partition, skipping each offset that returns an error.</summary>
     private static (int Records, int Refused, int Wrong) ReadAround(string bootstrap)
     {
         using var consumer = new ConsumerBuilder<Ignore, string>(

@@ -5,16 +5,16 @@ using System.Text.RegularExpressions;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// A broker in a process of its own, started from the published or built executable, on ports that it chose itself
-/// once.
+/// A broker child process, started from the published or built executable. The broker chooses its ports on the first
+/// start.
 /// </summary>
 internal sealed partial class BrokerProcess : IDisposable
 {
     private const int LogLinesMax = 2000;
 
     /// <summary>
-    /// When to give up, not what a start may take: a host that compiles itself (<see cref="PowerCutHost"/>) needs half
-    /// a minute on a busy machine.
+    /// A timeout, not a startup target: <see cref="PowerCutHost"/> needs half a minute for JIT compilation on a busy
+    /// machine.
     /// </summary>
     private static readonly TimeSpan ReadyMax = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan LastWordsMax = TimeSpan.FromSeconds(5);
@@ -43,14 +43,16 @@ internal sealed partial class BrokerProcess : IDisposable
     /// <summary>From the start of the process to the ready line.</summary>
     internal TimeSpan Startup { get; private set; }
 
-    /// <summary>The process; also when it is gone, because the mesh may just be looking for a caller.</summary>
+    /// <summary>
+    /// The process id. Remains readable after exit, because the mesh may still be looking up a connection's owner.
+    /// </summary>
     internal int Id { get; private set; }
 
     internal bool HasExited => _process.HasExited;
 
     internal int ExitCode => _process.ExitCode;
 
-    /// <summary>What the broker wrote, newest last.</summary>
+    /// <summary>The last lines of the broker's output, newest last.</summary>
     internal string LogTail
     {
         get
@@ -61,11 +63,9 @@ internal sealed partial class BrokerProcess : IDisposable
     }
 
     /// <summary>Starts a broker and waits for its ready line.</summary>
-    /// <param name="executable">
-    /// The broker: <c>raftlog-broker</c>, or a command line that ends in it (strace before it, for one).
-    /// </param>
+    /// <param name="executable"><c>raftlog-broker</c>, optionally preceded by a wrapper command such as strace.</param>
     /// <param name="dataDir">Its data directory.</param>
-    /// <param name="kafkaPort">0 to let it choose.</param>
+    /// <param name="kafkaPort">The client port; 0 selects a free port.</param>
     /// <param name="settings">More <c>--set</c> values.</param>
     internal static async Task<BrokerProcess> StartAsync(
         IReadOnlyList<string> executable,
@@ -87,11 +87,11 @@ internal sealed partial class BrokerProcess : IDisposable
         return broker;
     }
 
-    /// <summary>Starts a broker and does not wait: one of several may need the others to get ready.</summary>
-    /// <param name="executable">As of <see cref="StartAsync"/>.</param>
+    /// <summary>Starts a broker without waiting, because it may need other brokers in order to become ready.</summary>
+    /// <param name="executable">See <see cref="StartAsync"/>.</param>
     /// <param name="settings">All of its <c>--set</c> values.</param>
-    /// <param name="logFile">Where everything it writes is appended; null for nowhere.</param>
-    /// <param name="environment">More variables.</param>
+    /// <param name="logFile">The file that the broker's output is appended to, or null.</param>
+    /// <param name="environment">Additional environment variables.</param>
     internal static BrokerProcess Launch(
         IReadOnlyList<string> executable,
         IEnumerable<string> settings,
@@ -115,7 +115,7 @@ internal sealed partial class BrokerProcess : IDisposable
 
     /// <summary>Waits for the ready line.</summary>
     /// <exception cref="InvalidOperationException">
-    /// It ended, or took too long; the message has the last lines of its log.
+    /// The broker exited or timed out; the message contains the last lines of its log.
     /// </exception>
     internal async Task WaitUntilReadyAsync()
     {
@@ -128,23 +128,23 @@ internal sealed partial class BrokerProcess : IDisposable
         {
             Kill();
 
-            // What it wrote last says why, and may still be on its way.
+            // The last lines of output explain the failure, and may not have been read yet.
             await WaitForExitAsync(LastWordsMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw new InvalidOperationException($"The broker did not get ready: {e.Message}\n{LogTail}", e);
         }
     }
 
-    /// <summary>Waits for the ready line, and leaves the broker alone when it does not come.</summary>
-    /// <exception cref="TimeoutException">It did not come.</exception>
+    /// <summary>Waits for the ready line. On timeout, leaves the broker running.</summary>
+    /// <exception cref="TimeoutException">The broker did not become ready in time.</exception>
     internal Task ReadyWithinAsync(TimeSpan atMost) => _ready.Task.WaitAsync(atMost);
 
     /// <summary>SIGKILL: no handler runs, nothing is flushed by the process.</summary>
     internal void Kill() => Signal(Signals.Kill);
 
-    /// <summary>SIGTERM: the broker drains and ends by itself.</summary>
+    /// <summary>Sends SIGTERM, which starts a graceful shutdown.</summary>
     internal void Terminate() => Signal(Signals.Terminate);
 
-    /// <summary>SIGSTOP: it neither runs nor closes its connections.</summary>
+    /// <summary>Sends SIGSTOP: the broker is suspended and its connections stay open.</summary>
     internal void Pause() => Signal(Signals.Stop);
 
     /// <summary>SIGCONT.</summary>

@@ -2,15 +2,15 @@ using System.Diagnostics;
 
 namespace RaftLog.Chaos;
 
-/// <summary>How a broker ended that was not expected to get ready.</summary>
+/// <summary>The exit code and output of a broker that is expected to fail at startup.</summary>
 internal sealed record BrokerRun(int ExitCode, string Stdout, string Stderr)
 {
-    /// <summary>What is on stderr without the log, whose lines are JSON.</summary>
+    /// <summary>The lines on stderr, excluding JSON log lines.</summary>
     internal string[] Messages =>
         [.. Stderr.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(l => !l.StartsWith('{'))];
 
-    /// <summary>Runs a broker to its end.</summary>
-    /// <exception cref="TimeoutException">It did not end.</exception>
+    /// <summary>Runs a broker until it exits.</summary>
+    /// <exception cref="TimeoutException">The broker did not exit in time.</exception>
     internal static async Task<BrokerRun> ToEndAsync(
         IReadOnlyList<string> broker,
         string workingDirectory,

@@ -20,7 +20,7 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
     private const int OtherTopicBytes = 10 << 20;
     private const int GroupRecords = 100;
 
-    /// <summary>The reserve of so small a disk is a twentieth of it.</summary>
+    /// <summary>On a disk this small, the reserve is 5% of the capacity.</summary>
     private const int ReserveLeftBytes = 2 << 20;
     private static readonly TimeSpan ResumeMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(60);
@@ -71,8 +71,8 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         );
 
     /// <summary>
-    /// Leaves less room than the broker keeps in reserve, and more than nothing: produces are refused, and a consumer
-    /// group still forms, reads and commits.
+    /// Leaves some free space, but less than the broker's reserve. Produce requests are rejected, while a consumer
+    /// group can still form, consume and commit.
     /// </summary>
     private void ReadInGroupWithinReserve(PrivateTmpfs disk)
     {
@@ -83,7 +83,7 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
             producer.Flush(WaitMax);
         }
 
-        // The first group makes the coordinators' topic, for which there is no room later.
+        // The first group creates the offsets topic, for which there would be no space later.
         var before = ReadInGroup("before", GroupRecords);
         var filler = Path.Combine(disk.FromOutside, "reserve");
         using (var file = File.Create(filler))
@@ -99,8 +99,7 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
     }
 
     /// <summary>
-    /// Reads the grouped topic as the only member of a new group, and commits. Null when that worked, otherwise what
-    /// went wrong.
+    /// Consumes the topic as the only member of a new group, and commits. Returns the error, or null on success.
     /// </summary>
     private string? ReadInGroup(string group, int records)
     {
@@ -191,7 +190,7 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
     }
 
     /// <summary>
-    /// Fills the disk, leaves a producer waiting, makes room, and looks whether the producer gets through by itself.
+    /// Fills the disk, frees space while a producer is waiting, and checks that the producer recovers automatically.
     /// </summary>
     private async Task FillThenFreeAsync(string who, Func<Task> free)
     {
@@ -211,7 +210,9 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         );
     }
 
-    /// <summary>Sends without retries until the broker says no; what it said yes to until then is on record.</summary>
+    /// <summary>
+    /// Produces without retries until the broker rejects a record, and tracks the acknowledged records.
+    /// </summary>
     private void FillUntilRefused()
     {
         using var producer = Producer(retries: 0);
@@ -234,8 +235,8 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
             producer.Flush(WaitMax);
         }
 
-        // What met the end of the disk before the broker looked at its free space waits for room, and times out when
-        // none is made.
+        // A write that fills the disk before the broker's next free space check waits for space, and times out if none
+        // is freed.
         verdict.Check(
             "a full disk refuses produces with an error that clients retry",
             rejection?.Code is ErrorCode.KafkaStorageError or ErrorCode.RequestTimedOut,

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace RaftLog.Chaos;
 
-/// <summary>What goes wrong with files.</summary>
+/// <summary>Helpers that corrupt files.</summary>
 internal static class FileCorruption
 {
     private const ushort FutureVersion = 99;
@@ -36,7 +36,7 @@ internal static class FileCorruption
     }
 
     /// <summary>
-    /// Makes a sound file of a later version: the number changes, and the checksum that covers it is right.
+    /// Simulates a valid file of a newer format by changing its version and recomputing the checksum.
     /// </summary>
     internal static void Reversion(string file, int versionAt, int crcAt, int from, int to)
     {
@@ -46,7 +46,7 @@ internal static class FileCorruption
         File.WriteAllBytes(file, bytes);
     }
 
-    /// <summary>The same for a segment (docs/internals/log-format.md, Segment files).</summary>
+    /// <summary>Simulates a segment of a newer format (docs/internals/log-format.md, Segment files).</summary>
     internal static void ReversionSegment(string file) => Reversion(file, versionAt: 12, crcAt: 8, from: 12, to: 128);
 
     private static uint Crc32C(ReadOnlySpan<byte> bytes)

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace RaftLog.Chaos;
 
-/// <summary>Every file of a folder and a hash of what is in it; the lock file does not count.</summary>
+/// <summary>Hashes the content of every file in a directory, except the lock file.</summary>
 internal static class FolderHashes
 {
     internal static SortedDictionary<string, string> Of(string folder)
@@ -19,7 +19,7 @@ internal static class FolderHashes
         return picture;
     }
 
-    /// <summary>What differs between two pictures, for people; empty when nothing does.</summary>
+    /// <summary>Describes the differences between two sets of hashes; empty if they are equal.</summary>
     internal static string Difference(
         SortedDictionary<string, string> before,
         SortedDictionary<string, string> after

@@ -5,8 +5,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// Watches the broker's system calls with strace while records are produced one at a time, and asserts that no answer
-/// leaves while bytes written to the topic's log have not been synced.
+/// Traces the broker with strace while records are produced one at a time, and asserts that no response is sent while
+/// the topic's log has writes that are not fsynced.
 /// </summary>
 internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
 {
@@ -27,7 +27,7 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
             var trace = Path.Combine(work, "trace");
             string[] command =
             [
-                // -D: the broker, not strace, is our child; --seccomp-bpf: only the calls named are stopped at.
+                // -D makes the broker, not strace, our child process. --seccomp-bpf stops only at the traced syscalls.
                 strace,
                 "-D",
                 "-f",
@@ -56,7 +56,7 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
                 await process.WaitForExitAsync(TimeSpan.FromSeconds(30));
             }
 
-            // strace outlives the broker by the time it takes to write the end down.
+            // strace finishes writing the trace shortly after the broker exits.
             SpinWait.SpinUntil(
                 () => File.ReadLines(trace).LastOrDefault()?.Contains("+++", StringComparison.Ordinal) == true,
                 TimeSpan.FromSeconds(30)

@@ -6,9 +6,9 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// kill -9 at random moments under idempotent acks=all producers with tiny segments, one producer for each partition.
-/// The producers live through all rounds, so that what was in flight at a kill is retried against the restarted broker,
-/// which has to recognise it.
+/// Kills a broker with tiny segments at random moments, under one idempotent acks=all producer per partition. The
+/// producers run through all rounds, so they retry in-flight batches against the restarted broker, which must
+/// deduplicate them.
 /// </summary>
 internal sealed class KillSuite(IReadOnlyList<string> broker, int rounds, int seed, int slack, Verdict verdict)
 {
@@ -147,7 +147,7 @@ internal sealed class KillSuite(IReadOnlyList<string> broker, int rounds, int se
 
     private void Send(int index, IProducer<Null, string> producer, CancellationToken cancel)
     {
-        // A bounded lead keeps the queue short, so that a kill meets requests, not memory.
+        // Limits unacknowledged records, so that a kill hits in-flight requests rather than a long client queue.
         using var lead = new SemaphoreSlim(LeadMax);
         for (long sent = 0; !cancel.IsCancellationRequested; sent++)
         {
@@ -204,6 +204,6 @@ internal sealed class KillSuite(IReadOnlyList<string> broker, int rounds, int se
                 .Select(d => Directory.EnumerateFiles(d, "*.log").Select(Path.GetFileName).DefaultIfEmpty("").Max())
         );
 
-    /// <summary>Watches a condition of another process, which nothing announces.</summary>
+    /// <summary>Polls a condition in another process, which sends no notification.</summary>
     private static void WaitUntil(Func<bool> condition, TimeSpan atMost) => SpinWait.SpinUntil(condition, atMost);
 }

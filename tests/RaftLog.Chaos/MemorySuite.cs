@@ -5,7 +5,7 @@ using Confluent.Kafka.Admin;
 
 namespace RaftLog.Chaos;
 
-/// <summary>The most memory a broker ever holds while 100 partitions take and serve 20 MB/s.</summary>
+/// <summary>Measures a broker's peak memory while clients produce and consume 20 MB/s on 100 partitions.</summary>
 internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Verdict verdict)
 {
     private const string Topic = "remembered";
@@ -95,7 +95,7 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
         );
         var elapsed = clock.Elapsed;
 
-        // The reader gets to the end before it is stopped; how long that may take is bounded, and what it missed shows.
+        // Let the consumer catch up before stopping it. After a timeout, unread records show up in the result.
         SpinWait.SpinUntil(
             () => Interlocked.Read(ref _read) >= Interlocked.Read(ref _acknowledged),
             TimeSpan.FromSeconds(10)
@@ -122,7 +122,7 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
         var ends = TimeSpan.FromSeconds(seconds);
         for (long sent = 0; clock.Elapsed < ends; )
         {
-            // The load is what the clock says is due, a millisecond's worth at a time.
+            // Sends at a fixed rate, one millisecond's worth of records at a time.
             var due = (long)(clock.Elapsed.TotalSeconds * BytesPerSecond / ValueBytes);
             for (; sent < due; sent++)
                 Send(producer, (int)(sent % Partitions), value);
@@ -150,7 +150,7 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
         }
         catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
         {
-            // The broker does not keep up: the throughput check says so.
+            // The broker is not keeping up; the throughput check reports that.
             producer.Poll(TimeSpan.FromMilliseconds(10));
         }
     }
@@ -174,7 +174,7 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
         }
     }
 
-    /// <summary>The high-water mark of resident memory, in bytes, which the kernel keeps.</summary>
+    /// <summary>Returns the peak RSS in bytes, as tracked by the kernel.</summary>
     internal static long PeakResident(int process)
     {
         var line = File.ReadLines($"/proc/{process}/status")

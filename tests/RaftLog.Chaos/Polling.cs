@@ -3,16 +3,15 @@ using System.Diagnostics;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// The one place of the process suites that lets time pass. Brokers here are programs of their own, which announce
-/// nothing: what they have reached is looked at, again and again up to a bound, and never taken for granted after a
-/// while.
+/// Contains the sleeps of the process suites. Broker processes send no notifications, so suites poll for a state with a
+/// timeout instead of assuming it after a fixed delay.
 /// </summary>
 internal static class Polling
 {
-    /// <summary>Between two looks; asking costs the brokers time.</summary>
+    /// <summary>Limits the load that polling puts on the brokers.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Looks until it is so. False when it is not within <paramref name="atMost"/>.</summary>
+    /// <summary>Polls until the condition holds. Returns false after <paramref name="atMost"/>.</summary>
     internal static bool Until(Func<bool> isSo, TimeSpan atMost)
     {
         var clock = Stopwatch.StartNew();
@@ -26,7 +25,7 @@ internal static class Polling
         return true;
     }
 
-    /// <summary>The same for what is asked without blocking.</summary>
+    /// <summary>Polls until an asynchronous condition holds. Returns false on timeout.</summary>
     internal static async Task<bool> UntilAsync(Func<Task<bool>> isSo, TimeSpan atMost)
     {
         var clock = Stopwatch.StartNew();
@@ -40,21 +39,19 @@ internal static class Polling
         return true;
     }
 
-    /// <summary>
-    /// The pace of a load: returns once the clock says that one more is due after <paramref name="sent"/>.
-    /// </summary>
+    /// <summary>Limits the send rate: blocks until the next record after <paramref name="sent"/> is due.</summary>
     internal static void Pace(Stopwatch clock, long sent, double perSecond)
     {
         while (sent > clock.Elapsed.TotalSeconds * perSecond)
             Thread.Sleep(1);
     }
 
-    /// <summary>A client's queue is full: it is given a moment.</summary>
+    /// <summary>Backs off briefly when a client's queue is full.</summary>
     internal static void Moment() => Thread.Sleep(1);
 
-    /// <summary>What is measured is what happens while nobody does anything.</summary>
+    /// <summary>Sleeps for a fixed time, for tests in which the idle period itself matters.</summary>
     internal static void Rest(TimeSpan time) => Thread.Sleep(time);
 
-    /// <summary>A slow link holds bytes for this long.</summary>
+    /// <summary>Delays asynchronously, for example to simulate a slow link.</summary>
     internal static Task HoldAsync(TimeSpan time, CancellationToken cancel) => Task.Delay(time, cancel);
 }

@@ -7,10 +7,9 @@ using RaftLog.Simulation;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// The broker's own program on a disk that can lose power. SIGUSR1 cuts it: what was not synced is gone or partly gone,
-/// and the process ends as if by kill -9. <c>RAFTLOG_CHAOS_CUT</c> chooses: <c>all</c> loses everything unsynced, a
-/// number seeds what is kept of it, and <c>lie</c> makes later syncs of segments do nothing, which the judge of a run
-/// has to notice.
+/// Runs the broker on a disk that simulates power loss. On SIGUSR1, some or all unsynced data is lost and the process
+/// exits as if by SIGKILL. <c>RAFTLOG_CHAOS_CUT</c> selects the mode: <c>all</c> loses all unsynced data, a number
+/// seeds the choice of data to keep, and <c>lie</c> makes later segment fsyncs no-ops, which the checker must detect.
 /// </summary>
 internal static class PowerCutHost
 {
@@ -18,10 +17,12 @@ internal static class PowerCutHost
     internal const string CutVariable = "RAFTLOG_CHAOS_CUT";
     internal const string Lie = "lie";
 
-    /// <summary>What the log says when the lies about a segment begin.</summary>
+    /// <summary>The message logged when a segment's fsyncs become no-ops.</summary>
     internal const string FirstLie = "From now on, syncs of a segment do nothing.";
 
-    /// <summary>A segment that loses everything is noticed by the broker itself; so the lies begin later.</summary>
+    /// <summary>
+    /// The first fsyncs are real, because the broker itself would detect a segment that lost all its data.
+    /// </summary>
     private const int HonestSyncs = 50;
 
     internal const int CutSignal = 10;

@@ -4,8 +4,8 @@ using System.Globalization;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// A small file system in a mount namespace of its own: nobody else sees it, and it goes with the process that holds
-/// it.
+/// A small tmpfs in a private mount namespace. It is not mounted for other processes, and disappears when the holder
+/// process exits.
 /// </summary>
 internal sealed class PrivateTmpfs : IDisposable
 {
@@ -14,17 +14,17 @@ internal sealed class PrivateTmpfs : IDisposable
 
     private PrivateTmpfs(Process holder, string mountPoint) => (_holder, _mountPoint) = (holder, mountPoint);
 
-    /// <summary>Where it is for a process inside.</summary>
+    /// <summary>The path inside the namespace.</summary>
     internal string MountPoint => _mountPoint;
 
-    /// <summary>Where it is for us, who are outside.</summary>
+    /// <summary>The path from outside the namespace.</summary>
     internal string FromOutside => $"/proc/{_holder.Id}/root{_mountPoint}";
 
-    /// <summary>Mounts it.</summary>
-    /// <returns>Null when this machine or user may not; <paramref name="problem"/> says why.</returns>
+    /// <summary>Mounts the tmpfs.</summary>
+    /// <returns>Null if mounting is not permitted; <paramref name="problem"/> gives the reason.</returns>
     internal static PrivateTmpfs? TryMount(string mountPoint, int mebibytes, out string problem)
     {
-        // The holder ends by itself, should we be killed.
+        // The holder process exits on its own if this process is killed.
         var script = string.Create(
             CultureInfo.InvariantCulture,
             $"mount -t tmpfs -o size={mebibytes}m tmpfs '{mountPoint}' && echo mounted && exec sleep 1800"
@@ -54,7 +54,7 @@ internal sealed class PrivateTmpfs : IDisposable
         return null;
     }
 
-    /// <summary>The command line that runs a program inside.</summary>
+    /// <summary>Returns a command line that runs a program inside the namespace.</summary>
     internal string[] Enter(IEnumerable<string> command) =>
         ["nsenter", "--mount", string.Create(CultureInfo.InvariantCulture, $"--target={_holder.Id}"), "--", .. command];
 

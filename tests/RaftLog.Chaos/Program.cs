@@ -33,7 +33,7 @@ if (args[0] == "compare-replicas")
 string[] broker = [args[1]];
 var verdict = new Verdict();
 
-// What fails on a thread of its own would end the program before it has counted.
+// An unhandled exception on another thread would otherwise end the program before it prints the totals.
 AppDomain.CurrentDomain.UnhandledException += (_, failure) =>
 {
     verdict.Abort((Exception)failure.ExceptionObject);
@@ -237,7 +237,7 @@ return verdict.Close();
 int Number(int place, int otherwise) =>
     args.Length > place ? int.Parse(args[place], CultureInfo.InvariantCulture) : otherwise;
 
-// Where a suite is about who takes over, one replica would show nothing.
+// Failover suites need more than one replica.
 int Replicas(int place, int least)
 {
     var count = Number(place, 3);

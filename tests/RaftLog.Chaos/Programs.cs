@@ -1,12 +1,12 @@
 namespace RaftLog.Chaos;
 
-/// <summary>Programs that a suite needs and a machine may lack.</summary>
+/// <summary>Locates external programs that may not be installed.</summary>
 internal static class Programs
 {
-    /// <summary>This program, which is also a host of brokers and of clients.</summary>
+    /// <summary>The path of this executable, which can also host brokers and clients.</summary>
     internal static string Self => Environment.ProcessPath ?? throw new InvalidOperationException("No program to run.");
 
-    /// <summary>Where a program is; null when it is not installed.</summary>
+    /// <summary>Returns a program's path; null if it is not installed.</summary>
     internal static string? Find(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)

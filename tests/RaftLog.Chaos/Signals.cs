@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace RaftLog.Chaos;
 
-/// <summary>Signals to processes, by Linux's numbers.</summary>
+/// <summary>Sends signals to processes, using Linux signal numbers.</summary>
 internal static partial class Signals
 {
     internal const int Kill = 9;

@@ -4,8 +4,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// How long a broker takes from its start to the ready line: on an empty directory, and after a kill -9 with 200 MiB of
-/// log. The slack says how many times the promised time is still let pass: 1 for a quiet machine.
+/// Measures the time from process start to the ready line, on an empty directory and after SIGKILL with 200 MiB of log.
+/// The slack multiplies the time limit; use 1 on an idle machine.
 /// </summary>
 internal sealed class StartupSuite(IReadOnlyList<string> broker, int slack, Verdict verdict)
 {

@@ -1,10 +1,12 @@
 namespace RaftLog.Chaos;
 
-/// <summary>Counts checks and says what failed; closes with the line that CI adds up.</summary>
-/// <param name="output">Where it says so; null for the console.</param>
+/// <summary>Counts checks, reports failures, and prints the summary line that CI aggregates.</summary>
+/// <param name="output">The destination of the report; null for the console.</param>
 internal sealed class Verdict(TextWriter? output = null)
 {
-    /// <summary>Of a message with many lines, such as a broker's log: the newest are the ones that say why.</summary>
+    /// <summary>
+    /// The number of trailing lines kept from a long message such as a broker log, where the cause is at the end.
+    /// </summary>
     private const int LastLinesMax = 4;
 
     private readonly TextWriter _output = output ?? Console.Out;
@@ -33,7 +35,7 @@ internal sealed class Verdict(TextWriter? output = null)
     }
 
     /// <summary>
-    /// An exception ended the suite: that is a failure of its own, named by what had been judged before.
+    /// Records an exception that aborted the suite as a separate failure, identified by the preceding check.
     /// </summary>
     internal void Abort(Exception reason)
     {

@@ -1,13 +1,13 @@
 namespace RaftLog.Exchange;
 
-/// <summary>Counts checks and says what failed; closes with the line that CI adds up.</summary>
+/// <summary>Counts checks, reports failures, and prints the summary line that CI aggregates.</summary>
 internal sealed class Checks
 {
     private int _passed;
     private int _failed;
     private int _skipped;
 
-    /// <summary>Passes unless it throws.</summary>
+    /// <summary>Runs a check, which passes unless it throws.</summary>
     internal async Task RunAsync(string claim, Func<Task> check)
     {
         try
@@ -18,7 +18,7 @@ internal sealed class Checks
         }
         catch (Exception e)
         {
-            // The seam: each check stands alone.
+            // One failed check must not stop the others.
             _failed++;
             Console.WriteLine($"FAIL {claim}: {e.Message}");
         }

@@ -3,7 +3,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Exchange;
 
-/// <summary>Attempts of Confluent.Kafka to log in, as <c>tests/interop/attempts.sh</c> describes them.</summary>
+/// <summary>Runs Confluent.Kafka authentication attempts; see <c>tests/interop/attempts.sh</c>.</summary>
 internal static class ConfluentLogins
 {
     internal const string Mode = "logins";
@@ -23,7 +23,7 @@ internal static class ConfluentLogins
                         SecurityProtocol = SecurityProtocol.SaslSsl,
                         SslCaLocation = authority,
                         MessageTimeoutMs = (int)Tool.TimeMax.TotalMilliseconds,
-                        LingerMs = 100, // the pace of one that keeps writing
+                        LingerMs = 100, // paces repeated writes
                     };
                     var builder = await LoggingInAsync(config, mechanism: words[2], user: words[3], secret: words[4]);
                     Console.WriteLine($"{words[0]}: {await WriteAsync(builder, words.ElementAtOrDefault(5))}");
@@ -56,7 +56,7 @@ internal static class ConfluentLogins
             return new(config);
         }
 
-        // librdkafka does not send a token that it knows to have expired, so it is handed this one with another date.
+        // librdkafka does not send a token that it knows has expired, so pass the token with a false expiry time.
         using var http = new HttpClient();
         using var form = new FormUrlEncodedContent([new("grant_type", "client_credentials"), new("client_id", user)]);
         using var response = await http.PostAsync(new Uri(secret), form);
@@ -68,7 +68,9 @@ internal static class ConfluentLogins
         );
     }
 
-    /// <summary>librdkafka tells the error handler of a refusal, and keeps the record for its next try.</summary>
+    /// <summary>
+    /// librdkafka reports authentication failures to the error handler, and keeps the record queued for a retry.
+    /// </summary>
     private static async Task<string> WriteAsync(ProducerBuilder<Null, string> builder, string? file)
     {
         var rejection = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -6,12 +6,12 @@ namespace RaftLog.Exchange;
 
 /// <summary>A record as every client has to write and read it.</summary>
 /// <param name="Key">Null is not the same as empty.</param>
-/// <param name="Value">Likewise; null is a tombstone.</param>
+/// <param name="Value">Null is a tombstone, and is not the same as empty.</param>
 /// <param name="Timestamp">In milliseconds since 1970; null where a client can't set one.</param>
-/// <param name="Headers">In order; a name may come again.</param>
+/// <param name="Headers">The headers in order; names may repeat.</param>
 internal sealed record ExchangedRecord(byte[]? Key, byte[]? Value, long? Timestamp, IReadOnlyList<RecordHeader> Headers)
 {
-    /// <summary>One line of JSON, bytes as base64: what scripts take and give, and what is compared.</summary>
+    /// <summary>Serializes to one JSON line with bytes in base64, for script I/O and for comparisons.</summary>
     internal string ToJson() =>
         new JsonObject
         {
@@ -29,7 +29,7 @@ internal sealed record ExchangedRecord(byte[]? Key, byte[]? Value, long? Timesta
             Decode(record.GetProperty("key")),
             Decode(record.GetProperty("value")),
             record.GetProperty("timestamp").GetInt64(),
-            // a header has a name
+            // Header names are never null.
             [
                 .. record
                     .GetProperty("headers")

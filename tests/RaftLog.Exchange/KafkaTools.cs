@@ -5,13 +5,15 @@ internal static class KafkaTools
 {
     private static readonly string Folder = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") ?? "";
 
-    /// <summary>Why they can't be used on this machine; null when they can.</summary>
+    /// <summary>The reason that the tools are unavailable on this machine; null if they are available.</summary>
     internal static string? Lacks =>
         Folder.Length == 0 || Tool.Find("java") is null
             ? "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA"
             : null;
 
-    /// <summary>What <c>java</c> takes to run one, named by its class below <c>org.apache.kafka.tools</c>.</summary>
+    /// <summary>
+    /// Returns the <c>java</c> arguments for a tool, given its class name relative to <c>org.apache.kafka.tools</c>.
+    /// </summary>
     internal static string[] Arguments(string tool, string bootstrap, params string[] arguments) =>
         [
             "-Xmx128m",

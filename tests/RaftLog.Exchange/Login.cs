@@ -4,7 +4,8 @@ using RaftLog.Client;
 namespace RaftLog.Exchange;
 
 /// <summary>
-/// How the clients get in: <c>RAFTLOG_LOGIN</c> names a folder with what they show; without it the broker asks nobody.
+/// Client authentication settings. <c>RAFTLOG_LOGIN</c> names a directory with credentials; if it is unset, clients do
+/// not authenticate.
 /// </summary>
 internal static class Login
 {
@@ -13,7 +14,7 @@ internal static class Login
         ? folder
         : null;
 
-    /// <summary>What Kafka's tools need to be told.</summary>
+    /// <summary>The authentication arguments for Kafka's tools.</summary>
     internal static IEnumerable<string> ToolArguments =>
         Folder is null ? [] : ["--command-config", Path.Combine(Folder, "client.properties")];
 
@@ -45,5 +46,5 @@ internal static class Login
                 SaslPassword = Read("password"),
             };
 
-    private static string Read(string name) => File.ReadAllText(Path.Combine(Folder!, name)); // asked for before
+    private static string Read(string name) => File.ReadAllText(Path.Combine(Folder!, name)); // callers check Folder
 }

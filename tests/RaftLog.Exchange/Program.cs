@@ -13,7 +13,7 @@ if (args is [ConfluentLogins.Mode, var authority])
 if (args is [WordCounter.Mode, var counted, var state])
     return await WordCounter.RunAsync(counted, state);
 
-// What RaftLog.Client writes, other people's clients read byte by byte, and the other way round.
+// Checks that third-party clients read exactly the bytes that RaftLog.Client writes, and vice versa.
 if (args.Length != 2)
 {
     Console.Error.WriteLine(

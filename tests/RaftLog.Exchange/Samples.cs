@@ -8,7 +8,7 @@ internal static class Samples
 {
     private const long FirstTimestamp = 1_700_000_000_000;
 
-    /// <summary>What also a console can type and print.</summary>
+    /// <summary>Text records, which console tools can also handle.</summary>
     internal static IReadOnlyList<ExchangedRecord> Text { get; } =
         Stamp([
             Record(
@@ -23,7 +23,7 @@ internal static class Samples
         ]);
 
     /// <summary>
-    /// What only programs can write: bytes that are no text, and the difference between empty and nothing.
+    /// All records, including those that console tools cannot write: binary data, and empty versus null.
     /// </summary>
     internal static IReadOnlyList<ExchangedRecord> All { get; } =
         Stamp([

@@ -2,22 +2,24 @@ using System.Diagnostics;
 
 namespace RaftLog.Exchange;
 
-/// <summary>Programs of others.</summary>
+/// <summary>Runs external programs.</summary>
 internal static class Tool
 {
-    /// <summary>How long one may take.</summary>
+    /// <summary>The timeout for one program.</summary>
     internal static readonly TimeSpan TimeMax = TimeSpan.FromMinutes(1);
 
-    /// <summary>This program, which is also a host of clients.</summary>
+    /// <summary>The path of this executable, which can also host clients.</summary>
     internal static string Self => Environment.ProcessPath ?? throw new InvalidOperationException("No program to run.");
 
-    /// <summary>Why the scripts in that folder cannot use kafkajs; null when they can.</summary>
+    /// <summary>
+    /// Returns the reason that kafkajs is unavailable to the scripts in a directory; null if it is available.
+    /// </summary>
     internal static string? LacksKafkaJs(string scripts) =>
         Directory.Exists(Path.Combine(scripts, "kafkajs", "node_modules", "kafkajs"))
             ? null
             : "not installed (npm install in tests/interop/kafkajs)";
 
-    /// <summary>False when it fails or is not installed.</summary>
+    /// <summary>Returns false if the program fails or is not installed.</summary>
     internal static async Task<bool> SucceedsAsync(string program, params string[] arguments)
     {
         try
@@ -31,16 +33,16 @@ internal static class Tool
         }
     }
 
-    /// <summary>Where a program is; null when it is not installed.</summary>
+    /// <summary>Returns a program's path; null if it is not installed.</summary>
     internal static string? Find(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
             .Select(d => Path.Combine(d, program))
             .FirstOrDefault(File.Exists);
 
-    /// <summary>Runs one to its end.</summary>
-    /// <returns>What it printed.</returns>
-    /// <exception cref="InvalidOperationException">It failed; the message has what it complained of.</exception>
+    /// <summary>Runs a program to completion.</summary>
+    /// <returns>The program's stdout.</returns>
+    /// <exception cref="InvalidOperationException">The program failed; the message contains its stderr.</exception>
     internal static async Task<byte[]> RunAsync(string program, IEnumerable<string> arguments, string input = "")
     {
         using var process = Process.Start(
@@ -50,7 +52,7 @@ internal static class Tool
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
             }
-        )!; // not a shell's
+        )!; // null only with UseShellExecute
         using var tooLong = new CancellationTokenSource(TimeMax);
         using var killing = tooLong.Token.Register(process.Kill);
         var complaints = process.StandardError.ReadToEndAsync(CancellationToken.None);

@@ -4,7 +4,8 @@ using static RaftLog.LogChecker.HistoryEvent;
 namespace RaftLog.LogChecker.Tests;
 
 /// <summary>
-/// One small history by hand for each anomaly: exactly this is flagged, and the same history without the twist is not.
+/// Checks a small handwritten history for each anomaly: only that anomaly is reported, and the same history without it
+/// is valid.
 /// </summary>
 public class AnomalyTests
 {
@@ -276,7 +277,8 @@ public class AnomalyTests
     }
 
     /// <summary>
-    /// The suites judge hundreds of thousands of operations; this is a bound for a busy machine, not a figure.
+    /// The suites check hundreds of thousands of operations. The limit allows for a busy machine and is not a
+    /// benchmark.
     /// </summary>
     [Fact]
     public void A_million_operations_are_judged_within_seconds()

@@ -1,9 +1,9 @@
 namespace RaftLog.LogChecker.Tests;
 
 /// <summary>
-/// Turns a script of numbers into what clients of a correct log see: producers with several records under way,
-/// acknowledgements that are late or never come, records of unknown fate, gaps in the offsets, leader changes,
-/// consumers that lag and seek, ends asked for meanwhile.
+/// Generates a valid client history from a list of numbers. Covers multiple in-flight records, late or missing
+/// acknowledgements, unknown outcomes, offset gaps, leader changes, consumers that lag and seek, and concurrent end
+/// offset requests.
 /// </summary>
 internal sealed class GoodHistory
 {
@@ -124,7 +124,7 @@ internal sealed class GoodHistory
 
     private void TellEnd(int actor, int partition, int choice)
     {
-        // Whatever the end was between question and answer is a right answer.
+        // Any end offset that held between the request and the response is valid.
         if (!_asked.Remove((actor, partition), out var atLeast))
             return;
         _events.Add(
@@ -134,7 +134,7 @@ internal sealed class GoodHistory
 
     private void Finish()
     {
-        // What is left was written or not; only when it was not may a producer be told so.
+        // The remaining records may or may not have been written. Only unwritten records may be reported as failed.
         for (var producer = 0; producer < Producers; producer++)
         {
             for (var partition = 0; partition < Partitions; partition++)
@@ -166,7 +166,7 @@ internal sealed class GoodHistory
         var term = 0;
         for (var index = 0; index < records.Count; index++)
         {
-            // A replica may have trimmed more than another.
+            // Replicas may have different log start offsets.
             term = records[index]?.Epoch ?? term;
             if (index >= replica)
                 _events.Add(HistoryEvent.ReplicaEntry(replica, partition, index + 1, term, (index * 7919L) + term));

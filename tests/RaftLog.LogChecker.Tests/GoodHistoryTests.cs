@@ -17,7 +17,7 @@ public class GoodHistoryTests
             runs: 100
         );
 
-    /// <summary>A history with nothing in it would be clean as well.</summary>
+    /// <summary>Guards against empty histories, which would pass trivially.</summary>
     [Fact]
     public void Good_histories_have_something_in_them()
     {
@@ -37,7 +37,8 @@ public class GoodHistoryTests
     }
 
     /// <summary>
-    /// Each kind of anomaly, planted in random good histories wherever there is room for it, is flagged every time.
+    /// Injects each kind of anomaly into random valid histories where possible, and expects it to be reported every
+    /// time.
     /// </summary>
     [Theory]
     [MemberData(nameof(Plants))]

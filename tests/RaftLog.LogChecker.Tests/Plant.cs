@@ -1,6 +1,6 @@
 namespace RaftLog.LogChecker.Tests;
 
-/// <summary>Breaks a good history in one way, at a place that the seed chooses.</summary>
+/// <summary>Injects one anomaly into a valid history, at a position chosen by the seed.</summary>
 internal static class Plant
 {
     private const long UnsentValue = 1_000_000;
@@ -78,7 +78,7 @@ internal static class Plant
         return true;
     }
 
-    /// <summary>An acknowledged record is not read at the end.</summary>
+    /// <summary>Removes an acknowledged record from the final read.</summary>
     private static bool Forget(List<HistoryEvent> history, Random random, bool moveEnd)
     {
         if (!TryFind(history, random, e => e.Kind == HistoryEventKind.Acknowledged, out var at))

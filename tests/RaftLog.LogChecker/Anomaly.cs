@@ -1,18 +1,18 @@
 namespace RaftLog.LogChecker;
 
-/// <summary>What must never be seen with idempotent producers that wait for all replicas.</summary>
+/// <summary>Violations of the guarantees for idempotent producers with acks=all.</summary>
 public enum Anomaly
 {
-    /// <summary>One offset with two values, in acknowledgements and readings together.</summary>
+    /// <summary>One offset has two different values across acknowledgements and reads.</summary>
     InconsistentOffset,
 
     /// <summary>One value at two offsets, or in two partitions.</summary>
     Duplicate,
 
-    /// <summary>Acknowledged, and the last reading went past its offset without finding it.</summary>
+    /// <summary>The final read passed an acknowledged record's offset without finding the record.</summary>
     LostWrite,
 
-    /// <summary>Acknowledged, and the log ends before its offset.</summary>
+    /// <summary>The log ends before an acknowledged record's offset.</summary>
     Unseen,
 
     /// <summary>
@@ -20,27 +20,25 @@ public enum Anomaly
     /// </summary>
     Vanished,
 
-    /// <summary>A value whose producer was told that it was not written.</summary>
+    /// <summary>A value is visible although its send definitely failed.</summary>
     FailedWriteVisible,
 
-    /// <summary>A value that nobody sent, or that was read or acknowledged before it was sent.</summary>
+    /// <summary>A value was never sent, or was read or acknowledged before it was sent.</summary>
     OutOfNowhere,
 
     /// <summary>A later record of one producer in a partition has a lower offset than an earlier one.</summary>
     ReorderedSend,
 
-    /// <summary>A consumer was given an offset at or below one it had passed, without going back itself.</summary>
+    /// <summary>A consumer received an offset at or below one that it had already read, without seeking.</summary>
     ReorderedRead,
 
-    /// <summary>A consumer was carried over an offset that holds a record.</summary>
+    /// <summary>A consumer skipped an offset that holds a record, without seeking.</summary>
     SkippedRead,
 
     /// <summary>A returned end offset is lower than one that a client had observed before the request.</summary>
     HighWatermarkRegression,
 
-    /// <summary>
-    /// The end was told lower than a record that had been acknowledged before the question was asked.
-    /// </summary>
+    /// <summary>A returned end offset excludes a record that was acknowledged before the request.</summary>
     StaleEnd,
 
     /// <summary>

@@ -1,6 +1,6 @@
 namespace RaftLog.LogChecker;
 
-/// <summary>What a history shows.</summary>
+/// <summary>The result of checking a history.</summary>
 public sealed class CheckReport
 {
     private const int FindingsOfAKindMax = 20;
@@ -8,7 +8,9 @@ public sealed class CheckReport
     private readonly Dictionary<Anomaly, long> _counts = [];
     private readonly List<Finding> _findings = [];
 
-    /// <summary>Sends, acknowledgements, readings, ends told and entries of replicas that were judged.</summary>
+    /// <summary>
+    /// The number of sends, acknowledgements, reads, end offset responses and replica entries checked.
+    /// </summary>
     public long Operations { get; internal set; }
 
     public long Sent { get; internal set; }
@@ -16,11 +18,11 @@ public sealed class CheckReport
     public long Acknowledged { get; internal set; }
 
     /// <summary>
-    /// Of these, the ones whose producer was not told where: legal for retries, and worth a look when there are many.
+    /// The number of acknowledgements without an offset. These are valid for retries, but a high count is suspicious.
     /// </summary>
     public long AcknowledgedWithoutOffset { get; internal set; }
 
-    /// <summary>Sends whose fate their producer does not know.</summary>
+    /// <summary>The number of sends with an unknown outcome.</summary>
     public long Unknown { get; internal set; }
 
     public long Read { get; internal set; }
@@ -30,14 +32,14 @@ public sealed class CheckReport
     public long ReplicaEntries { get; internal set; }
 
     /// <summary>
-    /// Partitions with sends or readings that no last reading covered: what was lost in them cannot be said.
+    /// The number of partitions with sends or reads but no final read; data loss in them cannot be detected.
     /// </summary>
     public int PartitionsUnjudged { get; internal set; }
 
     /// <summary>True when nothing was found and every partition was read to its end.</summary>
     public bool IsClean => _counts.Count == 0 && PartitionsUnjudged == 0;
 
-    /// <summary>The first few of each kind.</summary>
+    /// <summary>The first few findings of each kind.</summary>
     public IReadOnlyList<Finding> Findings => _findings;
 
     public long CountOf(Anomaly anomaly) => _counts.GetValueOrDefault(anomaly);

@@ -3,9 +3,8 @@ using System.Buffers.Binary;
 namespace RaftLog.LogChecker;
 
 /// <summary>
-/// Everything that was done and told, in the order in which it was recorded: what must come before something else is
-/// recorded before that begins, an answer after it arrived. 32 bytes an event; it can be kept in a file and judged
-/// again later. Thread-safe.
+/// Client operations and results in recording order. Record an operation before it starts, and a response after it
+/// arrives. Each event takes 32 bytes; a history can be saved and checked again later. Thread-safe.
 /// </summary>
 public sealed class History
 {
@@ -42,7 +41,7 @@ public sealed class History
         }
     }
 
-    /// <summary>What has been recorded until now, in order.</summary>
+    /// <summary>Returns the events recorded so far, in order.</summary>
     public IEnumerable<HistoryEvent> Events()
     {
         HistoryEvent[][] chunks;
@@ -75,7 +74,7 @@ public sealed class History
         }
     }
 
-    /// <exception cref="InvalidDataException">It is not a history, or it is cut off.</exception>
+    /// <exception cref="InvalidDataException">The stream is not a history, or is truncated.</exception>
     public static History Load(Stream from)
     {
         Span<byte> bytes = stackalloc byte[EventBytes];

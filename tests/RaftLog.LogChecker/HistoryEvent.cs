@@ -1,11 +1,11 @@
 namespace RaftLog.LogChecker;
 
-/// <summary>One line of a history.</summary>
-/// <param name="Kind">What happened, and so which of the others count.</param>
-/// <param name="Actor">Who: a producer, a consumer or a replica. Numbers are unique within each of these roles.</param>
-/// <param name="Partition">Where; partitions of several topics are numbered through.</param>
+/// <summary>One event in a history.</summary>
+/// <param name="Kind">The event kind, which determines the fields in use.</param>
+/// <param name="Actor">The id of a producer, consumer or replica; unique within each role.</param>
+/// <param name="Partition">The partition, numbered consecutively across topics.</param>
 /// <param name="Epoch">A leader epoch; -1 when not known.</param>
-/// <param name="Offset">An offset, inclusive or exclusive as the kind says.</param>
+/// <param name="Offset">An offset; inclusive or exclusive depending on the kind.</param>
 /// <param name="Value">A record's value as a number, at least 0 and unique over the whole history.</param>
 public readonly record struct HistoryEvent(
     HistoryEventKind Kind,

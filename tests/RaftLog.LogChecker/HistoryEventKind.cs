@@ -8,38 +8,36 @@ public enum HistoryEventKind : byte
     /// <summary>Producer (actor) is about to send a value to a partition.</summary>
     Sent = 1,
 
-    /// <summary>
-    /// Producer was told that its value is at an offset; -1 when it was told that it is there, and not where.
-    /// </summary>
+    /// <summary>Producer's value was acknowledged at an offset; -1 if the acknowledgement had no offset.</summary>
     Acknowledged,
 
-    /// <summary>Producer was told that its value was not written and never will be.</summary>
+    /// <summary>Producer's send definitely failed: the value was not written and never will be.</summary>
     Failed,
 
-    /// <summary>Producer gave up and cannot know.</summary>
+    /// <summary>Producer gave up; the outcome is unknown.</summary>
     Unknown,
 
-    /// <summary>Consumer (actor) goes to an offset; -1 when it does not know where it will land.</summary>
+    /// <summary>Consumer (actor) seeks to an offset; -1 if the target is unknown.</summary>
     Positioned,
 
     /// <summary>
-    /// Consumer got a value at an offset, with the leader epoch stamped on it, or -1 when the client does not tell.
+    /// Consumer received a value at an offset, with its leader epoch (-1 if the client does not expose it).
     /// </summary>
     Read,
 
     /// <summary>A client (actor) is about to request a partition's end offset.</summary>
     EndAsked,
 
-    /// <summary>The same actor was told the end (exclusive), as the high watermark was.</summary>
+    /// <summary>The same actor received the end offset (exclusive), which is the high watermark.</summary>
     EndTold,
 
-    /// <summary>The last reading, after everything healed, found a value at an offset.</summary>
+    /// <summary>The final read, after all faults ended, found a value at an offset.</summary>
     FinallyRead,
 
-    /// <summary>The last reading began at this offset: below it records were deleted on request.</summary>
+    /// <summary>The final read began at this offset; earlier records were deleted on request.</summary>
     FinalStart,
 
-    /// <summary>The last reading ended at this offset (exclusive), and found nothing behind it.</summary>
+    /// <summary>The final read reached the end of the log at this offset (exclusive).</summary>
     FinalEnd,
 
     /// <summary>

@@ -4,12 +4,10 @@ using System.Runtime.InteropServices;
 namespace RaftLog.LogChecker;
 
 /// <summary>
-/// Judges a history of produces, readings, ends and replicas: one pass, a few dozen bytes for each record. It knows
-/// nothing of how the log works, only what its clients may rely on. Gaps in the offsets are legal.
+/// Checks a history of sends, reads, end offsets and replica entries in one pass, using a few dozen bytes per record.
+/// Relies only on the guarantees to clients, not on the log's implementation. Offset gaps are allowed.
 /// </summary>
-/// <remarks>
-/// The definitions follow those of Jepsen's Kafka workload, with those of our own that <see cref="Anomaly"/> lists.
-/// </remarks>
+/// <remarks>The definitions follow Jepsen's Kafka workload, with additions; see <see cref="Anomaly"/>.</remarks>
 public sealed class LogChecker
 {
     private readonly CheckReport _report = new();
@@ -21,7 +19,7 @@ public sealed class LogChecker
     private readonly List<(int Consumer, int Partition, long From, long To)> _skips = [];
     private readonly Dictionary<(int Actor, int Partition), (long Seen, long Acknowledged)> _asked = [];
 
-    /// <summary>Judges a whole history.</summary>
+    /// <summary>Checks a complete history.</summary>
     public static CheckReport Check(IEnumerable<HistoryEvent> history)
     {
         var checker = new LogChecker();
@@ -30,7 +28,7 @@ public sealed class LogChecker
         return checker.Close();
     }
 
-    /// <summary>The next event.</summary>
+    /// <summary>Processes the next event.</summary>
     public void Add(in HistoryEvent e)
     {
         switch (e.Kind)
@@ -76,7 +74,7 @@ public sealed class LogChecker
         }
     }
 
-    /// <summary>Judges what only the end shows. Nothing is added afterwards.</summary>
+    /// <summary>Runs the checks that need the complete history. No events may be added afterwards.</summary>
     public CheckReport Close()
     {
         foreach (var (partition, ledger) in _partitions)
@@ -254,7 +252,7 @@ public sealed class LogChecker
         ledger.Add(e.Actor, e.Offset, e.Epoch, e.Value);
     }
 
-    /// <summary>A value turned up at an offset.</summary>
+    /// <summary>Records that a value was observed at an offset.</summary>
     private void Place(in HistoryEvent e)
     {
         ref var write = ref CollectionsMarshal.GetValueRefOrAddDefault(_writes, e.Value, out var isKnown);

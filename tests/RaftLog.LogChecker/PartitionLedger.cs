@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace RaftLog.LogChecker;
 
-/// <summary>What is known of each offset of one partition, and what its end was known to be.</summary>
+/// <summary>Tracks the observed state of each offset in one partition, and the observed end offsets.</summary>
 internal sealed class PartitionLedger(int partition, CheckReport report)
 {
     private const int PageSlots = 1024;
@@ -19,7 +19,7 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
 
     public long FinalStart { get; set; }
 
-    /// <summary>Where the last reading ended; -1 when there was none.</summary>
+    /// <summary>The end offset of the final read; -1 if there was no final read.</summary>
     public long FinalEnd { get; set; } = -1;
 
     public void Acknowledge(long offset, long value)
@@ -72,7 +72,7 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
         return -1;
     }
 
-    /// <summary>Judges each offset now that all is known.</summary>
+    /// <summary>Checks each offset once the history is complete.</summary>
     public void Close()
     {
         var highest = (Offset: -1L, EpochPlusOne: 0);

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace RaftLog.LogChecker;
 
-/// <summary>The entries of all replicas of one partition, as they were found on their disks after the end.</summary>
+/// <summary>The entries of all replicas of one partition, read from disk after the run.</summary>
 internal sealed class ReplicaLedger(int partition, CheckReport report)
 {
     private readonly SortedDictionary<int, List<Entry>> _replicas = [];
@@ -32,7 +32,8 @@ internal sealed class ReplicaLedger(int partition, CheckReport report)
     }
 
     /// <summary>
-    /// Compares each replica with the first; they may start at different places, since each trims by itself.
+    /// Compares each replica with the first. Start indexes may differ, because replicas delete old entries
+    /// independently.
     /// </summary>
     public void Close()
     {

@@ -11,7 +11,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Attempts of Kafka's Java client to log in, as attempts.sh describes them.
+ * Runs authentication attempts with Kafka's Java client; see attempts.sh.
  *
  * <pre>java -cp 'KAFKA/libs/*' Logins.java AUTHORITY &lt;ATTEMPTS</pre>
  */
@@ -60,7 +60,7 @@ public final class Logins {
             "ssl.truststore.type", "PEM",
             "ssl.truststore.location", authority,
             "sasl.mechanism", attempt.mechanism,
-            // An idempotent producer may wrap the refusal in an error of its own, depending on which of its threads is first.
+            // An idempotent producer may wrap the authentication error in another, depending on thread timing.
             "enable.idempotence", false));
         if (attempt.showsToken()) {
             config.put("sasl.login.callback.handler.class", SECURITY + "oauthbearer.OAuthBearerLoginCallbackHandler");

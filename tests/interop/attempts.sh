@@ -1,9 +1,11 @@
-# Sourced by the suites of logins, after lib.sh and kafka.sh: a table of attempts, which each client works off side by side in one process.
+# Sourced by the authentication suites, after lib.sh and kafka.sh. Keeps a table of authentication attempts, which each
+# client program runs concurrently.
 #
-# A client's program takes the authority's certificate as its argument, and an attempt in each line of its input:
+# A client program takes the CA certificate as its argument, and reads one attempt per line from stdin:
 #   NAME BOOTSTRAP MECHANISM USER SECRET [FILE]
-# NAME is the client.id; SECRET a password or, for OAUTHBEARER, where to get a token. It logs in over TLS and writes a record to the topic `logins`, again
-# and again for as long as FILE exists. Then it prints `NAME: written`, or `NAME: ` and the error.
+# NAME is the client.id. SECRET is a password or, for OAUTHBEARER, the token endpoint. The client authenticates over TLS
+# and produces a record to the topic `logins`, repeatedly while FILE exists. Then it prints `NAME: written`, or `NAME: `
+# and the error.
 clients=() claims=() outcomes=() attempting=()
 
 find_clients() {
@@ -23,7 +25,7 @@ become_client() { # CLIENT
   esac
 }
 
-attempt() { # CLIENT CLAIM OUTCOME BOOTSTRAP MECHANISM USER SECRET [FILE] : OUTCOME is a pattern; the attempt is called $name from then on
+attempt() { # CLIENT CLAIM OUTCOME BOOTSTRAP MECHANISM USER SECRET [FILE] : OUTCOME is a pattern; sets $name
   name=$1-${#claims[@]}
   claims+=("$1: $2")
   outcomes+=("^$name: $3")

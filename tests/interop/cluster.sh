@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What Apache Kafka's own tools do to a cluster: partitions that move, move back and change their leaders, on three brokers started for it.
+# Tests reassignments, rollbacks and leader elections with Apache Kafka's tools on a new three-broker cluster.
 #   tests/interop/cluster.sh BROKER [KAFKA]
 # BROKER is the executable; KAFKA (or RAFTLOG_KAFKA) a folder with Kafka's jars in libs/. Needs Java 17 or newer.
 set -u
@@ -17,7 +17,7 @@ work=$(mktemp -d)
 trap 'for id in 1 2 3; do crash $id; done; rm -rf "$work"' EXIT
 quiet_kafka
 
-# A broker keeps its ports over a restart, as an operator's would.
+# Brokers keep their ports across restarts, as in production.
 read -r -a ports < <(/usr/bin/python3 -c '
 import socket
 taken = [socket.socket() for _ in range(6)]
@@ -31,7 +31,7 @@ start() { # ID: checks are subshells, so its pid is in a file
   "$broker" --set node.id="$1" --set node.dataDir="$work/data-$1" --set cluster.seeds="$seeds" --set listeners.0.port="${ports[$(($1 + 2))]}" \
     --set admin.port=0 --set logging.level=info >"$work/out-$1" 2>>"$work/err-$1" &
   echo $! >"$work/pid-$1"
-  disown # or the shell says each time that it was killed
+  disown # suppresses the shell's "Killed" messages
 }
 
 ready() { # ID...
@@ -62,7 +62,7 @@ produce() { # TOPIC COUNT [BYTES]
   seq 1 "$2" | awk -v bytes="${3:-0}" 'BEGIN { pad = sprintf("%" bytes "s", "") } { print "line-" $0 pad }' | tool org.apache.kafka.tools.ConsoleProducer --bootstrap-server "$bootstrap" --topic "$1" --producer-property acks=all
 }
 
-holds() { # TOPIC COUNT: its one partition has these lines and no others
+holds() { # TOPIC COUNT: asserts that the only partition has exactly these lines
   tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$1" --partition 0 --offset earliest \
     --timeout-ms 8000 >"$work/read"
   [ "$(grep -c '^line-' "$work/read")" = "$2" ] && [ "$(grep '^line-' "$work/read" | sort -u | wc -l)" = "$2" ] || { tail -5 "$work/read"; return 1; }
@@ -72,7 +72,7 @@ plan() { # FILE TOPIC REPLICAS
   echo "{\"version\":1,\"partitions\":[{\"topic\":\"$2\",\"partition\":0,\"replicas\":[$3]}]}" >"$work/$1"
 }
 
-execute() { # FILE ROLLBACK [OPTION...]: begins what FILE says, and keeps what the tool prints to take it back
+execute() { # FILE ROLLBACK [OPTION...]: starts the reassignment in FILE and saves the rollback plan
   local file=$1 rollback=$2
   shift 2
   reassign --reassignment-json-file "$work/$file" --execute "$@" >"$work/executed" || { cat "$work/executed"; return 1; }
@@ -100,8 +100,8 @@ rolls_back() {
   holds moved 1000
 }
 
-# Throttles are left alone where a broker is down: the tool would wait for it.
-cancels() { # to a broker that is down, so that it cannot end by itself
+# Keep the throttles while a broker is down: to remove them, the tool would wait for that broker.
+cancels() { # the target broker is down, so the reassignment cannot complete
   crash 3
   plan stuck moved 1,3
   execute stuck back || return 1
@@ -115,8 +115,8 @@ cancels() { # to a broker that is down, so that it cannot end by itself
 
 pending() { expect "still in progress" reassign --reassignment-json-file "$work/$1" --verify --preserve-throttles; }
 
-# The only copy is on a broker that goes down in the middle of the rollback, which the throttle holds up: nobody else may lead, least of all the one
-# that had the partition before and has a part of it now.
+# The only replica's broker goes down during a throttled rollback. No other broker may become leader, especially not the
+# former replica, which now has only part of the log.
 rolls_back_to_an_empty_broker() {
   topics --create --topic alone --replica-assignment 1 || return 1
   produce alone 1000 4000 || return 1
@@ -147,7 +147,7 @@ elects_the_preferred() {
   ready 2 || return 1
   until_expect "Isr: [123],[123],[123]" topics --describe --topic led || return 1
 
-  # Leaders go back to where they belong by themselves as well, and may have been quicker.
+  # Automatic leader rebalancing may already have elected the preferred leader.
   until_expect "Successfully completed leader election|Valid replica already elected" elect --election-type preferred --topic led --partition 0 || return 1
   until_expect "Leader: 2" topics --describe --topic led || return 1
   holds led 10

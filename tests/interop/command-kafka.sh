@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# The command line against a broker of Apache Kafka that is started for it: verbs of every noun, and what those say that need RaftLog.
+# Tests the CLI against a new Apache Kafka broker: commands from every group, and the errors of RaftLog-only commands.
 #   tests/interop/command-kafka.sh RAFTLOG [KAFKA]
-# RAFTLOG is the executable; KAFKA (or RAFTLOG_KAFKA) a folder with Kafka's jars in libs/. Needs Java 17 or newer, and jq.
+# RAFTLOG is the executable; KAFKA (or RAFTLOG_KAFKA) a folder with Kafka's jars in libs/. Needs Java 17 or newer, and
+# jq.
 set -u
 executable=$(realpath "${1:?usage: command-kafka.sh RAFTLOG [KAFKA]}")
 kafka=${2:-${RAFTLOG_KAFKA:-}}
@@ -28,13 +29,13 @@ fi
 # Kafka has no admin endpoint, so use its client port: an unrelated broker may be listening on the default admin port.
 raftlog() { XDG_CONFIG_HOME=$work "$executable" -b "$kafka_address" --admin-url "http://$kafka_address" --timeout 60s "$@"; }
 
-# gives FILTER VALUE WORD... : raftlog succeeds, and jq makes that of its JSON.
+# gives FILTER VALUE WORD... : asserts that raftlog succeeds and that the jq FILTER yields VALUE from its JSON.
 gives() {
   local out
   out=$(raftlog "${@:3}" -o json) && [ "$(jq -c "$1" <<<"$out")" = "$2" ] || { echo "raftlog ${*:3}: $1 is not $2 in: $out"; return 1; }
 }
 
-# soon COMMAND... : it succeeds within a minute. A broker learns of a change after the controller has answered.
+# soon COMMAND... : retries for up to a minute, because a broker applies a change after the controller responds.
 soon() {
   local end=$((SECONDS + 60))
   until "$@" >"$work/last" 2>&1; do
@@ -43,7 +44,7 @@ soon() {
   done
 }
 
-# refuses CODE TEXT WORD... : raftlog ends with that code, and says that.
+# refuses CODE TEXT WORD... : asserts that raftlog exits with CODE and prints TEXT.
 refuses() {
   local out
   out=$(raftlog "${@:3}" 2>&1)
@@ -121,7 +122,7 @@ debugging() {
 
 check "cluster" cluster
 
-# It writes until it is fenced, and never gets to its commit.
+# The producer writes until it is fenced, and never commits.
 check "a topic for transactions" raftlog topic create payments
 become_tool org.apache.kafka.tools.ProducerPerformance --topic payments --num-records 1000 --record-size 10 --throughput 1 \
   --transactional-id checkout --transaction-duration-ms 600000 --producer-props bootstrap.servers="$kafka_address" transaction.timeout.ms=600000 >"$work/producer" &

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Old clients read through gaps, emptied batches and batches that have lost their ends, one batch at a time.
+"""Old clients read through gaps, empty batches and batches without their last records, one batch at a time.
 
     /usr/bin/python3 tests/interop/compaction.py BOOTSTRAP
 """

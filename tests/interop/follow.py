@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""kafka-python prints the records of partition 0 as Kafka's console consumer does, until it is killed; for tests/RaftLog.Exchange.
+"""Prints partition 0 in the console consumer's format with kafka-python until killed; for tests/RaftLog.Exchange.
 
     follow.py BOOTSTRAP TOPIC
 
-It reads with read_committed if it can: from version 2.2 on.
+Uses read_committed with kafka-python 2.2 or newer.
 """
 import sys
 

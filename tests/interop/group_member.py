@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A member of a consumer group (kafka-python) that says on stdout what it does; tests/RaftLog.Chaos/Groups/GroupMember.cs has the lines.
+"""A kafka-python group member that prints its events in the format of tests/RaftLog.Chaos/Groups/GroupMember.cs.
 
     /usr/bin/python3 tests/interop/group_member.py BOOTSTRAP GROUP TOPIC SESSION_MS range,roundrobin
 
-It leaves when its input ends.
+Leaves the group when stdin closes.
 """
 import logging
 import sys
@@ -21,7 +21,7 @@ logging.basicConfig(stream=sys.stderr, level=logging.WARNING)
 
 
 def say(kind, *words):
-    # Flushed at once: what was said before a kill -9 must be heard.
+    # Flush immediately, so that SIGKILL cannot lose the line.
     print(kind, time.monotonic_ns(), *words, flush=True)
 
 

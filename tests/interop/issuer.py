@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""An issuer of OAuth tokens on a free port of this machine, for the suite of logins by token.
+"""An OAuth token issuer on a free local port, for the OAUTHBEARER suite.
 
     /usr/bin/python3 tests/interop/issuer.py FOLDER
 
-Writes its address to FOLDER/address. POST /token/FLAW gives a token to any client (RFC 6749 §4.4): its subject is the client's id, and FLAW says what is
-wrong with it: expired, issuer, audience, key, unsigned or nothing. GET /keys is the JWK set. Keys are made with openssl.
+Writes its address to FOLDER/address. POST /token/FLAW issues a token to any client (RFC 6749 §4.4), with the client
+id as its subject. FLAW selects the token's defect: expired, issuer, audience, key, unsigned or nothing.
+GET /keys returns the JWK set. Keys are generated with openssl.
 """
 import base64
 import http.server
@@ -77,7 +78,7 @@ class Issuer(http.server.BaseHTTPRequestHandler):
         pass
 
 
-http.server.ThreadingHTTPServer.request_queue_size = 128  # all clients come at once
+http.server.ThreadingHTTPServer.request_queue_size = 128  # all clients connect at once
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Issuer)
 with open(os.path.join(folder, "address.new"), "w", encoding="ascii") as file:
     file.write(f"http://127.0.0.1:{server.server_port}")

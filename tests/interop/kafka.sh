@@ -1,4 +1,5 @@
-# Sourced by suites that run Apache Kafka's own command-line tools, after lib.sh: kafka is a folder with Kafka's jars in libs/, work a scratch folder.
+# Sourced after lib.sh by suites that run Apache Kafka's command-line tools.
+# Expects $kafka (a directory with Kafka's jars in libs/) and $work (a scratch directory).
 has_kafka() { [ -d "$kafka/libs" ] && command -v java >/dev/null; }
 
 quiet_kafka() {
@@ -10,7 +11,7 @@ Configuration:
 Y
 }
 
-# become_tool CLASS ARGUMENT... : the process becomes one of them, logged in as RAFTLOG_LOGIN says.
+# become_tool CLASS ARGUMENT... : execs a Kafka tool, with the credentials in RAFTLOG_LOGIN.
 become_tool() {
   local argument arguments=()
   for argument; do
@@ -20,7 +21,7 @@ become_tool() {
   exec java -Xlog:disable "${classes:--XX:SharedArchiveFile=$work/classes.jsa}" -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" "${arguments[@]}" 2>&1
 }
 
-# The first tool that succeeds leaves the classes that it has loaded: with them, the others start in half the time.
+# The first successful tool saves a class data sharing archive, which halves the JVM startup time of later tools.
 tool() {
   if [ -e "$work/classes.jsa" ]; then (become_tool "$@"); return; fi
   local own=$work/classes.$BASHPID
@@ -28,14 +29,14 @@ tool() {
   [ ! -e "$own" ] || mv -f "$own" "$work/classes.jsa"
 }
 
-expect() { # PATTERN COMMAND... : the command succeeds and its output holds the pattern
+expect() { # PATTERN COMMAND... : asserts that the command succeeds and its output matches PATTERN
   local pattern=$1 out
   shift
   out=$("$@") || { echo "$out"; return 1; }
   grep -qE -- "$pattern" <<<"$out" || { echo "no /$pattern/ in: $out"; return 1; }
 }
 
-until_expect() { # PATTERN COMMAND... : as expect, for up to two minutes
+until_expect() { # PATTERN COMMAND... : like expect, but retries for up to two minutes
   local n
   for n in $(seq 1 20); do
     expect "$@" >"$work/until" 2>&1 && return 0
@@ -45,7 +46,7 @@ until_expect() { # PATTERN COMMAND... : as expect, for up to two minutes
   return 1
 }
 
-start_kafka() { # [CONFIG=VALUE]... : a broker of Kafka's own, to hold beside ours: its address in kafka_address, its process in kafka_pid
+start_kafka() { # [CONFIG=VALUE]... : starts an Apache Kafka broker; sets $kafka_address and $kafka_pid
   local data=$work/kafka n ports
   mkdir -p "$data"
   read -r -a ports < <(/usr/bin/python3 -c '

@@ -139,7 +139,7 @@ def administers():
 
 
 class Member(threading.Thread):
-    """A consumer of a group on a thread of its own; commits what it has read."""
+    """A group member on a separate thread; commits the offsets it has consumed."""
 
     def __init__(self, group, topic, **config):
         super().__init__(daemon=True)

@@ -46,7 +46,7 @@ adds_partitions() {
 
 refuses_a_bad_config() { ! configs --alter --topic "$topic" --add-config retention.ms=soon >"$work/out" && grep -qi "retention.ms" "$work/out"; }
 
-sets_quotas() { # ten seconds' worth is free, and the rest takes five seconds; no client is slower for lack of a quota alone
+sets_quotas() { # the quota allows a 10 s burst, then the rest takes 5 s; only the minimum duration is checked
   local client=(--entity-type clients --entity-name "$topic") start=$SECONDS
   configs --alter "${client[@]}" --add-config producer_byte_rate=20000,request_percentage=200 || return 1
   expect "client-id '$topic' are producer_byte_rate=20000.0, request_percentage=200.0" configs --describe "${client[@]}" || return 1
@@ -119,7 +119,7 @@ produce_lines() { # FROM TO
   seq "$1" "$2" | sed 's/^/line-/' | tool org.apache.kafka.tools.ConsoleProducer --bootstrap-server "$bootstrap" --topic "$topic-new"
 }
 
-reader() { # FILE PROTOCOL: a console consumer that reads until it is stopped; checks are subshells, so its pid is in a file
+reader() { # FILE PROTOCOL: starts a console consumer; its PID goes in a file because checks run in subshells
   become_tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic-new" --group "$new_group" --from-beginning \
     --consumer-property "group.protocol=$2" >"$1" &
   echo $! >>"$work/readers"
@@ -149,7 +149,7 @@ describes_members() {
   expect "$topic-new:0,1,2,3 .*$topic-new:0,1,2,3" cat "$work/members"
 }
 
-upgrades_and_downgrades() { # a classic member and one of the new protocol share the group, which goes back when the latter leaves
+upgrades_and_downgrades() { # classic and KIP-848 members share a group, which downgrades when the latter leaves
   stop_readers
   until_expect "$new_group .*Empty +0$" groups --describe --group "$new_group" --state || return 1
   groups --delete --group "$new_group" || return 1
@@ -168,7 +168,7 @@ upgrades_and_downgrades() { # a classic member and one of the new protocol share
   until_expect "" readers_have 300
 }
 
-resumes_in_the_new_group() { # nothing is left to read: what was read was committed
+resumes_in_the_new_group() { # nothing is left to read: all consumed offsets were committed
   stop_readers
   tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic-new" --group "$new_group" \
     --consumer-property group.protocol=consumer --timeout-ms 15000 >"$work/again"

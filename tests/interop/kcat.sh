@@ -15,7 +15,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 run=$(date +%s)-$$
 
-# Lines of different lengths that compress, but not to nothing; the number makes each unique.
+# Moderately compressible lines of varying length; the number makes each line unique.
 seq 1 "$records" | awk '{ printf "%d:value-%d-%s\n", $1 % 97, $1, substr("the quick brown fox jumps over the lazy dog and then some more of it", 1, $1 % 60) }' >"$work/keyed"
 cut -d: -f2- "$work/keyed" >"$work/unkeyed"
 
@@ -46,7 +46,7 @@ seeks_by_time() {
 }
 
 # kcat -G reads a topic's partitions as a member of a group, until the end of each, and commits when it leaves.
-group_reads() { # TOPIC GROUP : what a group has not read yet, sorted
+group_reads() { # TOPIC GROUP : prints the group's unread records, sorted
   timeout 60 kcat -b "$bootstrap" -G "$2" -e -q -X auto.offset.reset=earliest -f '%s\n' "$1" 2>"$work/group.err" | sort
 }
 

@@ -1,4 +1,4 @@
-# Sourced by the interop suites: counts checks, says what failed, and prints the line that .ci/run adds up.
+# Sourced by the interop suites: counts checks, reports failures, and prints the summary line that .ci/run aggregates.
 passed=0 failed=0 skipped=0
 
 # check NAME COMMAND... : passes when the command does; its output is shown when it fails.
@@ -15,7 +15,8 @@ check() {
   fi
 }
 
-# await_broker PID OUT ERR : sets listening to the ports of the listeners, and port to the first, once the broker is ready; fails when it does not get there, and says why.
+# await_broker PID OUT ERR : waits until the broker is ready, then sets $listening to its listener ports and $port to
+# the first of them. On failure, prints the reason.
 await_broker() {
   for _ in $(seq 1 300); do
     grep -q '^RaftLog is ready' "$2" && break
@@ -27,7 +28,7 @@ await_broker() {
   [ -n "$port" ] || { cat "$3"; return 1; }
 }
 
-# make_certificate FOLDER : broker.key, and ca.crt, which is the certificate of 127.0.0.1 and its own authority.
+# make_certificate FOLDER : creates broker.key and ca.crt, a self-signed certificate for 127.0.0.1.
 make_certificate() {
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 \
     -keyout "$1/broker.key" -out "$1/ca.crt" 2>"$1/openssl" || cat "$1/openssl"
@@ -43,7 +44,7 @@ finish() {
   [ "$failed" -eq 0 ]
 }
 
-# add_up SUITES FILE : one count out of those that the suites printed; one that printed none has failed.
+# add_up SUITES FILE : sums the suites' summary lines. A suite without a summary line counts as failed.
 add_up() {
   awk -v suites="$1" '/^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$/ { p += $1; f += $3; s += $5; n++ }
     END { if (n < suites) f += suites - n; printf "%d passed, %d failed, %d skipped\n", p, f, s; exit f > 0 }' "$2"

@@ -1,4 +1,4 @@
-"""How the suites' clients get in: RAFTLOG_LOGIN names a folder with ca.crt, name and password; without it the broker asks nobody."""
+"""Client credentials: RAFTLOG_LOGIN names a directory with ca.crt, name and password. Unset: no authentication."""
 import os
 
 

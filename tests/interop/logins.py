@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Attempts of kafka-python 2.0.2 to log in, as attempts.sh describes them. It sends its tokens without requests around them.
+"""Runs kafka-python 2.0.2 authentication attempts; see attempts.sh. It sends raw SASL tokens (SaslHandshake v0).
 
     /usr/bin/python3 tests/interop/logins.py AUTHORITY <ATTEMPTS
 """
@@ -28,7 +28,7 @@ class Provider(AbstractTokenProvider):
 
 
 class FailedLogins(logging.Handler):
-    """Without a request there is no place for an error: a wrong password ends the connection. The client says that in its log only, and tries again."""
+    """Raw SASL has no error field: a wrong password closes the connection. The client only logs that and retries."""
 
     def __init__(self, outcomes):
         super().__init__(logging.ERROR)
@@ -62,7 +62,7 @@ def attempt(line):
     return f"{name}: {outcomes.get()}"
 
 
-# A process for each: the log is then that of one client, and its tries end with it.
+# One process per attempt keeps the client logs separate, and stops the client's retries when it exits.
 lines = sys.stdin.readlines()
 with multiprocessing.get_context("fork").Pool(len(lines), maxtasksperchild=1) as pool:
     print(*pool.map(attempt, lines, chunksize=1), sep="\n")

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Logins by password over TLS, of Kafka's clients and tools: each mechanism with a right, a wrong and a former password, and logins that are repeated.
+# Tests SASL password authentication over TLS with Kafka's clients and tools: each mechanism with a correct, a wrong and
+# a former password, and re-authentication.
 #   tests/interop/logins.sh BROKER [KAFKA]
 # BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
 set -u
@@ -69,7 +70,7 @@ else
   skip "users by kafka-configs, and their former passwords" "no folder with Kafka's libs/ was given, or Java is missing"
 fi
 
-as() { # MECHANISM USER PASSWORD ARGS... : kcat, logged in
+as() { # MECHANISM USER PASSWORD ARGS... : runs kcat authenticated as USER
   timeout 60 kcat -b "$bootstrap" -X security.protocol=SASL_SSL -X ssl.ca.location="$work/ca.crt" \
     -X sasl.mechanisms="$1" -X sasl.username="$2" -X sasl.password="$3" "${@:4}"
 }
@@ -79,14 +80,14 @@ kcat_exchanges() { # MECHANISM
   [ "$(as "$1" $user $password -C -t "logins-$1" -p 0 -o beginning -c 1 -q)" = "hello by $1" ]
 }
 
-kcat_is_refused() { # MECHANISM USER PASSWORD : a producer ends with the refusal, where a listing would wait for its timeout
+kcat_is_refused() { # MECHANISM USER PASSWORD : a producer fails at once; a metadata listing would time out
   ! echo hello | as "$@" -P -t logins >"$work/refused" 2>&1 || return 1
   expect "Authentication failed" cat "$work/refused"
 }
 
 kcat_without_a_login_is_refused() { ! timeout 20 kcat -b "$clear" -L -m 3; }
 
-# kcat comes first: after ten failures each login waits, and its logins come one after the other.
+# kcat runs first: its attempts are sequential, and after ten failures the broker delays each authentication.
 if command -v kcat >/dev/null; then
   for mechanism in "${mechanisms[@]}"; do
     check "kcat: exchanges records after a login by $mechanism" kcat_exchanges "$mechanism"
@@ -109,7 +110,8 @@ refusal_of() { # CLIENT
   esac
 }
 
-# The broker's log names a client by its address and port, so the same name is the same connection. A third login shows that the second was of use.
+# The broker logs a client's address and port, which identify the connection. A third authentication on it proves that
+# the second one extended the session.
 logs_in_thrice() { # NAME
   local end=$((SECONDS + 60))
   until grep -oE "127\.0\.0\.1:[0-9]+ \(client.id '$1'[^)]*\) is User:" "$work/err" | cut -d ' ' -f 1 | sort | uniq -c | awk '$1 >= 3 { found = 1 } END { exit !found }'; do
@@ -127,7 +129,7 @@ for client in "${clients[@]}"; do
       attempt "$client" "is refused with a $kind password ($mechanism)" "$(refusal_of "$client")" "$bootstrap" "$mechanism" $user "$kind-secret"
     done
   done
-  [ "$client" != kafka-python ] || continue # 2.0.2 cannot repeat a login
+  [ "$client" != kafka-python ] || continue # 2.0.2 cannot re-authenticate
   attempt "$client" "keeps writing while its logins run out" written "$brief" SCRAM-SHA-256 $user $password "$work/stay"
   staying+=("$name")
 done

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Permissions: kafka-acls adds, lists and removes rules, and Kafka's clients feel them at once.
+# Tests that kafka-acls adds, lists and removes ACLs, and that changes apply to Kafka's clients immediately.
 #   tests/interop/permissions.sh BROKER [KAFKA]
 # BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
 set -u
@@ -37,7 +37,7 @@ user() { # NAME
     --entity-type users --entity-name "$1" --alter --add-config "SCRAM-SHA-256=[password=$1-secret]"
 }
 
-as() { # USER ARGS... : kcat, logged in
+as() { # USER ARGS... : runs kcat authenticated as USER
   local user=$1
   shift
   timeout 30 kcat -b "$bootstrap" -X security.protocol=SASL_PLAINTEXT -X sasl.mechanisms=SCRAM-SHA-256 -X sasl.username="$user" -X sasl.password="$user-secret" "$@"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a broker makes of batches that no client library sends, byte by byte. Kafka's own broker passes this too: it is the measure.
+"""Tests a broker with handcrafted batches that no client library sends. Apache Kafka, the reference, also passes.
 
     tests/interop/refusals.py BOOTSTRAP [NAME]
 """
@@ -36,7 +36,7 @@ def equal(expected, found):
 
 
 def xxh32(data):
-    """For up to 15 bytes, which is all that a frame's header has."""
+    """Supports up to 15 bytes, which is enough for an LZ4 frame header."""
     mask, p1, p2, p3, p4, p5 = 0xFFFFFFFF, 2654435761, 2246822519, 3266489917, 668265263, 374761393
 
     def turned(value, bits):
@@ -108,7 +108,7 @@ def compressed():
 
 
 def create(topic, **configs):
-    """Kafka answers before the topic's leader takes records."""
+    """Kafka responds before the new topic's leader accepts records."""
     create_topic(bootstrap, topic, **configs)
     deadline = time.time() + 20
     while produce(bootstrap, topic, batch(record(0, b"first")))[0] in NOT_LED_YET and time.time() < deadline:

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# What a broker refuses, byte by byte; with Kafka's jars the same is asked of Kafka's own broker, so that the expectations stay its own.
+# Tests the rejection of malformed batches. If Kafka's jars are available, runs the same checks against Apache Kafka to
+# confirm the expected results.
 #   tests/interop/refusals.sh BOOTSTRAP [KAFKA]
 set -u
 bootstrap=${1:?usage: refusals.sh BOOTSTRAP [KAFKA]}

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # The interop suites against one fresh broker: all of them, or those named (the labels in run_suite).
 #   tests/interop/run.sh BROKER [RECORDS [SUITE...]]
-# BROKER is the executable (`dotnet publish broker -c Release -o DIR` makes DIR/raftlog-broker). RAFTLOG_KAFKA may name a folder with
-# Apache Kafka's jars in libs/; without it, and without kcat, python3-kafka or Node, those suites are skipped. With it, Kafka's own broker is asked what it refuses, too.
+# BROKER is the executable (`dotnet publish broker -c Release -o DIR` creates DIR/raftlog-broker). RAFTLOG_KAFKA may
+# name a directory with Apache Kafka's jars in libs/; the malformed batch checks then also run against Apache Kafka.
+# Suites are skipped if they need the jars, kcat, python3-kafka or Node and these are missing.
 set -u
 broker=${1:?usage: run.sh BROKER [RECORDS [SUITE...]]}
 records=${2:-10000}

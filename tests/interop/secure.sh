@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The interop suites once more, over TLS with SCRAM and permissions: each client is a user of its own that may do what its suite needs, and nothing else.
+# Runs the interop suites over TLS with SCRAM and ACLs. Each client is a separate user with only the ACLs it needs.
 #   tests/interop/secure.sh BROKER KAFKA [RECORDS]
-# BROKER is the executable; KAFKA a folder with Kafka's jars in libs/, whose tools make the users.
+# BROKER is the executable; KAFKA is a directory with Kafka's jars in libs/. Kafka's tools create the users.
 set -u
 broker=${1:?usage: secure.sh BROKER KAFKA [RECORDS]}
 kafka=${2:-}
@@ -18,7 +18,7 @@ work=$(mktemp -d)
 quiet_kafka
 make_certificate "$work"
 
-login() { # NAME : what the clients of a user show; the password is the name with something behind it
+login() { # NAME : writes a user's client credentials; the password is the name plus a suffix
   mkdir -p "$work/$1"
   cp "$work/ca.crt" "$work/$1/ca.crt"
   printf %s "$1" >"$work/$1/name"
@@ -51,7 +51,7 @@ add_user() { # USER
   as admin tool kafka.admin.ConfigCommand --bootstrap-server "$bootstrap" --entity-type users --alter --entity-name "$1" --add-config "SCRAM-SHA-512=[password=$1-secret]"
 }
 
-allow() { # USER ARGUMENT... : by kafka-acls
+allow() { # USER ARGUMENT... : adds an ACL with kafka-acls
   local user=$1
   shift
   as admin tool org.apache.kafka.tools.AclCommand --bootstrap-server "$bootstrap" --add --force --allow-principal "User:$user" "$@"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# docs/operating/security/tls.md, as it is written: makes the certificates, starts a broker with them, and has kcat (librdkafka) produce and consume with a certificate.
+# Runs docs/operating/security/tls.md verbatim: creates the certificates, starts a broker with them, and produces and
+# consumes with kcat (librdkafka) using a client certificate.
 #   tests/interop/tls.sh BROKER
-# Only the host and the port are others than on the page.
+# Only the host and port differ from the page.
 set -u
 broker=$(realpath "${1:?usage: tls.sh BROKER}")
 here=$(cd "$(dirname "$0")" && pwd)
@@ -17,7 +18,7 @@ trap '[ -z "$pid" ] || { kill "$pid" 2>/dev/null; wait "$pid" 2>/dev/null; }; rm
 cd "$work" || exit 1
 port=
 
-block() { # LANGUAGE NUMBER : a block of the page
+block() { # LANGUAGE NUMBER : prints a code block from the page
   awk -v start="\`\`\`$1" -v wanted="$2" '$0 == "```" { on = 0 } on { print } $0 == start { on = ++n == wanted }' "$here/../../docs/operating/security/tls.md" |
     sed -e 's/DNS:node1.example/IP:127.0.0.1/' -e "s/node1.example:9092/127.0.0.1:$port/g" -e 's/0\.0\.0\.0/127.0.0.1/' -e 's/port: 9092/port: 0/' -e '/advertised:/d'
 }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Logins by OAUTHBEARER over TLS: Kafka's clients get tokens from an issuer on this machine, and a broker that knows its keys judges them.
+# Tests SASL/OAUTHBEARER over TLS: Kafka's clients get tokens from a local issuer, and the broker validates them against
+# the issuer's keys.
 #   tests/interop/tokens.sh BROKER [KAFKA]
 # BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
 set -u
@@ -47,7 +48,7 @@ find_clients
 for client in "${clients[@]}"; do
   attempt "$client" "writes after a login with a token of the issuer" written "$bootstrap" OAUTHBEARER billing "$issuer/token/nothing"
   for flaw in expired issuer audience key unsigned; do
-    [ "$client $flaw" != "Java unsigned" ] || continue # it does not send one
+    [ "$client $flaw" != "Java unsigned" ] || continue # the Java client does not send unsigned tokens
     attempt "$client" "a token is refused that is wrong in this: $flaw" "$(refusal_of "$client")" "$bootstrap" OAUTHBEARER "$flaw" "$issuer/token/$flaw"
   done
 done

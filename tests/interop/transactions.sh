@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Other people's clients, Kafka's tools and a stream processor meet transactions and compaction, at a broker whose cleaner does not keep them waiting.
+# Tests transactions and compaction with third-party clients, Kafka's tools and a stream processor. The broker's log
+# cleaner is configured to run promptly.
 #   tests/interop/transactions.sh BROKER
 # RAFTLOG_KAFKA may name a folder with Kafka's jars in libs/, RAFTLOG_PYTHON a Python with kafka-python 2.2 or newer.
 set -u

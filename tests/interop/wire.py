@@ -42,7 +42,7 @@ def text(value):
 
 
 class Reader:
-    """Reads an answer field by field."""
+    """Reads a response field by field."""
 
     def __init__(self, data):
         self.data, self.at = data, 0
@@ -61,7 +61,7 @@ class Reader:
 
 
 def ask(bootstrap, api, version, body):
-    """Sends one request that is not flexible, on a connection of its own, and returns what follows the answer's header."""
+    """Sends one non-flexible request on a new connection and returns the response body."""
     host, port = bootstrap.rsplit(":", 1)
     message = struct.pack(">hhi", api, version, 1) + text("interop") + body
     with socket.create_connection((host, int(port)), 30) as connection:
@@ -86,7 +86,7 @@ def create_topic(bootstrap, name, **configs):
 
 
 def produce(bootstrap, topic, records, version=8, transactional_id=None):
-    """Returns the error code, the message, and the records to blame as pairs of index and text; the latter two from version 8 on."""
+    """Returns the error code and, for version 8 or later, the message and the record errors as (index, text)."""
     body = text(transactional_id) + struct.pack(">hii", -1, 30000, 1) + text(topic) + struct.pack(">iii", 1, 0, len(records)) + records
     answer = ask(bootstrap, 0, version, body)
     answer.take("i")

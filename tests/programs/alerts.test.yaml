@@ -1,5 +1,5 @@
-# Each alert of docs/deploy/monitoring/alerts.yaml, for `promtool test rules`. There is a sample a minute, and the trouble begins in minute 10.
-# The alert is silent until it has lasted for its time, and fires then.
+# Tests each alert of docs/deploy/monitoring/alerts.yaml with `promtool test rules`. Samples are one minute apart, and
+# the fault begins at minute 10. An alert must fire only after its `for` duration.
 rule_files: [../../docs/deploy/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -169,7 +169,7 @@ tests:
         eval_time: 11m
         exp_samples: [{ labels: 'ALERTS{alertname="RaftLogTransactionHangs",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
 
-  # In partition 1 some transaction is always open, but never the same.
+  # Partition 1 always has an open transaction, but a different one each time.
   - interval: 1m
     input_series:
       - { series: 'raftlog_partition_last_stable_offset{job="raftlog",instance="a",topic="orders",partition="0"}', values: 7x70 }

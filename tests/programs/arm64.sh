@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# The packages for arm64, made on x64 and run under emulation: records of every codec go in, and are there after a restart.
+# Tests the arm64 packages, built on x64 and run under emulation: records of every codec must survive a restart.
 #   tests/programs/arm64.sh [BROKER CLI]
-# Both are native executables for arm64. Without them they are published, which takes ten minutes and the tools that docs/operating/installing.md names.
-# Takes qemu-user, and fetches the libraries for arm64 from where apt has its packages. Nothing is installed into this machine.
+# BROKER and CLI are native arm64 executables. If omitted, they are published, which takes ten minutes and requires the
+# tools listed in docs/operating/installing.md.
+# Requires qemu-user, and downloads arm64 libraries from apt's repositories. Installs nothing on this machine.
 set -u
 . "$(dirname "$0")/common.sh" raftlog-broker
 repository=$(cd "$(dirname "$0")/../.." && pwd)
@@ -15,7 +16,7 @@ else
   needs aarch64-linux-gnu-gcc "$(compgen -c clang | grep -m 1 -xE 'clang(-[0-9]+)?' || echo clang)"
 fi
 
-# A system that has the libraries which the Debian package depends on, and no others.
+# A sysroot with only the libraries that the Debian package depends on.
 export QEMU_LD_PREFIX=$work/system
 fetch_libraries() (
   local apt=(apt-get -qq -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o Dir::State="$work/apt" -o Dir::State::status=/dev/null -o Dir::Cache="$work/apt")
@@ -36,7 +37,7 @@ dpkg-deb --extract "$packages"/*_arm64.deb "$work/deb"
 export XDG_CONFIG_HOME=$work/settings
 unset "${!RAFTLOG_@}"
 
-# start FOLDER: the broker of that folder, whose process is $pid, on the data of this one. raftlog is the command line beside it.
+# start FOLDER: starts FOLDER's broker on the shared data directory and sets $pid. raftlog then runs FOLDER's CLI.
 start() {
   programs=$1
   : >"$work/broker"
@@ -52,7 +53,8 @@ reads_back() { raftlog consume "$1" --until end | cmp - <(seq 2000); }
 round_trip() { seq 2000 | raftlog produce "$1" --compression "$1" && reads_back "$1"; }
 all_are_there() { for codec in "${codecs[@]}"; do reads_back "$codec" || return; done; }
 
-# Checksums and codecs use the processor's own instructions. Two programs with the same mistake in them would still agree with each other.
+# Checksums and codecs use CPU-specific instructions. Cross-check with kcat, because a bug shared by the broker and the
+# CLI would otherwise go unnoticed.
 kcat_agrees() {
   for codec in "${codecs[@]}"; do
     timeout 120 kcat -b "$servers" -C -t "$codec" -e -q -X check.crcs=true | cmp - <(seq 2000) || return

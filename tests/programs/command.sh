@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What only a real process shows of `raftlog`: pipes, signals, completion in the shells that are installed, and what native code may lack.
-# Its verbs are tested in tests/RaftLog.Cli.Tests.
+# Tests `raftlog` behavior that needs a real process: pipes, signals, completion in the installed shells, and Native AOT
+# limitations. The commands themselves are tested in tests/RaftLog.Cli.Tests.
 #   command.sh RAFTLOG
 # RAFTLOG is the executable (`dotnet publish clients/RaftLog.Cli -c Release -o DIR` makes DIR/raftlog).
 . "$(dirname "$0")/common.sh" "${1:?name the executable: raftlog}"
@@ -18,7 +18,7 @@ told() { sed "s/.*\"$1\":\"\([^\"]*\)\".*/\1/" dev.out; }
 servers=$(told bootstrapServers) console=$(told consoleUrl)
 export RAFTLOG_BOOTSTRAP_SERVERS=$servers RAFTLOG_ADMIN_URL=$console
 
-# ends PID CODE: SIGTERM ends the process with that exit code.
+# ends PID CODE: sends SIGTERM and asserts that the process exits with CODE.
 ends() {
   kill -TERM "$1"
   wait "$1"
@@ -48,8 +48,8 @@ check "output that cannot be written is a failure" disk_is_full
 check "a signal leaves whole JSON, and exit code 130" interrupted
 check "broker run outlives SIGHUP, and stops at SIGTERM" outlives_its_terminal
 
-# Native code has no reflection, which libraries for JSON, YAML, histograms and archives may want.
-# prints PATTERN WORD...: raftlog succeeds, and a line of its result matches.
+# Native AOT restricts reflection, which the JSON, YAML, histogram and archive libraries may need.
+# prints PATTERN WORD...: asserts that raftlog succeeds and that an output line matches PATTERN.
 prints() { raftlog "${@:2}" >result && grep -qE -- "$1" result || ! cat result; }
 profile_is_kept() { raftlog profile add kept -b kept.example:9092 && prints '"value": "kept.example:9092"' profile show --profile kept -o json && raftlog profile remove kept --yes; }
 bundle_is_written() { prints '^ *gaps: \[\]$' debug bundle --file bundle.zip -o yaml && grep -qa '/metrics.txt' bundle.zip; }
@@ -72,11 +72,11 @@ in_bash() {
   printf '%s\n' "${COMPREPLY[@]}"
 }
 in_zsh() {
-  # Outside its line editor zsh has nowhere to add them.
+  # Stub compadd, which works only inside zsh's line editor.
   zsh -fc 'compdef() { :; }; compadd() { print -l ${(P)2}; }; . <(raftlog completion zsh); words=(${=1}); CURRENT=$#words PREFIX=num; _raftlog' zsh "$line"
 }
 in_fish() { fish --no-config -c 'raftlog completion fish | source; complete -C $argv[1]' "$line"; }
-# tab_in_pwsh LINE...: what each offers, on a line. The cursor is at ^, or else at the end.
+# tab_in_pwsh LINE...: prints each LINE's completions on one line. The cursor is at ^, or else at the end.
 tab_in_pwsh() {
   # shellcheck disable=SC2016
   printf '%s\n' "$@" | pwsh -NoProfile -Command '
@@ -89,7 +89,7 @@ for shell in bash zsh fish pwsh; do
   if command -v $shell >/dev/null; then check "$shell completes a topic" completes $shell; else skip "completion: $shell is missing"; fi
 done
 
-# PowerShell hands over a tree of the line, where the other shells have words.
+# PowerShell passes the completer a syntax tree; the other shells pass words.
 pwsh_reads_lines() {
   local raftlog="raftlog --timeout 60s" group
   for group in billing "bill of fare" "bill's"; do raftlog consume numbers -n 1 -g "$group" >/dev/null || return; done

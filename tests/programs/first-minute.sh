@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# What the README promises a new user: install a package, and in an empty folder run `raftlog dev`, produce a record, and see it in the console.
-# Says how long that took, and holds nobody to a time.
+# Tests the README's quick start: install a package, run `raftlog dev` in an empty directory, produce a record, and see
+# it in the console. Reports the elapsed time without enforcing a limit.
 #   tests/programs/first-minute.sh [PACKAGE...]
-# A package is the .deb, the .tar.gz or the .nupkg. Without one the .NET tool is packed. Takes Node.js and Chromium, as tests/console/run.sh does.
+# PACKAGE is the .deb, .tar.gz or .nupkg. By default, the .NET tool is packed. Requires Node.js and Chromium, like
+# tests/console/run.sh.
 set -u
 . "$(dirname "$0")/common.sh" raftlog
 repository=$(cd "$(dirname "$0")/../.." && pwd)
@@ -21,7 +22,7 @@ if [ $# -eq 0 ]; then
 fi
 [ "$failed" -eq 0 ] || finish
 
-# The README's commands name no ports. In a network of their own they need none.
+# The README's commands use the default ports, which are always free in a private network namespace.
 # shellcheck disable=SC2016
 alone=(unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' -) ports=()
 if ! "${alone[@]}" true 2>/dev/null; then
@@ -29,7 +30,7 @@ if ! "${alone[@]}" true 2>/dev/null; then
   alone=() ports=(--port 0 --admin-port 0)
 fi
 
-# unpack PACKAGE FOLDER: raftlog is in FOLDER/usr/bin afterwards.
+# unpack PACKAGE FOLDER: unpacks the package so that raftlog is in FOLDER/usr/bin.
 unpack() {
   mkdir -p "$2/usr/bin"
   case $1 in

@@ -1,22 +1,23 @@
 #!/usr/bin/env bash
-# The packages as their users get them: packs the last commit, installs the packages into new projects outside the checkout, and runs the program that
-# opens each package's README. Then the same programs with the projects of a git clone in place of the packages.
+# Tests the NuGet packages: packs the last commit, installs the packages into new projects outside the checkout, and
+# runs the first example in each package's README. Then repeats the examples with project references to a git clone.
 #   tests/programs/install.sh BROKER
-# The programs of the client packages also run on .NET 8, if `dotnet` has that runtime or RAFTLOG_DOTNET8 names a `dotnet` executable that has it.
+# The programs of the client packages also run on .NET 8, if `dotnet` has that runtime or RAFTLOG_DOTNET8 names a
+# `dotnet` executable that has it.
 set -u
 . "$(dirname "$0")/common.sh"
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 clone=$work/clone
 packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.Client.Hosting RaftLog.Testing"
-# No other package has this version, so none that was installed before is taken in its place.
+# A unique version prevents NuGet from using a previously cached package.
 version=0.0.0-commit.$(date +%s)
 dotnet8=${RAFTLOG_DOTNET8:-dotnet}
 
-# block LANGUAGE README: the first block of that language.
+# block LANGUAGE README: prints the first code block in that language.
 block() { awk -v start="\`\`\`$1" '$0 == start { inside = 1; next } inside && /^```$/ { exit } inside' "$2"; }
 
-# program PACKAGE FROM REFERENCE [README]: a new project with the README's program and one reference, which is built and run. An app host is only built:
-# there it starts other programs, and the tests of the package run some.
+# program PACKAGE FROM REFERENCE [README]: builds and runs the README's example in a new project with one reference. An
+# Aspire app host is only built, because it starts other programs; the package's tests run app hosts.
 program() {
   local package=$1 folder=$work/$2/$1 readme=${4:-$clone/clients/$1/README.md} host="" sdk="" harmless=ASPIRE010 framework=net10.0 runner=dotnet
   [ "$2" = a-folder-on-net8 ] && framework=net8.0 runner=$dotnet8
@@ -26,7 +27,7 @@ program() {
     RaftLog.Client.Hosting | RaftLog.Broker.Hosting) host='<PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.*" />' ;;
     RaftLog.Aspire.Hosting) sdk=$(grep -h '<Sdk Name="Aspire' "$clone/clients/samples/aspire/"*.csproj) ;;
   esac
-  # Only packages say which versions suit where a registry lacks the oldest one.
+  # Allow NU1603 for a clone: only the packages declare which versions are acceptable if a registry lacks the lowest.
   [ "$2" = a-clone ] && harmless="$harmless;NU1603"
   cat >"$folder/Program.csproj" <<END
 <Project Sdk="Microsoft.NET.Sdk">
@@ -70,8 +71,8 @@ fi
 { echo "RaftLog.Cli.$version.nupkg" && for package in $packages; do printf '%s\n' "$package.$version.nupkg" "$package.$version.snupkg"; done; } | sort >"$work/wanted"
 ls "$work/packages" | sort | diff "$work/wanted" - >"$work/diff" && pass "dotnet pack makes the packages and nothing else" || fail "dotnet pack makes the packages and nothing else" "$work/diff"
 
-# What packages depend on was restored for the packing. So nothing but that folder and the new packages is asked, and all are installed into a folder of
-# their own.
+# Packing already restored the dependencies, so the only sources are the global packages folder and the new packages.
+# All are installed into a separate folder.
 restored=$(dotnet nuget locals global-packages --list | sed 's/^[^:]*: //')
 mkdir "$work/a-folder"
 cat >"$work/a-folder/nuget.config" <<END

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The dashboards and alert rules of docs/deploy/monitoring, judged by Prometheus while it scrapes three brokers at work.
+# Tests the dashboards and alert rules of docs/deploy/monitoring with Prometheus scraping three active brokers.
 #   tests/programs/monitoring.sh BROKER
 # Needs prometheus, promtool, kcat, jq, curl, openssl and python3.
 set -u
@@ -23,7 +23,7 @@ has_series() {
 }
 holds() { printf '%s\n' "$@" | has_series; }
 
-# With Grafana's variables as they are when a dashboard opens.
+# Substitutes the default values of the Grafana variables.
 filled() { sed -E 's/\$job/raftlog/g; s/\$(instance|topic|group)/.+/g; s/\$__rate_interval/5m/g'; }
 selectors() { grep -oE '\b((raftlog|process)_[a-z_]+(\{[^}]*\})?|up\{[^}]*\})' | sort -u; }
 
@@ -36,7 +36,8 @@ rules_are_sound() { ask rules | jq -e '[.data.groups[].rules[] | select(.health 
 each_rule_has_a_test() { diff <(sed -n 's/.*- alert: //p' "$monitoring/alerts.yaml") <(sed -n 's/.*alertname="\([^"]*\)".*/\1/p' "$here/alerts.test.yaml"); }
 page_names_what_is_there() { grep -oE '`kafka_[a-z_]+`' "$docs/operating/monitoring.md" | tr -d '`' | sort -u | has_series; }
 
-# alerts_are NAME...: these, and no other, fire or wait for their time. How full and how slow this machine's disk is, is not up to the test.
+# alerts_are NAME...: asserts that exactly these alerts are firing or pending. Ignores the disk usage and latency
+# alerts, which depend on the machine.
 alerts_are() {
   diff <(ask alerts | jq -r '.data.alerts[].labels.alertname' | grep -vxE 'RaftLogDisk(Filling|Slow)' | sort -u) <(for name; do echo "$name"; done)
 }
@@ -74,7 +75,7 @@ if ! await $! "$work/prometheus" 'Server is ready'; then
 fi
 prometheus=$(sed -n 's/.*msg="Listening on" address=//p' "$work/prometheus")
 
-# 30 records, of which a group reads 10, and a client that asks for what is not there.
+# Produce 30 records, consume 10 in a group, and request something that does not exist.
 check "records are written" timeout 60 kcat -b "$servers" -P -t orders -p 0 -X enable.idempotence=true < <(seq 30)
 check "a group reads some" timeout 60 kcat -b "$servers" -G billing -X auto.offset.reset=earliest -c 10 orders
 timeout 10 kcat -b "$servers" -L -t 'no such topic' >/dev/null 2>&1

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# The archive, the Debian package, the container image and the .NET tool as their users get them: each is installed outside the checkout, starts a
-# broker, produces and consumes.
+# Tests the archive, the Debian package, the container image and the .NET tool: installs each outside the checkout,
+# starts a broker, produces and consumes.
 #   tests/programs/packages.sh BROKER CLI
-# Both are native executables (`dotnet publish broker`, `dotnet publish clients/RaftLog.Cli`). Nothing is installed into this machine. What takes
-# root, and for the image also namespaces, is skipped without them.
+# BROKER and CLI are native executables (`dotnet publish broker`, `dotnet publish clients/RaftLog.Cli`). Installs
+# nothing on this machine. Checks that need root (and, for the image, namespaces) are skipped if these are unavailable.
 set -u
 . "$(dirname "$0")/common.sh"
 cli=${2:?name the command line: raftlog}
@@ -24,11 +24,11 @@ export XDG_CONFIG_HOME=$work/settings
 chromium=${RAFTLOG_CHROMIUM:-}
 unset "${!RAFTLOG_@}"
 
-# reads_back RAFTLOG...: that command line finds the record of round_trip at $servers.
+# reads_back RAFTLOG...: asserts that this CLI consumes round_trip's record from $servers.
 reads_back() { [ "$("$@" consume greetings -b "$servers" --from start -n 1 --timeout 60s)" = hello ]; }
 round_trip() { "$@" topic create greetings -b "$servers" && echo hello | "$@" produce greetings -b "$servers" && reads_back "$@"; }
 
-# start FOLDER COMMAND...: a broker, whose process is $pid.
+# start FOLDER COMMAND...: starts a broker and sets $pid.
 start() {
   mkdir -p "$1"
   : >"$work/broker"
@@ -39,7 +39,7 @@ start() {
 stop() { kill "$pid" && wait "$pid"; }
 anywhere=(--set listeners.0.port=0 --set admin.port=0)
 
-# What the SDK and npm say that the programs contain, as the notices name it.
+# List the bundled dependencies according to the SDK and npm, named as in the third-party notices.
 python3 -m zipfile --extract "$packages"/RaftLog.Cli.*.nupkg "$work/nupkg"
 {
   jq -r '.libraries as $all | .targets[] | to_entries[] | select(.value.runtime and $all[.key].type == "package") | .key | sub("/"; " ")' "$work"/nupkg/tools/*/any/raftlog.deps.json
@@ -48,7 +48,7 @@ python3 -m zipfile --extract "$packages"/RaftLog.Cli.*.nupkg "$work/nupkg"
 } >"$work/contained"
 runtime=(Microsoft.NETCore.App.Runtime Microsoft.AspNetCore.App.Runtime)
 
-# credits FOLDER [NAME]...: the notices in there have all of that, and these.
+# credits FOLDER [NAME]...: asserts that the notices in FOLDER list all bundled dependencies and each NAME.
 credits() {
   local name contained
   mapfile -t contained <"$work/contained"
@@ -56,7 +56,7 @@ credits() {
   for name in "${contained[@]}" "${@:2}"; do grep -qwF -- "$name" "$1/THIRD-PARTY-NOTICES.txt" || { echo "$name is missing" && return 1; }; done
 }
 
-# refuses_library XML: one with that in its nuspec ends the packing.
+# refuses_library XML: asserts that packaging fails for a library with this XML in its nuspec.
 refuses_library() {
   mkdir -p "$work/stranger/1.0"
   echo "<package><metadata>$1</metadata></package>" >"$work/stranger/1.0/stranger.nuspec"
@@ -88,7 +88,7 @@ tool() {
   stop
 }
 
-# The root has no other packages, so it lacks what this one depends on; the executables find that in this machine.
+# The temporary root lacks the package's dependencies; the executables load those libraries from the host.
 deb() {
   local root=$work/root dpkg unit
   dpkg=(dpkg --root="$root" --log="$work/dpkg.log" --force-script-chrootless --force-depends)
@@ -113,7 +113,7 @@ deb() {
   stop
 }
 
-# create NAME: a container, which is the image's layers in a folder, and a network in which there is nothing else.
+# create NAME: simulates a container with the image's layers in a directory and an empty network namespace.
 declare -A network
 create() {
   local layer
@@ -126,8 +126,8 @@ create() {
   await $! "$work/network-$1" '^alone$' || { fail "image: a network of its own" "$work/network-$1" && finish; }
 }
 
-# enter NAME [VARIABLE=VALUE]... COMMAND...: sets $entering to what runs the command in there, as the image's user and with its variables.
-# The folder that $volume names, if any, is a mount.
+# enter NAME [VARIABLE=VALUE]... COMMAND...: sets $entering to a command line that runs COMMAND in the container, with
+# the image's user and environment. If $volume is set, that directory is bind-mounted.
 enter() {
   # shellcheck disable=SC2016
   local mounting='mount -t proc proc "$0/proc" && for device in null urandom; do mount --bind /dev/$device "$0/dev/$device"; done'
@@ -137,7 +137,7 @@ enter() {
 }
 inside() { enter "$@" && "${entering[@]}"; }
 
-# refuses_volume FOLDER TEXT: with a volume there, the broker ends with 2 and that text.
+# refuses_volume FOLDER TEXT: asserts that, with a volume at FOLDER, the broker exits with code 2 and prints TEXT.
 refuses_volume() {
   volume=$1 inside alone timeout 60 "${entry[@]}" >"$work/refusal" 2>&1
   [ $? = 2 ] && grep -F "$2" "$work/refusal" || ! cat "$work/refusal"
@@ -170,7 +170,7 @@ image() {
   stop
 }
 
-# Three containers at a bridge, with the variables that compose.yaml gives them.
+# Runs three containers on a bridge network, with the environment variables from compose.yaml.
 compose() {
   local id own pids=() bridge=(nsenter --target "${network[alone]}" --net ip link)
   "${bridge[@]}" add project up type bridge
@@ -193,7 +193,7 @@ for name, value in yaml.safe_load(sys.stdin)["services"][sys.argv[1]]["environme
   check "compose.yaml: two of them have the record" reads_back inside raftlog-2 raftlog
 }
 
-# first_minute PACKAGE...: that suite's checks count here.
+# first_minute PACKAGE...: runs first-minute.sh and adds its results to this suite's totals.
 first_minute() {
   local p f s
   RAFTLOG_CHROMIUM=$chromium bash "$repository/tests/programs/first-minute.sh" "$@" >"$work/minute" 2>&1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The programs of clients/samples against a new broker: each prints what it should. One of them is published as a native executable first, without a
-# warning. The sample of a test belongs to `dotnet test`.
+# Runs the programs in clients/samples against a new broker and checks their output. One is first published with Native
+# AOT, which must give no warnings. The testing sample is run by `dotnet test` instead.
 #   tests/programs/samples.sh BROKER
 # The solution has to be built (`dotnet build -c Release`).
 set -u
@@ -27,7 +27,7 @@ shows "confluent" dotnet "$(sample confluent WithConfluent)" <<'END'
 en: hello
 END
 
-# As for the broker itself, a native executable takes a linker.
+# Native AOT publishing requires a linker.
 if ! command -v clang >/dev/null && ! command -v gcc >/dev/null; then
   skipped=$((skipped + 2))
 elif dotnet publish "$samples/native" -c Release -o "$work/native" -v q >"$work/publish" 2>&1 && ! grep -q 'warning' "$work/publish"; then

@@ -1,26 +1,28 @@
 #!/usr/bin/env bash
-# RaftLog on Windows, as far as Wine shows it: the tests whose subject are files, sockets and brokers inside a test, built for Windows, and the published
-# broker for Windows under kill -9.
+# Tests the Windows build under Wine: the file, socket and embedded broker tests, and the published broker under
+# SIGKILL.
 #   tests/programs/windows.sh
-# The solution has to be built (`dotnet build -c Release`). Takes Wine (`wine64`) and what .NET packs into a build for Windows; without them all is skipped.
+# Build the solution first (`dotnet build -c Release`). Requires Wine (`wine64`) and the .NET packs for Windows; without
+# them, all checks are skipped.
 set -u
 . "$(dirname "$0")/common.sh" raftlog-broker
 cd "$(dirname "$0")/../.." || exit 1
 wine=$(PATH=$PATH:/usr/lib/wine command -v wine64)
 
-# skip_all REASON: each of the three parts.
+# skip_all REASON: skips all three parts of the suite.
 skip_all() { skipped=3; echo "skip $1"; finish; }
 [ -n "$wine" ] || skip_all "Windows: there is no wine64"
 
-# Wine keeps to a folder of its own: no display, no menus, no debugger, and no downloads, which only its first start would ask for.
+# Use a private Wine prefix, with no display, menus, debugger or first-start downloads.
 export WINEPREFIX=$work/wine WINEDEBUG=-all WINEDLLOVERRIDES="winedbg.exe,winemenubuilder.exe=d"
 unset DISPLAY WAYLAND_DISPLAY
-# Wine 8 breaks .NET where it writes code through a second mapping, and now and then where it stops threads to collect garbage: so it seldom does.
+# Under Wine 8, .NET's W^X double mapping fails, and thread suspension for GC sometimes fails. Disable W^X and make
+# collections rare.
 export DOTNET_EnableWriteXorExecute=0 DOTNET_GCgen0size=10000000
-# What Wine has running is its own, and ends with its folder.
+# wineserver -k kills only the processes of this Wine prefix.
 trap 'kill $(jobs -p) 2>/dev/null; wait; "$(dirname "$(readlink -f "$wine")")/wineserver64" -k 2>/dev/null; rm -rf "$work"' EXIT
 
-# build NAME COMMAND...: for Windows. The registry may lack the packages that takes.
+# build NAME COMMAND...: builds for Windows. The registry may lack the required packages.
 build() {
   local name=$1
   shift
@@ -30,8 +32,8 @@ build() {
   finish
 }
 
-# insist COMMAND...: again, up to three times in all, when a process stands still, as it does now and then under Wine 8. A check that fails is no reason to
-# try again.
+# insist COMMAND...: makes up to three attempts if a process hangs, which sometimes happens under Wine 8. Failed checks
+# are not retried.
 insist() {
   for attempt in 1 2 3; do
     "$@" && return
@@ -46,11 +48,12 @@ run_tests() {
   [ -n "$counts" ]
 }
 
-# tests PROJECT CLASS...: runs those classes, and counts each test. What a class cannot show on Windows, or under Wine, it skips itself.
+# tests PROJECT CLASS...: runs the test classes and counts each test. The classes skip tests that cannot run on Windows
+# or under Wine.
 tests() {
   local project=$1 folder=tests/$1/bin/Release/net10.0/win-x64 filter=() class counts
   shift
-  # Wine 8 breaks methods that .NET makes at run time, as for calls by reflection.
+  # Wine 8 breaks dynamically generated methods, such as reflection invoke stubs.
   grep -q ForceInterpretedInvoke "$folder/$project.runtimeconfig.json" ||
     sed -i 's/"configProperties": {/&\n      "Switch.System.Reflection.ForceInterpretedInvoke": true,/' "$folder/$project.runtimeconfig.json"
   for class; do filter+=(--filter-class "$project.$class"); done
@@ -73,7 +76,8 @@ WINEDLLOVERRIDES="mscoree,mshtml,winemenubuilder.exe=" "$wine" wineboot -i >"$wo
 tests RaftLog.Storage.Tests Disks.PosixDiskContractTests Disks.WindowsFilesTests RealFilesTests
 tests RaftLog.Testing.Tests EmbeddedBrokerTests FolderTests CrashTests TestClusterTests
 
-# The suite is that of Linux, and its broker this one. Under Wine 8 it stands still within seconds where .NET replaces code that is in use by quicker code.
+# Run the Linux suite against the Windows broker. Under Wine 8, the broker hangs within seconds if the JIT replaces
+# running code with optimized code.
 cat >"$work/raftlog-broker" <<END
 #!/bin/sh
 DOTNET_TieredCompilation=0 exec "$wine" "$work/broker/raftlog-broker.exe" "\$@"
@@ -82,7 +86,7 @@ chmod +x "$work/raftlog-broker"
 kill_often() {
   timeout -k 5 150 dotnet run -c Release --no-build --project tests/RaftLog.Chaos -- kill "$work/raftlog-broker" 3 7 10 >"$work/kill" 2>&1
   counts=$(grep -E '^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$' "$work/kill" | tr -dc '0-9 ')
-  # A suite that was broken off says nothing of the records.
+  # An aborted suite proves nothing about the records.
   [ -n "$counts" ] && ! grep -q '^FAIL the suite goes on' "$work/kill"
 }
 insist kill_often "the broker" && cat "$work/kill" || counts=""

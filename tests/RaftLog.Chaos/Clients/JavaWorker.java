@@ -18,8 +18,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * A worker of the suite "transactions" with Kafka's own client, which speaks the second version of the transaction protocol (KIP-890).
- * Transactions/Worker.cs has its arguments and the lines that it prints, Transactions/Pipeline.cs what it does.
+ * A worker for the "transactions" suite using Kafka's Java client, with transaction protocol version 2 (KIP-890).
+ * See Transactions/Worker.cs for its arguments and output, and Transactions/Pipeline.cs for the workload.
  */
 public final class JavaWorker implements AutoCloseable, ConsumerRebalanceListener {
     private static final String INPUT = "input";
@@ -66,7 +66,7 @@ public final class JavaWorker implements AutoCloseable, ConsumerRebalanceListene
 
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-        // The client goes to the committed positions by itself.
+        // The consumer seeks to the committed offsets automatically.
     }
 
     @Override
@@ -98,7 +98,7 @@ public final class JavaWorker implements AutoCloseable, ConsumerRebalanceListene
         }
     }
 
-    /** After an abort the batch stays, for the next transaction. */
+    /** An aborted batch is kept for the next transaction. */
     private void transact(String transaction, boolean commits) throws InterruptedException {
         producer.beginTransaction();
         System.out.println("B " + transaction + " " + batch.size() * OUTPUTS.size());

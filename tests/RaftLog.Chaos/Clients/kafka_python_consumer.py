@@ -1,4 +1,4 @@
-"""Reads partition 0 of a topic from its beginning and prints each value, until it is ended.
+"""Reads partition 0 of a topic from its beginning and prints each value, until it is killed.
 
     kafka_python_consumer.py BOOTSTRAP TOPIC
 """

@@ -1,8 +1,8 @@
-"""Sends each number it reads, one to a line, to partition 0 of a topic, and prints it when it was acknowledged.
+"""Produces each number on stdin (one per line) to partition 0, and prints it once acknowledged.
 
     kafka_python_producer.py BOOTSTRAP TOPIC
 
-kafka-python 2.0.2 has no idempotence: what it sends again may be there twice. One request at a time keeps the order.
+kafka-python 2.0.2 has no idempotence: retries may create duplicates. One in-flight request preserves the order.
 """
 import sys
 import threading

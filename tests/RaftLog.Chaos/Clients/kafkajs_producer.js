@@ -1,4 +1,4 @@
-// Sends each number it reads, one to a line, to partition 0 of a topic, idempotently, and prints it when it was acknowledged.
+// Idempotently produces each number on stdin (one per line) to partition 0, and prints it once acknowledged.
 //   node kafkajs_producer.js BOOTSTRAP TOPIC      (NODE_PATH names the folder that has kafkajs)
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
 const { Kafka, logLevel } = require('kafkajs')
@@ -18,7 +18,7 @@ async function main() {
   await producer.connect()
   let rest = ''
   for await (const piece of process.stdin) {
-    // What gathered while the last request was under way goes with the next.
+    // Lines that arrived while the previous request was in flight are sent in the next request.
     const lines = (rest + piece).split('\n')
     rest = lines.pop()
     if (lines.length === 0) continue

@@ -4,8 +4,8 @@ using RaftLog.Chaos.Proxies;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Broker processes that form one cluster, on ports and in directories that they keep through every death, with a
-/// <see cref="PeerMesh"/> between them. Brokers are numbered from 0 here; their node ids are one higher.
+/// A cluster of broker processes connected through a <see cref="PeerMesh"/>. Brokers keep their ports and directories
+/// across restarts. Broker indexes start at 0; the node id is the index plus 1.
 /// </summary>
 internal sealed class ChaosCluster : IDisposable
 {
@@ -22,8 +22,8 @@ internal sealed class ChaosCluster : IDisposable
     private bool _keepWork;
 
     /// <param name="command">The broker's command line; can be changed later by <see cref="Command"/>.</param>
-    /// <param name="brokers">How many; one is a broker that is alone.</param>
-    /// <param name="settings">Settings of all of them.</param>
+    /// <param name="brokers">The broker count; 1 means a standalone broker.</param>
+    /// <param name="settings">Settings shared by all brokers.</param>
     internal ChaosCluster(IReadOnlyList<string> command, int brokers, params string[] settings)
     {
         (Command, _settings) = (command, settings);
@@ -40,18 +40,18 @@ internal sealed class ChaosCluster : IDisposable
         Mesh = new PeerMesh(_fronts, _peerPorts, i => _processes[i]?.Id);
     }
 
-    /// <summary>What the next starts run.</summary>
+    /// <summary>The command line for brokers started from now on.</summary>
     internal IReadOnlyList<string> Command { get; set; }
 
-    /// <summary>What a power cut will take from the brokers started next; see <see cref="PowerCutHost"/>.</summary>
+    /// <summary>The power cut mode for brokers started from now on; see <see cref="PowerCutHost"/>.</summary>
     internal string PowerCut { get; set; } = "all";
 
     /// <summary>
-    /// How many of them are seeds, the first ones; the others join. To be set before anything is started.
+    /// The number of seeds. The first brokers are the seeds, and the others join. Set before starting any broker.
     /// </summary>
     internal int Seeds { get; init; }
 
-    /// <summary>Further settings that differ from broker to broker.</summary>
+    /// <summary>Additional per-broker settings.</summary>
     internal Func<int, IEnumerable<string>> OwnSettings { get; set; } = static _ => [];
 
     internal string Work { get; }
@@ -68,11 +68,11 @@ internal sealed class ChaosCluster : IDisposable
     internal IReadOnlyList<int> Running =>
         [.. Enumerable.Range(0, Count).Where(i => _processes[i] is { HasExited: false })];
 
-    /// <summary>Where a broker's data are for us.</summary>
+    /// <summary>Returns a broker's data directory as seen from the test process.</summary>
     internal string DataDir(int broker) =>
         _dataDirs.TryGetValue(broker, out var dir) ? dir.Outside : OwnDataDir(broker);
 
-    /// <summary>Everything a broker wrote, over all its starts.</summary>
+    /// <summary>Returns the path of a broker's log file, which spans all its restarts.</summary>
     internal string LogOf(int broker) =>
         Path.Combine(Work, string.Create(CultureInfo.InvariantCulture, $"broker-{broker + 1}.log"));
 
@@ -85,7 +85,7 @@ internal sealed class ChaosCluster : IDisposable
     internal BrokerProcess ProcessOf(int broker) =>
         _processes[broker] ?? throw new InvalidOperationException($"Broker {broker + 1} does not run.");
 
-    /// <summary>What the next start of one broker runs; null for the same as all others.</summary>
+    /// <summary>Overrides one broker's command line from its next start; null restores the default.</summary>
     internal void SetCommand(int broker, IReadOnlyList<string>? command)
     {
         if (command is null)
@@ -94,10 +94,12 @@ internal sealed class ChaosCluster : IDisposable
             _commands[broker] = command;
     }
 
-    /// <summary>Where a broker's data are from its next start on, for itself and for us.</summary>
+    /// <summary>
+    /// Sets a broker's data directory from its next start, as seen by the broker and by the test process.
+    /// </summary>
     internal void SetDataDir(int broker, string inside, string outside) => _dataDirs[broker] = (inside, outside);
 
-    /// <summary>All seeds.</summary>
+    /// <summary>Starts all seed brokers.</summary>
     internal Task StartAllAsync() => StartAsync(Enumerable.Range(0, Seeds));
 
     internal Task StartAsync(int broker) => StartAsync([broker]);
@@ -135,7 +137,7 @@ internal sealed class ChaosCluster : IDisposable
         );
     }
 
-    /// <summary>kill -9, and waits until the process is gone.</summary>
+    /// <summary>Sends SIGKILL and waits for the processes to exit.</summary>
     internal void Kill(IEnumerable<int> brokers)
     {
         var victims = brokers.Select(ProcessOf).ToList();
@@ -147,7 +149,7 @@ internal sealed class ChaosCluster : IDisposable
 
     internal void Kill(int broker) => Kill([broker]);
 
-    /// <summary>All of them lose power at the same time.</summary>
+    /// <summary>Simulates a simultaneous power cut on the given brokers.</summary>
     internal void CutPower(IEnumerable<int> brokers)
     {
         var victims = brokers.Select(ProcessOf).ToList();
@@ -157,7 +159,7 @@ internal sealed class ChaosCluster : IDisposable
             victim.WaitForExitAsync(ExitMax).Wait();
     }
 
-    /// <summary>SIGTERM, and waits until it has drained and ended.</summary>
+    /// <summary>Sends SIGTERM and waits for the graceful shutdown to finish.</summary>
     internal async Task<int> StopAsync(int broker)
     {
         ProcessOf(broker).Terminate();
@@ -165,10 +167,10 @@ internal sealed class ChaosCluster : IDisposable
         return ProcessOf(broker).ExitCode;
     }
 
-    /// <summary>A broker lost its disk.</summary>
+    /// <summary>Simulates the loss of a broker's disk.</summary>
     internal void Wipe(int broker) => Directory.Delete(DataDir(broker), recursive: true);
 
-    /// <summary>Keeps logs and data of a run that failed; says where.</summary>
+    /// <summary>Keeps the logs and data of a failed run; their location is printed.</summary>
     internal void KeepWork() => _keepWork = true;
 
     public void Dispose()

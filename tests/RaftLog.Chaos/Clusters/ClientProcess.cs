@@ -27,15 +27,15 @@ internal sealed class ClientProcess : IDisposable
 
     internal IReadOnlyCollection<string> Lines => _lines;
 
-    /// <summary>How it ended, and the last it complained of.</summary>
+    /// <summary>The exit status and the last error output.</summary>
     internal string Outcome =>
         $"exit code {_process.ExitCode}{string.Concat(_errors.TakeLast(3).Select(l => $"; {l}"))}";
 
     internal bool Succeeded => _process is { HasExited: true, ExitCode: 0 };
 
-    /// <param name="program">What to run.</param>
+    /// <param name="program">The executable.</param>
     /// <param name="arguments">Its arguments.</param>
-    /// <param name="environment">More variables.</param>
+    /// <param name="environment">Additional environment variables.</param>
     internal static ClientProcess Start(
         string program,
         IEnumerable<string> arguments,
@@ -56,7 +56,8 @@ internal sealed class ClientProcess : IDisposable
     }
 
     /// <summary>
-    /// Writes the numbers from 0 on to its input, a line each at a pace, until it is enough; then closes it.
+    /// Writes consecutive numbers starting at 0 to stdin, one per line at the given rate, until
+    /// <paramref name="isEnough"/> returns true. Then closes stdin.
     /// </summary>
     /// <returns>The number of lines written; fewer than requested if the process stops reading.</returns>
     internal int Feed(double perSecond, Func<bool> isEnough)
@@ -75,18 +76,18 @@ internal sealed class ClientProcess : IDisposable
         }
         catch (IOException)
         {
-            // It ended, which its exit code explains.
+            // The process exited; its exit code gives the reason.
         }
 
         return number;
     }
 
-    /// <summary>Waits for its end and for everything it printed.</summary>
+    /// <summary>Waits until the process has exited and all its output has been read.</summary>
     internal bool WaitForEnd(TimeSpan atMost)
     {
         if (!_process.WaitForExit(atMost))
             return false;
-        _process.WaitForExit(); // the output as well
+        _process.WaitForExit(); // also drains the output
         return true;
     }
 

@@ -4,9 +4,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// kcat, kafka-python and kafkajs, unchanged and in processes of their own, write and read while the leaders of their
-/// partitions die by kill -9. Nothing acknowledged is lost and nothing is reordered; the idempotent ones double
-/// nothing.
+/// Unmodified kcat, kafka-python and kafkajs processes produce and consume while partition leaders are killed with
+/// SIGKILL. No acknowledged record may be lost or reordered, and idempotent producers must not create duplicates.
 /// </summary>
 internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verdict verdict)
 {
@@ -53,7 +52,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
             return Skip("kcat", "it is not installed");
         const string Topic = "by-kcat";
 
-        // Without -E it gives up when each connection has been lost once: it keeps none that it does not need.
+        // Without -E, kcat exits after losing each connection once, because it keeps only the connections it needs.
         string[] common = ["-E", "-b", bootstrap, "-t", Topic, "-p", "0", "-q"];
         return new Client("kcat", Topic, isIdempotent: true, acknowledges: false)
         {
@@ -77,7 +76,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
 
     private Client? KafkaPython(string bootstrap)
     {
-        // Debian's python3-kafka belongs to Debian's Python.
+        // Debian's python3-kafka is installed only for the system Python.
         const string Python = "/usr/bin/python3";
         if (!File.Exists(Python))
             return Skip("kafka-python", "there is no python3");
@@ -116,7 +115,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         return null;
     }
 
-    /// <summary>The leaders of the clients' partitions in turn, while all of them write.</summary>
+    /// <summary>Kills the leader of each client's partition in turn, while all clients produce.</summary>
     private async Task KillLeadersAsync(ChaosCluster cluster, ClusterView view, List<Client> clients)
     {
         for (var done = 0; done < kills; )
@@ -200,7 +199,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         }
     }
 
-    /// <summary>One library: its writer, and its reader when it has one that needs no group.</summary>
+    /// <summary>One client library's producer, and its consumer if that works without a consumer group.</summary>
     private sealed class Client(string name, string topic, bool isIdempotent, bool acknowledges) : IDisposable
     {
         private readonly CancellationTokenSource _enough = new();
@@ -212,7 +211,9 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
 
         internal bool IsIdempotent => isIdempotent;
 
-        /// <summary>It says which records were acknowledged; otherwise its good end says so of all.</summary>
+        /// <summary>
+        /// True if the producer prints each acknowledgement. Otherwise a successful exit acknowledges all records.
+        /// </summary>
         internal bool Acknowledges => acknowledges;
 
         internal required Func<ClientProcess> Produce { get; init; }
@@ -239,7 +240,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
             );
         }
 
-        /// <summary>Returns how many records it was given.</summary>
+        /// <summary>Stops the input and returns the number of records passed to the producer.</summary>
         internal int EndFeeding()
         {
             _enough.Cancel();

@@ -13,8 +13,7 @@ namespace RaftLog.Chaos.Clusters;
 internal sealed class ClusterLoad : IElectionLoad
 {
     /// <summary>
-    /// The group of the topic's consumers. Those in here do not join it; clients still ask for its coordinator, which
-    /// takes a permission.
+    /// The consumers' group id. They do not join the group, but still send FindCoordinator, which requires an ACL.
     /// </summary>
     internal const string GroupId = "billing";
 
@@ -22,9 +21,9 @@ internal sealed class ClusterLoad : IElectionLoad
     private static readonly TimeSpan StuckMax = TimeSpan.FromSeconds(90);
 
     /// <summary>
-    /// Closed by the end of the process alone. After thousands of lost connections, closing a client may crash
-    /// librdkafka, and with it the run whose result is still to be told. When a broker leaves the metadata that a
-    /// consumer was asking for an epoch, it may also wait for ever (its issue 5476).
+    /// Clients that stay open until the process exits. After thousands of lost connections, closing a client may crash
+    /// librdkafka before the run reports its result. Closing may also hang if a broker disappears from the metadata
+    /// while a consumer queries it for a leader epoch (librdkafka issue 5476).
     /// </summary>
     private static readonly ConcurrentBag<IDisposable> LeftOpen = [];
 
@@ -43,13 +42,13 @@ internal sealed class ClusterLoad : IElectionLoad
     private long _acknowledged;
     private int _clientErrors;
 
-    /// <param name="bootstrap">All brokers.</param>
+    /// <param name="bootstrap">The bootstrap addresses of all brokers.</param>
     /// <param name="topic">A topic that exists.</param>
-    /// <param name="partitions">How many it has.</param>
-    /// <param name="producers">How many; each sends to all partitions.</param>
-    /// <param name="recordsPerSecond">What all of them together offer.</param>
-    /// <param name="logFile">Where what the client library logs goes; null for nowhere.</param>
-    /// <param name="login">What librdkafka is told to get in; null where nobody is asked.</param>
+    /// <param name="partitions">The topic's partition count.</param>
+    /// <param name="producers">The producer count; each producer sends to all partitions.</param>
+    /// <param name="recordsPerSecond">The combined target rate of all producers.</param>
+    /// <param name="logFile">The client library's log file, or null.</param>
+    /// <param name="login">librdkafka's authentication settings; null for no authentication.</param>
     internal ClusterLoad(
         string bootstrap,
         string topic,
@@ -117,7 +116,7 @@ internal sealed class ClusterLoad : IElectionLoad
         await Task.WhenAll(_tasks);
     }
 
-    /// <summary>Ends everything at once; the fate of what is under way stays open.</summary>
+    /// <summary>Stops all clients immediately; the outcome of in-flight records remains unknown.</summary>
     internal void Abandon()
     {
         _stopSending.Cancel();
@@ -203,7 +202,7 @@ internal sealed class ClusterLoad : IElectionLoad
         var perSecond = Math.Max(1, _recordsPerSecond / _requestsInFlight.Length);
         for (long sent = 0; !_stopSending.IsCancellationRequested; sent++)
         {
-            // The load is what the clock says is due; what a dead cluster made late is not made up for.
+            // Sends at a fixed rate, without catching up on the backlog from an outage.
             Polling.Pace(clock, sent, perSecond);
             sent = Math.Max(sent, (long)(clock.Elapsed.TotalSeconds * perSecond) - perSecond);
             if (!TryLead(lead))
@@ -213,7 +212,8 @@ internal sealed class ClusterLoad : IElectionLoad
     }
 
     /// <summary>
-    /// A bounded lead keeps the queue short, so that a fault meets requests, not memory. False when sending has ended.
+    /// Limits unacknowledged records, so that a fault hits in-flight requests rather than a long client queue. Returns
+    /// false once sending has stopped.
     /// </summary>
     private bool TryLead(SemaphoreSlim lead)
     {

@@ -6,11 +6,10 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// A cluster of processes under idempotent producers and consumers while brokers are killed, paused, cut off, restarted
-/// one by one, killed all at once, deprived of power and restored from a backup, and while partitions are reassigned.
-/// What clients did and were told is judged by the log checker; at the end all replicas are byte-equal.
-/// The slack says how many times the promised time of a restart is still let pass: 1 for a quiet machine. With one
-/// replica nobody takes over from a broker that is gone: what it had has to be there again when it is back.
+/// Runs idempotent producers and consumers while brokers are killed, paused, isolated, restarted one by one, killed all
+/// at once, powered off and restored from a backup, and while partitions are reassigned. The log checker verifies the
+/// client history, and all replicas must end up byte-identical. The slack multiplies the restart time limit; use 1 on
+/// an idle machine. With one replica there is no failover, so a restarted broker must recover all its data.
 /// </summary>
 internal sealed class ClusterSuite(
     IReadOnlyList<string> broker,
@@ -50,7 +49,8 @@ internal sealed class ClusterSuite(
     private ClusterView View => _view ?? throw new InvalidOperationException("The cluster is not started.");
 
     /// <summary>
-    /// The others come between power cuts, which may then take what was written before a kill and never synced.
+    /// The remaining full-cluster kills run between power cuts, so that a cut can lose data that was written before a
+    /// kill and never fsynced.
     /// </summary>
     private int WholeKillsAsShipped => (faults.WholeKills + 1) / 2;
 
@@ -98,7 +98,7 @@ internal sealed class ClusterSuite(
         );
     }
 
-    /// <summary>Ends everything; what a failed run left is kept.</summary>
+    /// <summary>Stops clients and brokers. Keeps the files of a failed run.</summary>
     public void Dispose()
     {
         _load?.Dispose();
@@ -132,7 +132,7 @@ internal sealed class ClusterSuite(
         }
     }
 
-    /// <summary>Faults that a majority survives.</summary>
+    /// <summary>Injects faults that leave a majority available.</summary>
     private async Task OneByOneAsync()
     {
         var partitions = new PartitionFaults(Cluster, _random);
@@ -204,8 +204,8 @@ internal sealed class ClusterSuite(
     }
 
     /// <summary>
-    /// One partition gives up a replica for a while and takes it back: a member leaves and a learner is promoted, under
-    /// load.
+    /// Removes one replica of a partition under load and adds it back, so that a member leaves and a learner is
+    /// promoted.
     /// </summary>
     private async Task MoveAsync()
     {
@@ -227,7 +227,7 @@ internal sealed class ClusterSuite(
         RequireWhole("a reassignment");
     }
 
-    /// <summary>Every broker is stopped in the orderly way, one after the other.</summary>
+    /// <summary>Performs a rolling restart with graceful shutdowns.</summary>
     private async Task RollAsync()
     {
         var errors = Load.ClientErrors;
@@ -270,7 +270,7 @@ internal sealed class ClusterSuite(
         var cuts = 0;
         foreach (var end in ends.OrderBy(_ => _random.Next()).ToList())
         {
-            // Every other cut loses all that was not synced; the rest keep some of it.
+            // Every second power cut loses all unsynced data; the others keep part of it.
             Cluster.PowerCut =
                 ++cuts % 2 == 0 ? "all" : string.Create(CultureInfo.InvariantCulture, $"{_random.Next(1, 99_999)}");
             if (cuts == ends.Count)
@@ -280,8 +280,8 @@ internal sealed class ClusterSuite(
     }
 
     /// <summary>
-    /// Nobody survives, but what was acknowledged does. Returns the time from the start of all until every partition
-    /// was written again.
+    /// Crashes and restarts all brokers; acknowledged records must survive. Returns the time from the restart until
+    /// every partition accepts writes.
     /// </summary>
     private async Task<TimeSpan> EndAllAsync(Action<IEnumerable<int>> end)
     {
@@ -291,7 +291,7 @@ internal sealed class ClusterSuite(
         return await StartAllAsync("the end of all");
     }
 
-    /// <summary>Starts all brokers, and returns the time until every partition was written again.</summary>
+    /// <summary>Starts all brokers and returns the time until every partition accepts writes.</summary>
     private async Task<TimeSpan> StartAllAsync(string after)
     {
         Load.Gaps.Restart();
@@ -381,8 +381,7 @@ internal sealed class ClusterSuite(
     }
 
     /// <summary>
-    /// Lets the load run for a while, to a moment when enough requests are under way. Returns a broker that leads
-    /// something.
+    /// Runs the load until enough requests are in flight. Returns a broker that leads at least one partition.
     /// </summary>
     private int RunUntilBusy(string what)
     {
@@ -437,7 +436,7 @@ internal sealed class ClusterSuite(
 
     private bool Recovered(IEnumerable<int> partitions, string after)
     {
-        // Enough acknowledgements that answers of the old leader do not count as a recovery.
+        // Requires enough acknowledgements that late responses from the old leader cannot pass for a recovery.
         var led = partitions.ToList();
         var clock = Stopwatch.StartNew();
         if (SpinWait.SpinUntil(() => Load.Gaps.AllAcknowledged(led, 100), RecoveryMax))

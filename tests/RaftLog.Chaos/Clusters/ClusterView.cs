@@ -3,7 +3,7 @@ using Confluent.Kafka.Admin;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>What the cluster tells an admin client about a topic.</summary>
+/// <summary>Topic metadata as seen by an admin client.</summary>
 internal sealed class ClusterView : IDisposable
 {
     private static readonly TimeSpan RequestMax = TimeSpan.FromSeconds(5);
@@ -43,8 +43,8 @@ internal sealed class ClusterView : IDisposable
             }
         );
 
-    /// <summary>Asks the first replica of each partition to lead it, as far as they do not already.</summary>
-    /// <returns>False when nobody answered.</returns>
+    /// <summary>Requests a preferred leader election for the topic's partitions.</summary>
+    /// <returns>False if the request failed.</returns>
     internal async Task<bool> ElectPreferredAsync(string topic)
     {
         try
@@ -61,19 +61,17 @@ internal sealed class ClusterView : IDisposable
         }
         catch (KafkaException)
         {
-            return false; // also when one of them led already
+            return false; // also if a preferred replica was already the leader
         }
     }
 
     /// <summary>
-    /// Leader (node id) by partition, as one broker tells it; -1 where there is none. Null when nobody answered.
+    /// Returns each partition's leader node id (-1 if leaderless) according to one broker; null if no broker responded.
     /// </summary>
     internal Dictionary<int, int>? Leaders(string topic) =>
         Partitions(topic)?.ToDictionary(p => p.PartitionId, p => p.Leader);
 
-    /// <summary>
-    /// The brokers that have a copy of a partition, the preferred leader first; empty when nobody answered.
-    /// </summary>
+    /// <summary>Returns a partition's replicas, preferred leader first; empty if no broker responded.</summary>
     internal List<int> ReplicasOf(string topic, int partition) =>
         [.. Partitions(topic)?.Find(p => p.PartitionId == partition)?.Replicas ?? []];
 
@@ -83,7 +81,7 @@ internal sealed class ClusterView : IDisposable
         && partitions.All(p => p.Leader >= 0 && p.Error.Code == ErrorCode.NoError && p.InSyncReplicas.Length >= inSync);
 
     /// <summary>
-    /// True when every partition is led by its first replica: nobody is about to hand over to who has come back.
+    /// True when every partition has its preferred leader, so no leadership transfer to a restarted broker is pending.
     /// </summary>
     internal bool IsSettled(string topic) =>
         Partitions(topic) is { } partitions && partitions.All(p => p.Leader == p.Replicas[0]);

@@ -6,9 +6,9 @@ using RaftLog.Chaos.Replicas;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Records and tombstones over more keys than the cleaner's memory holds, while brokers are killed as they compact and
-/// stay away while the others go on. One idempotent producer writes to one partition, so the number of a record is its
-/// offset.
+/// Produces records and tombstones for more keys than fit in the cleaner's key map. Brokers are killed during
+/// compaction and stay down while the others continue. One idempotent producer writes to one partition, so a record's
+/// number equals its offset.
 /// </summary>
 internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records, int keys, int seed, Verdict verdict)
 {
@@ -19,7 +19,7 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
     private const int ValueBytes = 64;
     private const int Absent = -1;
 
-    /// <summary>What a broker may take beside its key map: the runtime, the tail cache, buffers.</summary>
+    /// <summary>The memory allowed in addition to the key map: the runtime, the tail cache and buffers.</summary>
     private const long OtherBytesMax = 512 << 20;
 
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
@@ -94,7 +94,7 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
             while (_sent < records * (stage + 1L) / Stages)
                 Send(producer);
 
-            // Each broker misses one stage, and after the last one all die together.
+            // Each broker is down for one stage; after the last stage, all are killed at once.
             var victims = stage + 1 == Stages ? cluster.Running : [stage / 2];
             if (stage % 2 == 0)
             {
@@ -134,7 +134,7 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
             new Message<int, byte[]?> { Key = key, Value = isTombstone ? null : ValueOf(number) },
             report =>
             {
-                // The client tells no offset for a batch whose own answer was lost.
+                // The client reports no offset for a batch whose response was lost.
                 if (!report.Error.IsError && (report.Offset.Value == number || report.Offset.IsSpecial))
                     Interlocked.Increment(ref _acknowledged);
             }
@@ -229,7 +229,9 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
         return value;
     }
 
-    /// <summary>Equal to no other while the files cannot be read, as when a segment is just being replaced.</summary>
+    /// <summary>
+    /// Returns a unique fingerprint if the files are unreadable, for example while a segment is being replaced.
+    /// </summary>
     private static string FingerprintOfBatches(string dataDir)
     {
         try

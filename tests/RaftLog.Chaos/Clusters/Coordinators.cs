@@ -3,7 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Which broker of a cluster, counted from 0, coordinates something; waits until one does.</summary>
+/// <summary>Finds the zero-based index of a coordinator broker, waiting until one is available.</summary>
 internal static class Coordinators
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(60);

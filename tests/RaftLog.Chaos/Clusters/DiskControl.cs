@@ -3,15 +3,13 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>
-/// What the disk itself takes at the moment: times of a run mean little on a disk that is busy with something else.
-/// </summary>
+/// <summary>Measures baseline disk latency, because a run's timings mean little on a busy disk.</summary>
 internal static class DiskControl
 {
     private const int Syncs = 200;
     private const int WriteBytes = 4096;
 
-    /// <summary>The times of fdatasync after 4 KiB were appended to a file in <paramref name="folder"/>.</summary>
+    /// <summary>Measures fdatasync latency after 4 KiB appends to a file in <paramref name="folder"/>.</summary>
     internal static List<TimeSpan> Measure(string folder)
     {
         const string Name = "disk-control";

@@ -6,9 +6,9 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// One broker of three has a bad disk: its syncs are slow, then they fail, then they do nothing and it loses power,
-/// then there is no room left. The others go on, nothing acknowledged is lost, and once the disk is good again the
-/// broker is back in sync.
+/// Injects disk faults into one of three brokers: slow fsync, failing fsync, no-op fsync followed by a power cut, and a
+/// full disk. The other brokers keep serving, no acknowledged record is lost, and the broker rejoins the ISR once the
+/// fault ends.
 /// </summary>
 internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdict)
 {
@@ -91,7 +91,9 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         await ReturnAsync(cluster, view, What);
     }
 
-    /// <summary>The disk goes bad under a broker at work: one that cannot sync at all does not start.</summary>
+    /// <summary>
+    /// Makes fsync fail on a running broker, because a broker that cannot fsync at all does not start.
+    /// </summary>
     private async Task FailingAsync(ChaosCluster cluster, ClusterView view, ClusterLoad load, string[] command)
     {
         const string What = "syncs that fail";
@@ -122,8 +124,8 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
     }
 
     /// <summary>
-    /// Syncs of segments that do nothing, until the power goes: this replica loses what it has acknowledged. A majority
-    /// has it, and chooses a leader among itself before the broker is back.
+    /// Makes segment fsyncs no-ops and then cuts the power, so the replica loses records that it acknowledged. The
+    /// other replicas form a majority that has those records and elects a leader before the broker returns.
     /// </summary>
     private async Task LyingAsync(ChaosCluster cluster, ClusterView view, ClusterLoad load)
     {
@@ -174,7 +176,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         File.Delete(filler);
         JudgeReturn(view, "a full disk");
 
-        // The data go with the disk: they are brought back to where the comparison finds them.
+        // The data disappears with the tmpfs, so copy it back for the replica comparison.
         cluster.Kill(Victim);
         Directory.Delete(Path.Combine(cluster.Work, $"data-{Victim + 1}"), recursive: true);
         FolderHashes.Copy(cluster.DataDir(Victim), Path.Combine(cluster.Work, $"data-{Victim + 1}"));
@@ -188,7 +190,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         JudgeReturn(view, "the move back");
     }
 
-    /// <summary>A fault of a broker that leads nothing would show little.</summary>
+    /// <summary>Ensures that the victim leads a partition; otherwise the fault would test little.</summary>
     private async Task RequireLeadershipAsync(ClusterView view, string what)
     {
         var leads = 0;
@@ -218,11 +220,11 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         }
         catch (IOException)
         {
-            // Full.
+            // The disk is full.
         }
     }
 
-    /// <summary>Every partition is written again, and stays so while the fault lasts.</summary>
+    /// <summary>Checks that every partition accepts writes again, and continues to while the fault lasts.</summary>
     private void JudgeService(ClusterLoad load, string what)
     {
         var all = Enumerable.Range(0, Partitions).ToList();

@@ -7,8 +7,8 @@ using RaftLog.Client;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Clients with a producer and a consumer at work are disposed while brokers die and return. No disposal may fail, or
-/// take longer than its timeouts, and none may leave a connection or memory behind.
+/// Disposes clients with an active producer and consumer while brokers are killed and restarted. Disposal must not
+/// fail, exceed its timeouts, or leak connections or memory.
 /// </summary>
 internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, int seed, int slack, Verdict verdict)
 {
@@ -60,7 +60,7 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         }
         finally
         {
-            // Otherwise it would start a broker that nobody ends.
+            // Otherwise the restart loop could leave an orphaned broker.
             await stop.CancelAsync();
             await ((Task)restarts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -72,7 +72,7 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
     {
         _milliseconds.Sort();
 
-        // A consumer commits and then leaves its group: each may take as long as a call.
+        // A consumer commits and then leaves its group; each step may take a full call timeout.
         var max = ((TimeoutOfCalls * 2) + (Overrun * slack)).TotalMilliseconds;
         foreach (var failure in _failures.Take(5))
             Console.WriteLine($"    {failure}");
@@ -109,7 +109,7 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         );
     }
 
-    /// <summary>One broker after another dies and returns, until all rounds are over.</summary>
+    /// <summary>Kills and restarts the brokers in turn until all rounds finish.</summary>
     private async Task<int> RestartAsync(ChaosCluster cluster, CancellationToken stop)
     {
         var random = new Random(seed);
@@ -131,7 +131,9 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
             await LiveAsync(bootstrap, random);
     }
 
-    /// <summary>A client's short life. Not inlined: nothing may keep the client when it returns.</summary>
+    /// <summary>
+    /// Creates, uses and disposes one client. Not inlined, so that no reference to the client survives the call.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private async Task LiveAsync(string bootstrap, Random random)
     {
@@ -153,7 +155,7 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         var sending = SendAsync(producer, enough.Token);
         var reading = ReadAsync(consumer, enough.Token);
         if (random.Next(2) == 0)
-            await Task.WhenAll(sending, reading); // otherwise they are disposed at their work
+            await Task.WhenAll(sending, reading); // otherwise they are disposed while in use
         if (random.Next(2) == 0)
             await DisposeAsync("producer", producer);
         if (random.Next(2) == 0)
@@ -194,7 +196,7 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         }
         catch (Exception e) when (IsOfItsTime(e))
         {
-            // It was disposed at its work, or no broker answered.
+            // The client was disposed while in use, or no broker responded.
         }
     }
 
@@ -207,14 +209,14 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
         }
         catch (Exception e) when (IsOfItsTime(e))
         {
-            // As above.
+            // The client was disposed while in use, or no broker responded.
         }
     }
 
     private static bool IsOfItsTime(Exception e) =>
         e is OperationCanceledException or ObjectDisposedException or RaftLogException;
 
-    /// <summary>Connections of this process: it alone talks to the brokers' ports for clients.</summary>
+    /// <summary>Counts this process's connections; no other process connects to the brokers' client ports.</summary>
     private static int Connections(HashSet<int> ports) =>
         IPGlobalProperties
             .GetIPGlobalProperties()

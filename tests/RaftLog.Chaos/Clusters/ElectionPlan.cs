@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Where the clients of an election suite find their topic.</summary>
-/// <param name="Bootstrap">All brokers.</param>
+/// <summary>The client settings for an election suite.</summary>
+/// <param name="Bootstrap">The bootstrap addresses of all brokers.</param>
 /// <param name="Topic">A topic that exists.</param>
-/// <param name="Partitions">How many it has.</param>
-/// <param name="RecordsPerSecond">What all producers together offer.</param>
-/// <param name="LogFile">Where a client library may log.</param>
+/// <param name="Partitions">The topic's partition count.</param>
+/// <param name="RecordsPerSecond">The combined target rate of all producers.</param>
+/// <param name="LogFile">The client library's log file.</param>
 internal sealed record ElectionClients(
     string Bootstrap,
     string Topic,
@@ -16,12 +16,13 @@ internal sealed record ElectionClients(
     string LogFile
 );
 
-/// <summary>How leaders change in <see cref="ElectionsSuite"/>.</summary>
+/// <summary>The leader changes to inject in <see cref="ElectionsSuite"/>.</summary>
 /// <param name="Changes">
-/// Partitions that change hands: most by request, while requests are under way, some by kill -9, some by freezing the
-/// leader.
+/// The number of leader changes. Most are requested under load; some are caused by killing or pausing the leader.
 /// </param>
-/// <param name="Kills">Leaders that die by kill -9; those beyond the changes die one after another.</param>
+/// <param name="Kills">
+/// The number of leaders to kill with SIGKILL. Kills that remain after the changes run consecutively.
+/// </param>
 /// <param name="Load">Starts the clients.</param>
 internal sealed record ElectionPlan(int Changes, int Kills, Func<ElectionClients, IElectionLoad> Load)
 {
@@ -38,7 +39,7 @@ internal sealed record ElectionPlan(int Changes, int Kills, Func<ElectionClients
             c.LogFile
         ));
 
-    /// <summary>RaftLog.Client's producers and a consumer group of it.</summary>
+    /// <summary>Uses RaftLog.Client producers and a RaftLog.Client consumer group.</summary>
     internal static ElectionPlan OfKills(int kills) =>
         new(0, kills, static c => new ManagedClientLoad(c.Bootstrap, c.Topic, c.Partitions, c.RecordsPerSecond));
 

@@ -5,14 +5,14 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Producers and readers through many changes of leadership. No record may be lost, doubled or out of order, and no
+/// Runs producers and consumers through many leader changes. No record may be lost, duplicated or reordered, and no
 /// client may fail.
 /// </summary>
-/// <param name="broker">What starts a broker.</param>
-/// <param name="plan">How leaders change, how often, and whose clients are there.</param>
+/// <param name="broker">The broker's command line.</param>
+/// <param name="plan">The kind and number of leader changes, and the client library.</param>
 /// <param name="seed">Chooses the victims.</param>
-/// <param name="replicas">Of each partition.</param>
-/// <param name="verdict">Takes the results.</param>
+/// <param name="replicas">The replication factor.</param>
+/// <param name="verdict">Collects the check results.</param>
 internal sealed class ElectionsSuite(
     IReadOnlyList<string> broker,
     ElectionPlan plan,
@@ -72,7 +72,7 @@ internal sealed class ElectionsSuite(
         }
     }
 
-    /// <summary>Ends everything; what a failed run left is kept.</summary>
+    /// <summary>Stops clients and brokers. Keeps the files of a failed run.</summary>
     public void Dispose()
     {
         _load?.Dispose();
@@ -96,14 +96,14 @@ internal sealed class ElectionsSuite(
                 await Cluster.StartAsync(victim);
                 break;
             case 4:
-                // Longer than an election takes; requests that it holds go on when it does.
+                // Pauses for longer than an election takes. The broker continues its pending requests when it resumes.
                 Cluster.ProcessOf(victim).Pause();
                 Polling.Rest(TimeSpan.FromMilliseconds(1500 + _random.Next(2000)));
                 Cluster.ProcessOf(victim).Resume();
                 CountChanges($"broker {victim + 1} freezes", needsOne: false);
                 break;
             default:
-                // After a death the others lead more than their share; a request brings the first replicas back.
+                // A kill leaves leadership unbalanced; a preferred leader election restores the balance.
                 await View.ElectPreferredAsync(Topic);
                 CountChanges("preferred leaders are asked for", needsOne: false);
                 break;

@@ -4,10 +4,10 @@ using System.Globalization;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// How long clients wait for the next acknowledgement when a leader dies by kill -9, is cut off from the other brokers
-/// but not from clients, hands one partition over, or is stopped in the orderly way: the longest gap on the partitions
-/// concerned, for a client with default settings that is made afresh for each fault, and for one that retries quickly.
-/// The slack says how many times the promised gap is still let pass: 1 for a quiet machine.
+/// Measures the longest gap between acknowledgements on the affected partitions when a leader is killed, is isolated
+/// from its peers but not from clients, transfers one partition's leadership, or shuts down gracefully. Uses a client
+/// with default settings, recreated for each fault, and a client that retries quickly. The slack multiplies the allowed
+/// gap; use 1 on an idle machine.
 /// </summary>
 internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int slack, int replicas, Verdict verdict)
 {
@@ -55,7 +55,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
     }
 
     /// <summary>
-    /// A leader that its peers do not hear goes on answering clients, who learn elsewhere that it leads no more.
+    /// An isolated leader keeps responding to clients, which learn of the new leader from other brokers.
     /// </summary>
     private async Task CutsAsync(ChaosCluster cluster, ClusterView view)
     {
@@ -83,7 +83,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
     }
 
     /// <summary>
-    /// One partition after the other is handed to a named broker while records flow; clients should hardly notice.
+    /// Transfers each partition's leadership to a given broker under load; clients should hardly notice.
     /// </summary>
     private async Task TransfersAsync(ChaosCluster cluster, ClusterView view)
     {
@@ -141,7 +141,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         JudgeTransfers("one partition is handed over, quick client", quickGaps);
     }
 
-    /// <summary>A broker that stops in the orderly way hands over all it leads.</summary>
+    /// <summary>A graceful shutdown transfers all of the broker's leaderships.</summary>
     private async Task StopsAsync(ChaosCluster cluster, ClusterView view)
     {
         var (fresh, quick) = (new List<TimeSpan>(), new List<TimeSpan>());
@@ -161,7 +161,8 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
             view.WaitUntilWhole(Topic, replicas, RecoveryMax);
         }
 
-        // Twelve handovers at once, and then connections that close: what one handover costs is judged above.
+        // These gaps include twelve concurrent leadership transfers and closing connections. A single transfer is
+        // checked above.
         JudgeGaps("a broker stops in the orderly way, default client", fresh);
         JudgeGaps("a broker stops in the orderly way, quick client", quick);
     }
@@ -213,7 +214,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         using var quick = new GapClient(cluster.Bootstrap, Topic, Partitions, RecordsPerSecond / 2, GapClient.Quick());
         var all = Enumerable.Range(0, Partitions).ToList();
         Await(() => fresh.Gaps.AllAcknowledged(all, 20) && quick.Gaps.AllAcknowledged(all, 20), "the clients' start");
-        // it answered just before
+        // Not null: a metadata request just succeeded.
         var led = view.Leaders(Topic)!.Where(l => l.Value == victim + 1).Select(l => l.Key).ToList();
         fresh.Gaps.Restart();
         quick.Gaps.Restart();
@@ -223,8 +224,8 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
             $"the loss of broker {victim + 1}"
         );
 
-        // What was under way at the fault may have been acknowledged after it: enough others follow for the gap to be
-        // over.
+        // In-flight records may be acknowledged after the fault, so wait for enough further acknowledgements to be sure
+        // that the gap has ended.
         var settled = Stopwatch.StartNew();
         SpinWait.SpinUntil(() => settled.Elapsed > TimeSpan.FromSeconds(2));
         return Task.FromResult((fresh.Gaps.Longest(led), quick.Gaps.Longest(led)));

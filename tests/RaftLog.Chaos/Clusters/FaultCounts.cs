@@ -1,6 +1,6 @@
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>How often each fault happens in a run of the cluster suite.</summary>
+/// <summary>The number of faults of each kind in a run of the cluster suite.</summary>
 internal sealed record FaultCounts
 {
     internal int Kills { get; init; }
@@ -21,7 +21,7 @@ internal sealed record FaultCounts
 
     internal int PowerCuts { get; init; }
 
-    /// <summary>All of them, without the rolling restart that each run has.</summary>
+    /// <summary>The total number of faults, excluding the rolling restart in every run.</summary>
     internal int Total => Kills + Pauses + Partitions + Moves + Reassignments + Restores + WholeKills + PowerCuts;
 
     /// <summary>The full tier's run.</summary>
@@ -64,16 +64,16 @@ internal sealed record FaultCounts
             PowerCuts = 1,
         };
 
-    /// <summary>Zombies and partitions only: what clients see of leaders that do not know yet.</summary>
+    /// <summary>Only pauses and network partitions, to test clients against stale leaders.</summary>
     internal static FaultCounts Zombies { get; } = new() { Pauses = 12, Partitions = 18 };
 
-    /// <summary>Ends of all only: how soon a cluster is back, and what was not lost.</summary>
+    /// <summary>Only full-cluster kills and power cuts, to test recovery time and durability.</summary>
     internal static FaultCounts Ends { get; } = new() { WholeKills = 40, PowerCuts = 10 };
 
     /// <summary>Reassignments while a broker is down and restores only, each variant twice.</summary>
     internal static FaultCounts Restoring { get; } = new() { Reassignments = 6, Restores = 6 };
 
-    /// <summary>A broker that is alone can only lose everything or nothing.</summary>
+    /// <summary>The faults for a standalone broker, where every failure is a full outage.</summary>
     internal static FaultCounts Alone { get; } =
         new()
         {

@@ -3,17 +3,15 @@ using RaftLog.LogChecker;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>
-/// The last reading: everything, from the beginning to the end, by a client that has seen nothing before.
-/// </summary>
+/// <summary>The final read: a new consumer reads the whole topic.</summary>
 internal static class FinalReading
 {
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
-    /// <param name="create">Makes a consumer that says where a partition ends.</param>
+    /// <param name="create">Creates a consumer that reports partition EOF.</param>
     /// <param name="topic">The topic.</param>
-    /// <param name="partitions">How many it has.</param>
-    /// <param name="history">Takes what is read.</param>
+    /// <param name="partitions">The topic's partition count.</param>
+    /// <param name="history">Receives the records that are read.</param>
     internal static void Read(Func<IConsumer<Ignore, byte[]>> create, string topic, int partitions, History history)
     {
         using var consumer = create();

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Ports for brokers that are stopped and come back to the same ones. They lie below the range from which the kernel
-/// takes the near ends of connections: otherwise a client that looks for a dead broker may end up sitting on its port.
+/// Allocates ports that brokers keep across restarts. The ports are below the ephemeral range; otherwise a client
+/// reconnecting to a stopped broker could get that broker's port as its source port.
 /// </summary>
 internal static class FreePorts
 {
@@ -47,7 +47,7 @@ internal static class FreePorts
         }
     }
 
-    /// <summary>True when nobody listens on any of these.</summary>
+    /// <summary>True when none of the ports has a listener.</summary>
     internal static bool AreFree(IEnumerable<int> ports)
     {
         foreach (var port in ports)

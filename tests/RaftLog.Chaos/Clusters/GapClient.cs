@@ -30,10 +30,10 @@ internal sealed class GapClient : IDisposable
 
     internal PartitionGaps Gaps { get; }
 
-    /// <summary>As the library ships, which waits for all replicas.</summary>
+    /// <summary>The library's defaults, which include acks=all.</summary>
     internal static ProducerConfig Defaults() => new() { Acks = Acks.All };
 
-    /// <summary>One that asks again soon.</summary>
+    /// <summary>Settings for a producer that retries quickly.</summary>
     internal static ProducerConfig Quick() =>
         new()
         {
@@ -77,7 +77,7 @@ internal sealed class GapClient : IDisposable
             }
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
             {
-                // The gap lasts; it is measured by what is acknowledged, not by what is sent.
+                // The gap continues: it is measured between acknowledgements, not sends.
                 Polling.Moment();
             }
         }

@@ -84,7 +84,7 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
         );
     }
 
-    /// <summary>The cluster's own group is three of four again, without the leaver.</summary>
+    /// <summary>Changes the metadata quorum's voters to the three remaining brokers.</summary>
     private async Task ChangeVotersAsync(ChaosCluster cluster)
     {
         var asked = cluster.BootstrapOf(1);

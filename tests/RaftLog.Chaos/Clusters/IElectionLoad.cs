@@ -2,23 +2,23 @@ using RaftLog.LogChecker;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>
-/// Clients that write and read one topic while its leaders change, and put what they do and learn into a history.
-/// </summary>
+/// <summary>Clients that produce to and consume from one topic during leader changes, and record a history.</summary>
 internal interface IElectionLoad : IDisposable
 {
-    /// <summary>What was done and told.</summary>
+    /// <summary>The clients' operations and their results.</summary>
     History History { get; }
 
-    /// <summary>How long each partition went without an acknowledgement.</summary>
+    /// <summary>The time that each partition went without an acknowledgement.</summary>
     PartitionGaps Gaps { get; }
 
-    /// <summary>What the clients could not hide: records that failed, fatal errors, lost positions.</summary>
+    /// <summary>
+    /// The number of errors visible to the application: failed records, fatal errors and lost positions.
+    /// </summary>
     int ClientErrors { get; }
 
-    /// <summary>Ends sending, waits for what is under way, lets the readers catch up, and ends them.</summary>
+    /// <summary>Stops producing, waits for in-flight records, lets the consumers catch up, and stops them.</summary>
     Task StopAsync();
 
-    /// <summary>Reads everything once more, by a client that has seen nothing before.</summary>
+    /// <summary>Reads the whole topic again with a new consumer.</summary>
     void ReadFinally();
 }

@@ -6,14 +6,14 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Requests of an API that the client library does not offer, on a connection of their own.</summary>
+/// <summary>Sends requests that the client library does not support, on a dedicated connection.</summary>
 internal static class KafkaCall
 {
     private const int ResponseBytesMax = 64 << 20;
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(30);
 
     /// <exception cref="IOException">The broker could not be reached, or closed the connection.</exception>
-    /// <exception cref="InvalidDataException">The answer is not one.</exception>
+    /// <exception cref="InvalidDataException">The response is malformed.</exception>
     internal static async Task<TResponse> RoundTripAsync<TRequest, TResponse>(
         string broker,
         TRequest request,
@@ -23,11 +23,9 @@ internal static class KafkaCall
         where TResponse : class, IKafkaMessage<TResponse> =>
         (await AskAllAsync<TRequest, TResponse>(broker, [request], version))[0];
 
-    /// <summary>
-    /// Many requests at once on one connection, all sent before the first answer is read; the answers in their order.
-    /// </summary>
+    /// <summary>Pipelines requests on one connection and returns the responses in request order.</summary>
     /// <exception cref="IOException">The broker could not be reached, or closed the connection.</exception>
-    /// <exception cref="InvalidDataException">An answer is not one.</exception>
+    /// <exception cref="InvalidDataException">A response is malformed.</exception>
     internal static async Task<IReadOnlyList<TResponse>> AskAllAsync<TRequest, TResponse>(
         string broker,
         IReadOnlyList<TRequest> requests,
@@ -60,7 +58,7 @@ internal static class KafkaCall
         for (var i = 0; i < requests.Count; i++)
             FrameEncoder.WriteRequest(output, TRequest.Api, version, i, "chaos", requests[i]);
 
-        // The broker may stop reading until its answers are read.
+        // The broker may stop reading requests until the client reads its responses.
         var sending = stream.WriteAsync(output.WrittenMemory, limit.Token).AsTask();
         var responses = new List<TResponse>(requests.Count);
         while (responses.Count < requests.Count)
@@ -69,7 +67,7 @@ internal static class KafkaCall
         return responses;
     }
 
-    /// <summary>True when the broker says that it serves an API.</summary>
+    /// <summary>True when the broker advertises the API.</summary>
     internal static async Task<bool> IsServedAsync(string broker, ApiKey api)
     {
         var response = await RoundTripAsync<

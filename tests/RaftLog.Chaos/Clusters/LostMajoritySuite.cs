@@ -53,7 +53,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
             view.Describe(Topic)
         );
 
-        // One after the other: the empty brokers have become the majority.
+        // Restore the old disks one at a time, because the two replacement brokers now form the majority.
         foreach (var i in Lost)
         {
             cluster.Kill(i);
@@ -79,7 +79,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
     }
 
     /// <summary>
-    /// As docs/operating/lost-majority.md says: until the brokers count as lost, the tool is told to come again.
+    /// Retries the election, which is rejected until the brokers are considered lost (docs/operating/lost-majority.md).
     /// </summary>
     private async Task ElectAsync(ChaosCluster cluster)
     {

@@ -6,8 +6,8 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Producers and a consumer group of RaftLog.Client on all partitions of one topic. Nothing here handles a failure of
-/// theirs: what a program would have to see counts as a client error.
+/// RaftLog.Client producers and a consumer group on all partitions of one topic. Failures are not handled: any error
+/// that reaches the application counts as a client error.
 /// </summary>
 internal sealed class ManagedClientLoad : IElectionLoad
 {
@@ -30,10 +30,10 @@ internal sealed class ManagedClientLoad : IElectionLoad
     private long _nextNumber;
     private int _clientErrors;
 
-    /// <param name="bootstrap">All brokers.</param>
+    /// <param name="bootstrap">The bootstrap addresses of all brokers.</param>
     /// <param name="topic">A topic that exists.</param>
-    /// <param name="partitions">How many it has.</param>
-    /// <param name="recordsPerSecond">What all producers together offer.</param>
+    /// <param name="partitions">The topic's partition count.</param>
+    /// <param name="recordsPerSecond">The combined target rate of all producers.</param>
     internal ManagedClientLoad(string bootstrap, string topic, int partitions, int recordsPerSecond)
     {
         (_bootstrap, _topic, _partitions, _recordsPerSecond) = (bootstrap, topic, partitions, recordsPerSecond);
@@ -139,7 +139,7 @@ internal sealed class ManagedClientLoad : IElectionLoad
                 Topics = [_topic],
                 OnPartitionsAssigned = (change, _) =>
                 {
-                    // Where its predecessor was, or a little before.
+                    // The member resumes at or slightly before the previous owner's position.
                     foreach (var (_, partition) in change.Partitions)
                         History.Record(HistoryEvent.Positioned(member, partition, -1));
                     return ValueTask.CompletedTask;
@@ -150,7 +150,7 @@ internal sealed class ManagedClientLoad : IElectionLoad
         {
             await foreach (var record in consumer.ReadAsync(_stopReading.Token))
             {
-                // nobody sends tombstones
+                // The value is not null: the load has no tombstones.
                 History.Record(
                     HistoryEvent.Read(member, record.Partition, record.Offset, RecordValue.NumberIn(record.Value!))
                 );
@@ -159,7 +159,7 @@ internal sealed class ManagedClientLoad : IElectionLoad
         }
         catch (OperationCanceledException) when (_stopReading.IsCancellationRequested)
         {
-            // It has read everything.
+            // The consumer has read all records.
         }
         catch (RaftLogException e)
         {

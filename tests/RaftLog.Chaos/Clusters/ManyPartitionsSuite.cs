@@ -6,9 +6,10 @@ using RaftLog.Chaos.Replicas;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// What a thousand partitions with three replicas each cost, and how long they take to be led: after their creation,
-/// and after the kill -9 of a broker. A partition is led when a produce to it was acknowledged. Prints figures beside a
-/// control of the disk; asserts the promised bounds times a slack.
+/// Measures the resource usage of a thousand partitions with three replicas each, and the time until all have leaders
+/// after topic creation and after a broker is killed. A partition counts as having a leader once it acknowledges a
+/// produce request. Prints the results with the baseline disk latency, and asserts the time limits multiplied by the
+/// slack.
 /// </summary>
 internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int partitions, double slack, Verdict verdict)
 {
@@ -18,7 +19,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
     private static readonly TimeSpan IdleFor = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// What the creation left to do: groups fall asleep, and the runtime compiles once more what was called often.
+    /// The wait after topic creation, for Raft groups to quiesce and the JIT to recompile hot methods.
     /// </summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(20);
 
@@ -74,7 +75,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
                 .OrderByDescending(g => g.Count())
                 .First()
                 .Key - 1;
-        var led = view.Leaders(Topic)!.Count(l => l.Value == victim + 1); // it answered just before
+        var led = view.Leaders(Topic)!.Count(l => l.Value == victim + 1); // a metadata request just succeeded
         var clock = Stopwatch.StartNew();
         cluster.Kill(victim);
         await ProduceToAllAsync(producer);

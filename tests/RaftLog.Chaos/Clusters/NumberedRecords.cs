@@ -3,7 +3,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Records that are told apart by their numbers, for suites that ask which of them are left.</summary>
+/// <summary>Produces and consumes numbered records, for suites that check which records survive.</summary>
 internal static class NumberedRecords
 {
     private static readonly TimeSpan ElectionMax = TimeSpan.FromSeconds(12);
@@ -40,7 +40,7 @@ internal static class NumberedRecords
         return acknowledged;
     }
 
-    /// <summary>Reads partition 0 until so many different records are found, or too long.</summary>
+    /// <summary>Reads partition 0 until the expected number of distinct records is found, or until a timeout.</summary>
     internal static int Consume(ChaosCluster cluster, string topic, int expected)
     {
         using var consumer = new ConsumerBuilder<Ignore, string>(

@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Which offsets were acknowledged to producers, and which of them a group has read. Thread-safe.</summary>
+/// <summary>Tracks the offsets acknowledged to producers and those consumed by a group. Thread-safe.</summary>
 internal sealed class OffsetTally(int partitions)
 {
     private const int FirstOffsets = 1 << 16;
@@ -33,7 +33,7 @@ internal sealed class OffsetTally(int partitions)
     /// <summary>Records read.</summary>
     internal long Read => Interlocked.Read(ref _reads);
 
-    /// <summary>Those of them that had been read before.</summary>
+    /// <summary>The number of redelivered records.</summary>
     internal long Again => Interlocked.Read(ref _again);
 
     internal void Acknowledge(int partition, long offset)
@@ -57,7 +57,7 @@ internal sealed class OffsetTally(int partitions)
         }
     }
 
-    /// <summary>True when it was marked before.</summary>
+    /// <summary>Marks an offset. Returns true if it was already marked.</summary>
     private static bool Mark(BitArray bits, long offset)
     {
         var at = checked((int)offset);

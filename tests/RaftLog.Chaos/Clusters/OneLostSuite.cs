@@ -4,10 +4,9 @@ using RaftLog.Chaos.Replicas;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Three brokers and a partition with two replicas: one broker is killed, cut off, or loses its disk, each of them once
-/// in each way, while idempotent producers write. The others go on in time, the lost one is whole again by itself, and
-/// nothing acknowledged is lost. The slack says how many times the promised gap is still let pass: 1 for a quiet
-/// machine.
+/// Tests replication factor 2 on three brokers. Each broker in turn is killed, is isolated, and loses its disk, while
+/// idempotent producers write. Failover must finish in time, the broker must recover automatically, and no acknowledged
+/// record may be lost. The slack multiplies the allowed gap; use 1 on an idle machine.
 /// </summary>
 internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verdict verdict)
 {
@@ -15,7 +14,7 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
     private const int Brokers = 3;
     private const int Replicas = 2;
 
-    // One for each pair of brokers, and each pair in either order.
+    // One partition for each ordered pair of brokers.
     private const int Partitions = 6;
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(90);
@@ -83,8 +82,8 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
     }
 
     /// <summary>
-    /// Clients see the replicas, and not the witnesses: with one of these still away, the next loss would be the
-    /// second.
+    /// True when the cluster can tolerate losing a broker. Metadata does not show witnesses, and if one is still
+    /// unavailable, the next fault would be a double failure.
     /// </summary>
     private static async Task<bool> SparesOneAsync(ChaosCluster cluster, HttpClient http)
     {

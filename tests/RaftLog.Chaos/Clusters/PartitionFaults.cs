@@ -2,10 +2,12 @@ using System.Diagnostics;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Ways to cut a leader off from the other brokers, while clients still reach all of them.</summary>
+/// <summary>
+/// Network partitions that isolate a leader from other brokers while clients can still reach every broker.
+/// </summary>
 internal sealed class PartitionFaults(ChaosCluster cluster, Random random)
 {
-    /// <summary>The kind that takes a leader all its peers and none of its clients.</summary>
+    /// <summary>The fault kind that isolates a leader from all peers, but not from clients.</summary>
     internal const int FromAllPeers = 0;
 
     /// <summary>The kinds below this one cut links until <see cref="End"/>.</summary>
@@ -15,8 +17,8 @@ internal sealed class PartitionFaults(ChaosCluster cluster, Random random)
     private bool _isFlapping;
     private int _victim;
 
-    /// <summary>Begins one of the kinds.</summary>
-    /// <returns>True when it takes the victim its leadership.</returns>
+    /// <summary>Starts a network fault.</summary>
+    /// <returns>True if the fault makes the victim lose leadership.</returns>
     internal bool Begin(int number, int victim, out string what)
     {
         (_victim, _isFlapping) = (victim, false);
@@ -81,7 +83,7 @@ internal sealed class PartitionFaults(ChaosCluster cluster, Random random)
     }
 
     /// <summary>
-    /// Heals everything. Half of the time what was held arrives after all, late; otherwise the connections are reset.
+    /// Heals all links. Half of the time the held bytes are delivered late; otherwise the connections are reset.
     /// </summary>
     internal void End()
     {

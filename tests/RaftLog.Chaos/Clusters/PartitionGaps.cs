@@ -2,9 +2,7 @@ using System.Diagnostics;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>
-/// The longest time each partition went without an acknowledgement, since the last look. Thread-safe.
-/// </summary>
+/// <summary>Tracks each partition's longest gap between acknowledgements since the last reset. Thread-safe.</summary>
 internal sealed class PartitionGaps(int partitions)
 {
     private readonly Lock _gate = new();
@@ -24,7 +22,7 @@ internal sealed class PartitionGaps(int partitions)
         }
     }
 
-    /// <summary>Forgets gaps that are over; one that is going on counts from its beginning.</summary>
+    /// <summary>Discards completed gaps. An ongoing gap still counts from its start.</summary>
     internal void Restart()
     {
         lock (_gate)
@@ -34,21 +32,23 @@ internal sealed class PartitionGaps(int partitions)
         }
     }
 
-    /// <summary>Counts acknowledgements anew, and forgets no gap.</summary>
+    /// <summary>Resets the acknowledgement counts and keeps the gaps.</summary>
     internal void Count()
     {
         lock (_gate)
             Array.Clear(_acks);
     }
 
-    /// <summary>The longest gap that is over, on any of these partitions.</summary>
+    /// <summary>Returns the longest completed gap on any of the given partitions.</summary>
     internal TimeSpan Longest(IEnumerable<int> of)
     {
         lock (_gate)
             return Stopwatch.GetElapsedTime(0, of.Select(p => _longest[p]).DefaultIfEmpty().Max());
     }
 
-    /// <summary>True when each of these partitions was acknowledged at least so often since the restart.</summary>
+    /// <summary>
+    /// True when each given partition has had at least <paramref name="times"/> acknowledgements since the last reset.
+    /// </summary>
     internal bool AllAcknowledged(IEnumerable<int> of, int times)
     {
         lock (_gate)

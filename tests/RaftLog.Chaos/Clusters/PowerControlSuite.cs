@@ -3,8 +3,8 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// A power cut shows nothing unless it takes something: the same broker on a disk that lies about the syncs of its
-/// segments has to lose what it acknowledged, and the checker has to say so.
+/// A negative control for the power cut tests: on a disk that ignores segment fsyncs, the broker must lose acknowledged
+/// records and the checker must report the loss.
 /// </summary>
 internal sealed class PowerControlSuite(Verdict verdict)
 {
@@ -21,7 +21,7 @@ internal sealed class PowerControlSuite(Verdict verdict)
         await view.CreateTopicAsync(Topic, Partitions, 1);
         using var load = new ClusterLoad(cluster.Bootstrap, Topic, Partitions, producers: 1, recordsPerSecond: 1000);
 
-        // How many syncs a thousand records take depends on the machine.
+        // The number of fsyncs for a thousand records depends on the machine.
         var hasLied = Polling.Until(
             () => File.ReadAllText(cluster.LogOf(0)).Contains(PowerCutHost.FirstLie, StringComparison.Ordinal),
             LieMax

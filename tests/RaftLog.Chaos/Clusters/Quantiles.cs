@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>How a list of times is told.</summary>
+/// <summary>Summarizes durations as quantiles.</summary>
 internal static class Quantiles
 {
     internal static string Of(IReadOnlyCollection<TimeSpan> times)

@@ -3,7 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>Moves of replicas, by the API that Kafka's own tool uses.</summary>
+/// <summary>Reassigns partitions through the same API as kafka-reassign-partitions.</summary>
 internal static class Reassignment
 {
     private static readonly TimeSpan MoveMax = TimeSpan.FromSeconds(30);
@@ -12,10 +12,10 @@ internal static class Reassignment
         await KafkaCall.IsServedAsync(cluster.BootstrapOf(cluster.Running[0]), ApiKey.AlterPartitionReassignments);
 
     /// <summary>
-    /// One replica leaves a partition, for a broker that has none if there is one, and comes back as a learner that
-    /// catches up.
+    /// Removes a replica, replacing it with a spare broker if there is one, then adds it back as a learner that catches
+    /// up.
     /// </summary>
-    /// <returns>What went wrong; empty when nothing did.</returns>
+    /// <returns>The error; empty on success.</returns>
     internal static async Task<string> LeaveAndReturnAsync(
         ChaosCluster cluster,
         string topic,
@@ -29,8 +29,8 @@ internal static class Reassignment
         return problem.Length > 0 ? problem : await MoveAsync(cluster, topic, partition, replicas);
     }
 
-    /// <summary>Asks for other replicas and waits until the move is over.</summary>
-    /// <returns>What went wrong; empty when nothing did.</returns>
+    /// <summary>Requests a reassignment and waits for it to complete.</summary>
+    /// <returns>The error; empty on success.</returns>
     internal static async Task<string> MoveAsync(ChaosCluster cluster, string topic, int partition, List<int> replicas)
     {
         var problem = await BeginAsync(cluster, topic, [(partition, replicas)]);
@@ -63,7 +63,7 @@ internal static class Reassignment
         await Polling.UntilAsync(
             async () =>
             {
-                // Any broker forwards to the controller; whichever does not answer at the moment is left out.
+                // Every broker forwards to the controller, so skip brokers that do not respond.
                 var broker = cluster.BootstrapOf(cluster.Running[asked++ % cluster.Running.Count]);
                 try
                 {
@@ -91,8 +91,8 @@ internal static class Reassignment
         return problem;
     }
 
-    /// <summary>Asks, of any broker, for other replicas of all partitions at once.</summary>
-    /// <exception cref="IOException">It could not be asked.</exception>
+    /// <summary>Requests the reassignment of all partitions at once, through any broker.</summary>
+    /// <exception cref="IOException">The broker could not be reached.</exception>
     internal static async Task<ErrorCode> BeginAllAsync(string broker, string topic, int partitions, List<int> replicas)
     {
         var rows = Enumerable
@@ -119,7 +119,7 @@ internal static class Reassignment
             .FirstOrDefault(e => e != ErrorCode.None);
     }
 
-    /// <summary>How many partitions are on the move, as a broker tells it; null when it did not.</summary>
+    /// <summary>Returns the number of ongoing reassignments that a broker reports; null if the request fails.</summary>
     internal static async Task<int?> CountMovesAsync(string broker)
     {
         try
@@ -155,7 +155,7 @@ internal static class Reassignment
                 }
                 catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
                 {
-                    return false; // asked again
+                    return false; // the caller retries
                 }
             },
             MoveMax

@@ -6,7 +6,7 @@ namespace RaftLog.Chaos.Clusters;
 /// <summary>A record's value: its number, and padding that depends on it, so that a changed byte shows.</summary>
 internal static class RecordValue
 {
-    /// <summary>What stands for a value that is none of ours.</summary>
+    /// <summary>The number reported for a value that this test did not produce.</summary>
     internal const long Foreign = long.MaxValue - 1;
 
     internal static string Of(long number) =>

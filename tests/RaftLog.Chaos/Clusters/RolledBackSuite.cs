@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// One of three brokers is restored from an older state of its data directory, one was away while records were
-/// acknowledged, and the third, which has them all, is down: the two must not elect a leader without them.
+/// One of three brokers is restored from an old copy of its data directory, one was down while records were
+/// acknowledged, and the only broker with all records is down. The first two must not elect a leader that lacks those
+/// records.
 /// </summary>
 internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -66,8 +67,8 @@ internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verd
     }
 
     /// <summary>
-    /// Copies a data directory. In a snapshot each file is still the same one; the broker looks at one of them only, of
-    /// which a second name does for that.
+    /// Copies a data directory. A file system snapshot preserves file identity. The broker checks only the generation
+    /// file's identity, so hard-linking that file simulates a snapshot.
     /// </summary>
     private static void Copy(string from, string to, bool isSnapshot)
     {

@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Two of three seeds lose their disks: they must not take each other for a new cluster, alone or beside the third. The
-/// third keeps what it has.
+/// Two of three seeds lose their disks. They must not bootstrap a new cluster, whether or not the third seed is
+/// running. The third seed keeps its data.
 /// </summary>
 internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -36,7 +36,7 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
         cluster.Wipe(1);
         cluster.Wipe(2);
 
-        // The third is down: nobody is there to object, and they must not form anything all the same.
+        // The wiped seeds must not form a cluster, even though the third seed is down and cannot contradict them.
         Launch(cluster, 1, 2);
         await JudgeAsync(cluster, "without the third", 1, 2);
         Launch(cluster, 0);
@@ -63,7 +63,7 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
             cluster.Launch(i);
     }
 
-    /// <summary>None gets ready, none answers for the topic, and no record is taken, however long one waits.</summary>
+    /// <summary>Checks that none of the brokers becomes ready, serves the topic or accepts a record.</summary>
     private async Task JudgeAsync(ChaosCluster cluster, string when, params int[] brokers)
     {
         var ready = new List<int>();
@@ -78,17 +78,16 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
                 }
                 catch (TimeoutException)
                 {
-                    // As it should be.
+                    // Expected.
                 }
                 catch (InvalidOperationException)
                 {
-                    // It gave up, which is as good.
+                    // The broker exited, which is also acceptable.
                 }
             })
         );
 
-        // A broker may open its doors and say that there is nobody to lead; what counts is that nothing is
-        // acknowledged.
+        // A broker may accept connections and report that there is no leader, but must not acknowledge a record.
         using var producer = new ProducerBuilder<Null, string>(
             new ProducerConfig
             {
@@ -105,7 +104,7 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
         }
         catch (ProduceException<Null, string>)
         {
-            // As it should be.
+            // Expected.
         }
 
         var formed = brokers.Where(i => i != 0 && HasClusterId(cluster.DataDir(i))).Select(i => i + 1).ToList();

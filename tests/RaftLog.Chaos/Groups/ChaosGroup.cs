@@ -2,11 +2,13 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>One group: who is in it, what happened to it, and whether it has come to rest.</summary>
+/// <summary>A consumer group under test: its members, history and convergence state.</summary>
 /// <param name="name">Its id.</param>
 /// <param name="partitions">How many partitions its members share.</param>
-/// <param name="join">Makes another member; the number says which place in the group it takes.</param>
-/// <param name="isStatic">True when a place keeps its name over the members that take it (KIP-345).</param>
+/// <param name="join">Creates a member for the given slot number.</param>
+/// <param name="isStatic">
+/// True for static membership (KIP-345): successive members in a slot share an instance id.
+/// </param>
 internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory, int, GroupMember> join, bool isStatic)
     : IDisposable
 {
@@ -22,14 +24,14 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
 
     internal int Count => _members.Count;
 
-    /// <summary>Why members ended by themselves, which none should.</summary>
+    /// <summary>The reasons for unexpected member exits.</summary>
     internal IEnumerable<string> Failures =>
         _members
             .Values.Concat(_gone)
             .Where(static m => m.Failure is not null)
             .Select(static m => $"{m.Name}: {m.Failure}");
 
-    /// <summary>How often clients gave up and began anew.</summary>
+    /// <summary>The number of client restarts after fatal errors.</summary>
     internal int Restarts => _members.Values.Concat(_gone).Sum(static m => m.Restarts);
 
     internal void Fill(int members)
@@ -38,8 +40,8 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
             Join();
     }
 
-    /// <summary>Something happens to its members.</summary>
-    /// <returns>What, in words.</returns>
+    /// <summary>Applies a random membership change.</summary>
+    /// <returns>A description of the change.</returns>
     internal async Task<string> ChangeAsync(Random random, int membersMax = MembersMax)
     {
         var kind = random.Next(isStatic ? 4 : 3);
@@ -54,8 +56,8 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
     }
 
     /// <summary>
-    /// True when the members share all partitions among them, each has some, and on each a commit that was sent after
-    /// <paramref name="since"/> was acknowledged to the one that holds it.
+    /// True when all partitions are assigned, every member has at least one, and each partition's owner has an
+    /// acknowledged commit that was sent after <paramref name="since"/>.
     /// </summary>
     internal bool HasConverged(long since)
     {

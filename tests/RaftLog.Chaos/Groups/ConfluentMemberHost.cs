@@ -5,24 +5,24 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// This program as a member of a group: librdkafka, by way of Confluent.Kafka. What it says is described at
-/// <see cref="GroupMember"/>.
+/// Runs this program as a Confluent.Kafka (librdkafka) group member. <see cref="GroupMember"/> documents the output
+/// format.
 /// </summary>
 internal sealed class ConfluentMemberHost : IDisposable
 {
     /// <summary>
-    /// The argument that makes this program one: <c>group-member BOOTSTRAP GROUP TOPIC SESSION_MS STRATEGY
-    /// [INSTANCE]</c>.
+    /// The argument that selects this mode:
+    /// <c>group-member BOOTSTRAP GROUP TOPIC SESSION_MS STRATEGY [INSTANCE]</c>.
     /// </summary>
     internal const string Mode = "group-member";
 
-    /// <summary>The strategy that is none: the coordinator assigns (KIP-848).</summary>
+    /// <summary>The pseudo-strategy that selects server-side assignment (KIP-848).</summary>
     internal const string ConsumerProtocol = "consumer-protocol";
 
-    /// <summary>How librdkafka's error begins after which it leaves partitions alone.</summary>
+    /// <summary>The prefix of the error after which librdkafka stops fetching the affected partitions.</summary>
     internal const string NoOffsets = "Failed to fetch committed offset";
 
-    /// <summary>How often members of either protocol are heard from.</summary>
+    /// <summary>The heartbeat interval for both group protocols.</summary>
     internal const int HeartbeatMs = 500;
 
     private static readonly TimeSpan PollMax = TimeSpan.FromMilliseconds(50);
@@ -76,15 +76,14 @@ internal sealed class ConfluentMemberHost : IDisposable
             RetryBackoffMs = 50,
             TopicMetadataRefreshFastIntervalMs = 50,
 
-            // Of a leader it has just heard of, librdkafka first asks whether its position still holds, and does not
-            // read before it knows. When that leader dies in this moment, the question is put to the dead one again and
-            // again, each time for a whole socket timeout, until newer metadata come.
+            // librdkafka validates its position with a new leader before fetching. If that leader dies just then,
+            // librdkafka keeps retrying it, for a full socket timeout each time, until the metadata is refreshed.
             SocketTimeoutMs = sessionMs,
             TopicMetadataRefreshIntervalMs = 1000,
         };
         if (strategy == ConsumerProtocol)
         {
-            // The brokers' configs say how long a session is, and how often it beats.
+            // The session timeout and heartbeat interval come from the broker configs.
             config.GroupProtocol = GroupProtocol.Consumer;
         }
         else
@@ -98,7 +97,7 @@ internal sealed class ConfluentMemberHost : IDisposable
         {
             while (Console.In.ReadLine() is not null)
             {
-                // Only the end of the input says something.
+                // Input is ignored; only EOF matters.
             }
 
             member._isLeaving = true;
@@ -152,7 +151,7 @@ internal sealed class ConfluentMemberHost : IDisposable
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
         {
-            // It goes on by itself; whether it does is judged by what it delivers.
+            // The client should recover automatically; the delivery checks verify that.
             Hear(e.Error);
         }
     }
@@ -164,8 +163,8 @@ internal sealed class ConfluentMemberHost : IDisposable
     }
 
     /// <summary>
-    /// librdkafka asks three times where to begin with partitions it was assigned. When the coordinator moves in that
-    /// moment and all three are refused, it never reads them: they have to be assigned again.
+    /// librdkafka tries OffsetFetch three times for newly assigned partitions. If all attempts fail during a
+    /// coordinator change, it never fetches those partitions, so they must be assigned again.
     /// </summary>
     private void BeginAnew()
     {
@@ -176,7 +175,7 @@ internal sealed class ConfluentMemberHost : IDisposable
     }
 
     /// <summary>
-    /// What cannot be committed is tried again with the next commit, as long as the partition is held.
+    /// Commits offsets. Failed offsets are retried with the next commit while the partition is still assigned.
     /// </summary>
     private void Commit()
     {
@@ -230,7 +229,7 @@ internal sealed class ConfluentMemberHost : IDisposable
     private void SayDelivered(int partition, (long From, long To) run) =>
         Say("D", string.Create(CultureInfo.InvariantCulture, $"{partition} {run.From} {run.To}"));
 
-    /// <summary>Written at once: what was said before a kill -9 must be heard.</summary>
+    /// <summary>Writes an event unbuffered, so that SIGKILL cannot lose it.</summary>
     private void Say(string kind, string what) =>
         _output.Write(
             System.Text.Encoding.ASCII.GetBytes(

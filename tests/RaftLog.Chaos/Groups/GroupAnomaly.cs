@@ -1,7 +1,7 @@
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// What must not happen to a consumer group. Delivering a record twice may: consumers are promised it at least once.
+/// Violations of the consumer group guarantees. Redelivery is allowed, because delivery is at-least-once.
 /// </summary>
 internal enum GroupAnomaly
 {
@@ -9,8 +9,7 @@ internal enum GroupAnomaly
     NeverDelivered,
 
     /// <summary>
-    /// A member was about to commit a position while a record before it had been delivered to nobody: it was made to
-    /// start too late.
+    /// A member was about to commit past a record that no member had received: its start offset was too high.
     /// </summary>
     SkippedByCommit,
 
@@ -19,12 +18,11 @@ internal enum GroupAnomaly
     /// </summary>
     CommittedWentBack,
 
-    /// <summary>A committed position that nobody ever sent.</summary>
+    /// <summary>An offset fetch returned an offset that no member tried to commit.</summary>
     CommittedOutOfNowhere,
 
     /// <summary>
-    /// A commit was taken from a member after the partition's next owner had committed: its generation had ended and
-    /// was not fenced.
+    /// A former owner's commit was accepted after the next owner had committed: the stale generation was not fenced.
     /// </summary>
     FormerOwnerCommitted,
 }

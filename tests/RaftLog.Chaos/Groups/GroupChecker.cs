@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>An anomaly, and where it is.</summary>
+/// <summary>An anomaly and its location.</summary>
 internal sealed record GroupFinding(GroupAnomaly Anomaly, int Partition, long Offset, string Detail)
 {
     /// <inheritdoc/>
@@ -10,7 +10,7 @@ internal sealed record GroupFinding(GroupAnomaly Anomaly, int Partition, long Of
         string.Create(CultureInfo.InvariantCulture, $"{Anomaly} in partition {Partition} at {Offset}: {Detail}");
 }
 
-/// <summary>What was judged, and what was found.</summary>
+/// <summary>The counts of checked events, and the anomalies found.</summary>
 internal sealed record GroupReport(
     long Delivered,
     long DeliveredAgain,
@@ -28,7 +28,7 @@ internal sealed record GroupReport(
 /// </summary>
 internal static class GroupChecker
 {
-    /// <param name="events">Of one group, in the order of time.</param>
+    /// <param name="events">One group's events in chronological order.</param>
     /// <param name="ends">Each partition's end (exclusive); every record before it should have been delivered.</param>
     internal static GroupReport Check(IEnumerable<GroupEvent> events, IReadOnlyList<long> ends)
     {
@@ -46,7 +46,7 @@ internal static class GroupChecker
         );
     }
 
-    /// <summary>What one partition looks like to the group, as time passes.</summary>
+    /// <summary>Tracks the group's state for one partition over time.</summary>
     private sealed class PartitionOfGroup(int index, long end)
     {
         private readonly HashSet<long> _delivered = [];
@@ -138,8 +138,8 @@ internal static class GroupChecker
         }
 
         /// <summary>
-        /// Before this commit was sent, another member had committed, which it could only in a generation that gave it
-        /// the partition. This one must have been given it again since.
+        /// If another member committed before this commit was sent, that member owned the partition then. The
+        /// committing member must therefore have been assigned the partition again since.
         /// </summary>
         private void CheckOwner(in GroupEvent happened, int lastOwner, long ownerSince)
         {

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>Makes members of each client there is; which of them a machine has is found out once.</summary>
-/// <param name="bootstrap">All brokers.</param>
-/// <param name="topic">What they read.</param>
-/// <param name="sessionMs">Their session timeout.</param>
-/// <param name="work">Where their logs go.</param>
+/// <summary>Creates group members for each client library. Detects the installed libraries once.</summary>
+/// <param name="bootstrap">The bootstrap addresses of all brokers.</param>
+/// <param name="topic">The topic to consume.</param>
+/// <param name="sessionMs">The members' session timeout.</param>
+/// <param name="work">The directory for the members' logs.</param>
 internal sealed class GroupClients(string bootstrap, string topic, int sessionMs, string work)
 {
     private const string PythonProgram = "/usr/bin/python3";
@@ -14,10 +14,10 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
     private readonly string? _interop = FindInterop();
     private int _actors;
 
-    /// <summary>Why there are no members of kafka-python; null when there are.</summary>
+    /// <summary>The reason that kafka-python is unavailable; null if it is available.</summary>
     internal string? WithoutPython { get; } = WhyNotPython();
 
-    /// <summary>Why there are no members of kafkajs; null when there are.</summary>
+    /// <summary>The reason that kafkajs is unavailable; null if it is available.</summary>
     internal string? WithoutKafkaJs =>
         _interop is null || !Directory.Exists(Path.Combine(_interop, "kafkajs", "node_modules", "kafkajs"))
             ? "kafkajs is not installed (npm install in tests/interop/kafkajs)"
@@ -49,7 +49,7 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
         );
 
     internal GroupMember KafkaJs(GroupHistory history, string group) =>
-        // WithoutKafkaJs
+        // Not null: callers check WithoutKafkaJs first.
         Start(
             "kafkajs",
             history,
@@ -58,7 +58,9 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
 
     private static string Session(int sessionMs) => sessionMs.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>The scripts lie beside this program's source; it is run from where it was built.</summary>
+    /// <summary>
+    /// Finds the interop scripts in the source tree, assuming that this program runs from its build directory.
+    /// </summary>
     private static string? FindInterop()
     {
         for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)

@@ -5,9 +5,9 @@ using RaftLog.Chaos.Clusters;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// How long groups are without a coordinator when theirs dies by kill -9: from the kill to the first OffsetFetch and
-/// OffsetCommit of every group that succeed, with everything committed before it. Once with the groups spread over 50
-/// partitions, once with all of them in one, which the next coordinator has to load as a whole.
+/// Measures coordinator failover: the time from SIGKILL until every group has a successful OffsetFetch and
+/// OffsetCommit, with all earlier commits intact. Runs once with the groups spread over 50 partitions, and once with
+/// all groups in one partition, which the new coordinator must load in full.
 /// </summary>
 internal sealed class GroupFailoverSuite(
     IReadOnlyList<string> broker,

@@ -1,24 +1,24 @@
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>How often each thing happens in a run of the groups suite.</summary>
+/// <summary>The number of faults of each kind in a run of the groups suite.</summary>
 internal sealed record GroupFaultCounts
 {
-    /// <summary>In each round something happens to a member of every group.</summary>
+    /// <summary>The number of rounds; each round changes the membership of every group.</summary>
     internal required int MemberRounds { get; init; }
 
-    /// <summary>kill -9 of a coordinator; in every other one, a member changes at the same time.</summary>
+    /// <summary>The number of coordinator kills. Every second kill coincides with a membership change.</summary>
     internal required int Kills { get; init; }
 
     /// <summary>SIGSTOP of a coordinator for longer than an election takes.</summary>
     internal required int Pauses { get; init; }
 
-    /// <summary>How many members a group has at first.</summary>
+    /// <summary>The initial group size.</summary>
     internal required int Members { get; init; }
 
-    /// <summary>How many it may come to.</summary>
+    /// <summary>The maximum group size.</summary>
     internal required int MembersMax { get; init; }
 
-    /// <summary>For every change.</summary>
+    /// <summary>The short run, for every code change.</summary>
     internal static GroupFaultCounts Short { get; } =
         new()
         {
@@ -29,7 +29,7 @@ internal sealed record GroupFaultCounts
             MembersMax = 4,
         };
 
-    /// <summary>Once for a release; takes about half an hour.</summary>
+    /// <summary>The long run, once per release; takes about half an hour.</summary>
     internal static GroupFaultCounts Long { get; } =
         new()
         {

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>Everything that happened to one group, gathered from all who took part. Thread-safe.</summary>
+/// <summary>Collects one group's events from all members and observers. Thread-safe.</summary>
 internal sealed class GroupHistory
 {
     private readonly Lock _gate = new();
@@ -19,7 +19,7 @@ internal sealed class GroupHistory
     }
 
     /// <summary>
-    /// Everything so far, in the order of time; what happened at the same moment is in the order in which it was told.
+    /// Returns all events in chronological order. Events with equal timestamps keep their recording order.
     /// </summary>
     internal IReadOnlyList<GroupEvent> InOrder()
     {
@@ -27,7 +27,7 @@ internal sealed class GroupHistory
             return [.. _events.OrderBy(static happened => happened.At)];
     }
 
-    /// <summary>One line for each event, for those who look into a run that failed.</summary>
+    /// <summary>Writes one line per event, for debugging a failed run.</summary>
     internal void Save(string file) =>
         File.WriteAllLines(
             file,

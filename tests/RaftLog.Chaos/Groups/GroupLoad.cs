@@ -3,7 +3,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>Records for the groups: a steady few to every partition.</summary>
+/// <summary>Produces to every partition at a low, steady rate.</summary>
 internal sealed class GroupLoad : IDisposable
 {
     private static readonly TimeSpan FlushMax = TimeSpan.FromSeconds(60);
@@ -35,10 +35,10 @@ internal sealed class GroupLoad : IDisposable
         );
     }
 
-    /// <summary>Records that were not taken.</summary>
+    /// <summary>The number of records that failed.</summary>
     internal int Failed => Volatile.Read(ref _failed);
 
-    /// <summary>Records so far, to all partitions in turn.</summary>
+    /// <summary>The number of records sent so far, round-robin across partitions.</summary>
     internal long Sent => Volatile.Read(ref _sent);
 
     internal async Task EndAsync()

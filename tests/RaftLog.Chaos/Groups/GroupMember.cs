@@ -4,18 +4,18 @@ using System.Globalization;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// A consumer of a group, of whatever client, in a process of its own that can be killed with kill -9. It reads what it
-/// is given and commits what it was delivered, again and again. It writes a line for everything it does, and leaves the
-/// group when its input ends.
+/// A group member of any client library, in a separate process so that it can be killed. The member consumes and
+/// commits in a loop, prints a line for each event, and leaves the group when stdin closes.
 /// </summary>
 /// <remarks>
 /// <code>
-/// A TIME PARTITION,...             it holds exactly these, by its newest generation; without partitions, none
-/// D TIME PARTITION FROM TO         records were delivered, FROM inclusive, TO exclusive; said before they are committed
+/// A TIME PARTITION,...             the full assignment in the latest generation; may be empty
+/// D TIME PARTITION FROM TO         offsets [FROM, TO) were delivered; printed before the commit
+/// committed
 /// C TIME PARTITION:POSITION,...    it is about to commit
 /// K TIME PARTITION:POSITION,...    the commit was acknowledged
-/// R TIME                           its client gave up and begins anew, as one that never was a member
-/// E TEXT                           an error that it survives
+/// R TIME                           the client failed and restarts as a new member
+/// E TEXT                           a non-fatal error
 /// </code>
 /// TIME is in nanoseconds of the monotonic clock.
 /// </remarks>
@@ -35,11 +35,11 @@ internal sealed class GroupMember : IDisposable
     private volatile bool _isEnding;
     private int _restarts;
 
-    /// <param name="actor">Its number; no other life of a member has it.</param>
-    /// <param name="name">How it is called when something is told about it.</param>
-    /// <param name="history">The group's.</param>
+    /// <param name="actor">An id that is unique to this member process.</param>
+    /// <param name="name">The member's name in messages.</param>
+    /// <param name="history">The group's history.</param>
     /// <param name="command">The program and its arguments.</param>
-    /// <param name="log">Where what it says beside the lines goes.</param>
+    /// <param name="log">The file for output other than event lines.</param>
     internal GroupMember(int actor, string name, GroupHistory history, IReadOnlyList<string> command, string log)
     {
         (_actor, Name, _history, _log) = (actor, name, history, log);
@@ -62,13 +62,13 @@ internal sealed class GroupMember : IDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>How it is called.</summary>
+    /// <summary>The member's name in messages.</summary>
     internal string Name { get; }
 
-    /// <summary>Why it ended by itself, or did not end; null when all is well.</summary>
+    /// <summary>The reason that the process exited unexpectedly or failed to exit; otherwise null.</summary>
     internal string? Failure => _failure;
 
-    /// <summary>How often its client gave up and began anew.</summary>
+    /// <summary>The number of client restarts after fatal errors.</summary>
     internal int Restarts => Volatile.Read(ref _restarts);
 
     /// <summary>The partitions that this member considers assigned to it.</summary>
@@ -82,7 +82,8 @@ internal sealed class GroupMember : IDisposable
     }
 
     /// <summary>
-    /// True when it holds the partition and a commit that it sent after <paramref name="since"/> was acknowledged.
+    /// True when the member owns the partition and has an acknowledged commit that was sent after
+    /// <paramref name="since"/>.
     /// </summary>
     internal bool CommittedSince(int partition, long since)
     {
@@ -90,7 +91,7 @@ internal sealed class GroupMember : IDisposable
             return _held.Contains(partition) && _committedAt.GetValueOrDefault(partition) > since;
     }
 
-    /// <summary>kill -9; all that it wrote has been heard when this returns.</summary>
+    /// <summary>Sends SIGKILL and waits until all of the process's output has been read.</summary>
     internal void Kill()
     {
         _isEnding = true;
@@ -98,7 +99,7 @@ internal sealed class GroupMember : IDisposable
         _process.WaitForExit();
     }
 
-    /// <summary>It says good-bye to the group, and ends.</summary>
+    /// <summary>Makes the member leave the group and exit.</summary>
     internal async Task LeaveAsync()
     {
         _isEnding = true;

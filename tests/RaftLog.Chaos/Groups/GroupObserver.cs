@@ -5,8 +5,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// Asks every broker for the committed positions of all groups, all the time: one that coordinates a group answers, and
-/// one that no longer does, or does not know yet, must not answer with what is over.
+/// Continuously polls every broker for all groups' committed offsets. A former coordinator must not return stale
+/// offsets, even before it learns that it was replaced.
 /// </summary>
 internal sealed class GroupObserver : IDisposable
 {
@@ -29,7 +29,9 @@ internal sealed class GroupObserver : IDisposable
         );
     }
 
-    /// <summary>What was last told of a group, by partition; empty when nothing was yet.</summary>
+    /// <summary>
+    /// Returns a group's most recently fetched offsets by partition; empty before the first response.
+    /// </summary>
     internal IReadOnlyList<long> Newest(ChaosGroup group)
     {
         lock (_newest)
@@ -46,7 +48,7 @@ internal sealed class GroupObserver : IDisposable
 
     private async Task WatchAsync(int broker, string address)
     {
-        // Members count from 1 on.
+        // Observers use negative ids, because member ids start at 1.
         var actor = -1 - broker;
         while (!_isEnding)
         {
@@ -83,11 +85,11 @@ internal sealed class GroupObserver : IDisposable
         }
         catch (IOException)
         {
-            // It is dead, or it died.
+            // The broker is down, or died during the request.
         }
         catch (OperationCanceledException)
         {
-            // It does not answer.
+            // The request timed out.
         }
     }
 

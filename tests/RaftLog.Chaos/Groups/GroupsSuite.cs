@@ -6,10 +6,10 @@ using RaftLog.Chaos.Clusters;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// Groups of several clients on a cluster of three processes, whose members die, leave and join, and whose coordinators
-/// die and freeze. What members were delivered and committed, and what an observer was told, is judged by
-/// <see cref="GroupChecker"/>; after everything that happens, the groups have to share all partitions again within
-/// twice the session timeout (times the slack: 1 for a quiet machine).
+/// Runs consumer groups of several client libraries on three brokers while members crash, leave and join, and
+/// coordinators are killed and paused. <see cref="GroupChecker"/> verifies deliveries, commits and observed offsets.
+/// After each fault, the groups must finish rebalancing within twice the session timeout, multiplied by the slack (1 on
+/// an idle machine).
 /// </summary>
 internal sealed class GroupsSuite(
     IReadOnlyList<string> broker,
@@ -27,7 +27,9 @@ internal sealed class GroupsSuite(
     private static readonly TimeSpan ConvergenceMax = TimeSpan.FromMilliseconds(2 * SessionMs);
     private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(60);
 
-    /// <summary>Members of the consumer protocol follow the brokers' timeouts; the others bring their own.</summary>
+    /// <summary>
+    /// KIP-848 members use these broker-side timeouts; classic members configure theirs on the client.
+    /// </summary>
     private static readonly string[] Settings =
     [
         "groups.group.initial.rebalance.delay.ms=500",
@@ -71,7 +73,7 @@ internal sealed class GroupsSuite(
         }
     }
 
-    /// <summary>Ends everything; what a failed run left is kept.</summary>
+    /// <summary>Stops clients and brokers. Keeps the files of a failed run.</summary>
     public void Dispose()
     {
         _observer?.Dispose();
@@ -256,9 +258,9 @@ internal sealed class GroupsSuite(
     }
 
     /// <summary>
-    /// A broker that comes back gets its partitions back one by one, and each new coordinator gives members a whole
-    /// session: who dies meanwhile is missed up to a session later than the bound allows for. The groups live through
-    /// it, and only then the next thing happens.
+    /// Waits for leadership to settle before the next fault. A restarted broker regains its partitions one by one, and
+    /// each new coordinator restarts the session timers. A member killed during that time would be detected up to one
+    /// session timeout later than the limit allows.
     /// </summary>
     private async Task RequireSettledAsync()
     {
@@ -274,7 +276,7 @@ internal sealed class GroupsSuite(
 
     private async Task FinishAsync()
     {
-        await _load!.EndAsync(); // started, as everything here
+        await _load!.EndAsync(); // not null after startup
         var ends = Ends();
         var caughtUp = Polling.Until(
             () => _groups.TrueForAll(group => _observer!.Newest(group).SequenceEqual(ends)),
@@ -302,7 +304,7 @@ internal sealed class GroupsSuite(
         verdict.Check("every record was taken", _load.Failed == 0, $"{_load.Failed} were not");
     }
 
-    // started
+    // Called only after startup, so the fields are not null.
     private string Behind(long[] ends) =>
         string.Concat(
             _groups

@@ -21,7 +21,7 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
     ];
     private long _position;
 
-    /// <summary>The coordinator (node id) of each group, as one broker tells it; -1 where there is none.</summary>
+    /// <summary>Returns each group's coordinator node id according to one broker; -1 if there is none.</summary>
     internal async Task<Dictionary<string, int>> CoordinatorsAsync(IReadOnlyCollection<string>? of = null)
     {
         var response = await KafkaCall.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
@@ -35,12 +35,10 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
         );
     }
 
-    /// <summary>
-    /// Commits for every group and reads back what the commit before came to, until every one of them has been served.
-    /// </summary>
-    /// <param name="served">Told of each group once, when both its fetch and its commit have succeeded.</param>
-    /// <param name="atMost">After which it is given up.</param>
-    /// <returns>How many groups told something else than what was committed, and how many were never served.</returns>
+    /// <summary>Verifies each group's previous commit and commits again, retrying until all groups succeed.</summary>
+    /// <param name="served">Called once per group, when both its fetch and its commit have succeeded.</param>
+    /// <param name="atMost">The timeout.</param>
+    /// <returns>The number of groups with wrong offsets, and the number that never succeeded.</returns>
     internal async Task<(int Wrong, int Unserved)> ServeAllAsync(Action served, TimeSpan atMost)
     {
         var expected = _position;
@@ -130,7 +128,7 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
         {
             var told = row.Topics.SelectMany(static t => t.Partitions).ToList();
 
-            // A commit whose answer was lost may have been taken.
+            // A commit whose response was lost may still have been applied.
             return expected > 0
                 && (
                     told.Count != partitions

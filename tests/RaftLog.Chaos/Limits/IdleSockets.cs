@@ -8,7 +8,7 @@ internal sealed class IdleSockets : IDisposable
 {
     private readonly List<Socket> _sockets = [];
 
-    /// <summary>Opens one more, and sends <paramref name="bytes"/> on it.</summary>
+    /// <summary>Opens another connection and sends <paramref name="bytes"/> on it.</summary>
     internal void Add(string address, ReadOnlySpan<byte> bytes = default)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

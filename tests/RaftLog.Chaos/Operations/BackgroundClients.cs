@@ -2,13 +2,11 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>
-/// Those for whom a cluster is run: idempotent producers, readers, and a consumer group that commits.
-/// </summary>
-/// <param name="bootstrap">All brokers.</param>
+/// <summary>The application load: idempotent producers, consumers, and a consumer group that commits.</summary>
+/// <param name="bootstrap">The bootstrap addresses of all brokers.</param>
 /// <param name="topic">A topic that exists.</param>
 /// <param name="timeout">The maximum time that the clients wait for a failover.</param>
-/// <param name="login">What librdkafka is told to get in; null where nobody is asked.</param>
+/// <param name="login">librdkafka's authentication settings; null for no authentication.</param>
 internal sealed class BackgroundClients(
     string bootstrap,
     string topic,
@@ -29,8 +27,8 @@ internal sealed class BackgroundClients(
     private readonly CommittingGroup _group = new(bootstrap, topic, login);
 
     /// <summary>
-    /// Every partition takes records, and the group's coordinator takes commits; more than were on their way when this
-    /// began.
+    /// True when every partition accepts records and the coordinator accepts commits, beyond those already in flight at
+    /// the call.
     /// </summary>
     internal bool AreAtWork()
     {
@@ -42,7 +40,7 @@ internal sealed class BackgroundClients(
         );
     }
 
-    /// <summary>Lets them end, and judges what they were given.</summary>
+    /// <summary>Stops the clients and verifies their results.</summary>
     internal async Task FinishAsync(Verdict verdict)
     {
         await _load.StopAsync();

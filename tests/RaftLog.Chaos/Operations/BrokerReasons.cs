@@ -3,13 +3,13 @@ using System.Text;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>What brokers say of themselves when a command waits for them too long.</summary>
+/// <summary>Collects broker status for diagnosis when a command times out.</summary>
 internal static class BrokerReasons
 {
     private static readonly string[] Questions = ["restartz", "readyz?verbose"];
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The answers of each broker's admin endpoint, or why there is none.</summary>
+    /// <summary>Returns the responses of each broker's admin endpoint, or the request error.</summary>
     /// <param name="brokers">The brokers' numbers.</param>
     /// <param name="ports">The admin ports without their last digit, which is the broker's number.</param>
     internal static async Task<string> AskAsync(IEnumerable<int> brokers, string ports)

@@ -27,7 +27,7 @@ internal sealed class ClusterByCommands : IDisposable
         (_work, _verdict, _sectionMax) = (work, verdict, TimeSpan.FromMinutes(4) * slack);
         _ports = PortNames.Zip(TakePorts()).ToDictionary(static port => port.First, static port => port.Second);
 
-        // Brokers that a shell has started outlive it, and this program when it is ended for taking too long.
+        // Brokers outlive the shell that started them, and would outlive this program if a timeout terminated it.
         _ended = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => KillAll());
         _shell = new Shell(
             new Dictionary<string, string>(_ports)
@@ -39,10 +39,12 @@ internal sealed class ClusterByCommands : IDisposable
         );
     }
 
-    /// <summary>What the page calls <c>$DIR</c>.</summary>
+    /// <summary>The value of <c>$DIR</c> on the page.</summary>
     internal string DataDir => Path.Combine(_work.FullName, "cluster");
 
-    /// <summary>Null, with the reason in the verdict, where Kafka's tools are missing.</summary>
+    /// <summary>
+    /// Creates the cluster. If Kafka's tools are missing, records that in the verdict and returns null.
+    /// </summary>
     internal static ClusterByCommands? Create(string broker, double slack, Verdict verdict)
     {
         var work = Directory.CreateTempSubdirectory("raftlog-operations-");
@@ -56,8 +58,8 @@ internal sealed class ClusterByCommands : IDisposable
         return null;
     }
 
-    /// <summary>Where clients find the brokers.</summary>
-    /// <param name="ports">What the page calls the ports.</param>
+    /// <summary>Returns the bootstrap addresses.</summary>
+    /// <param name="ports">The name of the page's port variable.</param>
     internal string Bootstrap(string ports = "KAFKA") =>
         string.Join(',', Enumerable.Range(1, BrokersMax).Select(id => $"127.0.0.1:{_ports[ports]}{id}"));
 
@@ -75,7 +77,7 @@ internal sealed class ClusterByCommands : IDisposable
     }
 
     /// <summary>
-    /// Runs commands that are part of a check; null when they succeed, and otherwise what they and the brokers say.
+    /// Runs commands for a check. Returns null on success; otherwise their output and the brokers' status.
     /// </summary>
     internal async Task<string?> TryAsync(string commands)
     {
@@ -83,10 +85,12 @@ internal sealed class ClusterByCommands : IDisposable
         return succeeded ? null : output + await ReasonsAsync();
     }
 
-    /// <summary>What the brokers say of themselves.</summary>
+    /// <summary>Returns the status of the running brokers.</summary>
     internal Task<string> ReasonsAsync() => BrokerReasons.AskAsync(Running(), _ports["ADMIN"]);
 
-    /// <summary>The brokers that the page has started and not stopped, by what it keeps of them.</summary>
+    /// <summary>
+    /// Returns the brokers that the page's commands have started and not stopped, according to their PID files.
+    /// </summary>
     internal List<int> Running() =>
         [.. Enumerable.Range(1, BrokersMax).Where(id => ProcessOf(id) is { HasExited: false })];
 
@@ -123,7 +127,7 @@ internal sealed class ClusterByCommands : IDisposable
         }
         catch (ArgumentException)
         {
-            return null; // it has ended
+            return null; // the process has exited
         }
     }
 
@@ -133,7 +137,7 @@ internal sealed class ClusterByCommands : IDisposable
             Kill(id);
     }
 
-    /// <summary>Ports without their last digit, so that each broker's number makes it one.</summary>
+    /// <summary>Allocates port prefixes; appending a broker's number gives its port.</summary>
     private static IEnumerable<string> TakePorts()
     {
         var tens = new HashSet<int>();

@@ -3,9 +3,7 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>
-/// A consumer group of one member that commits after each batch, and tries again what may be tried again.
-/// </summary>
+/// <summary>A single-member consumer group that commits after each batch and retries on retriable errors.</summary>
 internal sealed class CommittingGroup : IDisposable
 {
     private const int BatchMax = 200;
@@ -44,18 +42,16 @@ internal sealed class CommittingGroup : IDisposable
         );
     }
 
-    /// <summary>Commits that the coordinator has taken.</summary>
+    /// <summary>The number of acknowledged commits.</summary>
     internal int Commits => Volatile.Read(ref _commits);
 
-    /// <summary>How often the member was not given the record after the last one.</summary>
+    /// <summary>The number of times that the consumer skipped offsets.</summary>
     internal int Gaps => Volatile.Read(ref _gaps);
 
-    /// <summary>Records that came again although their offsets were committed.</summary>
+    /// <summary>The number of records redelivered after their offsets were committed.</summary>
     internal int Forgotten => Volatile.Read(ref _forgotten);
 
-    /// <summary>
-    /// Reads to the end of what there is, commits, and leaves. Throws what the client could not get over.
-    /// </summary>
+    /// <summary>Consumes to the end, commits, and leaves the group. Rethrows unrecoverable client errors.</summary>
     internal async Task<Dictionary<int, long>> EndAsync()
     {
         _isEnding = true;
@@ -67,7 +63,7 @@ internal sealed class CommittingGroup : IDisposable
     {
         _isEnding = true;
 
-        // A client that is at work must not be taken away from under its thread.
+        // The consumer must not be disposed while its thread is still using it.
         if (Task.WaitAny([_loop], CloseMax) == 0)
             _consumer.Dispose();
     }
@@ -100,13 +96,13 @@ internal sealed class CommittingGroup : IDisposable
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
         {
-            return null; // told, and tried again by the client itself; a record that it passes over is a gap
+            return null; // the client retries automatically; a skipped record counts as a gap
         }
     }
 
     /// <summary>
-    /// Only a transaction's marker or a trim would make a gap, and there are none. What is given twice must not have
-    /// been committed.
+    /// Checks a delivered offset. The topic has no transaction markers or deleted records, so gaps are errors. Only
+    /// uncommitted records may be redelivered.
     /// </summary>
     private void Note(int partition, long offset)
     {
@@ -124,7 +120,7 @@ internal sealed class CommittingGroup : IDisposable
         {
             try
             {
-                // After a rebalance only those partitions have something to commit that records have come from.
+                // After a rebalance, only partitions that have delivered records have an offset to commit.
                 foreach (var committed in _consumer.Commit().Where(static c => c.Offset.Value >= 0))
                     _committed[committed.Partition.Value] = committed.Offset.Value;
                 Interlocked.Increment(ref _commits);
@@ -132,8 +128,8 @@ internal sealed class CommittingGroup : IDisposable
             }
             catch (KafkaException e) when (!e.Error.IsFatal && clock.Elapsed < PatienceMax)
             {
-                // The coordinator is on its way to another broker, or the group begins anew: then the next commit says
-                // as much.
+                // The coordinator is changing, or the group is rebalancing. After a rebalance, the next commit covers
+                // these offsets.
                 if (
                     e.Error.Code
                     is ErrorCode.RebalanceInProgress

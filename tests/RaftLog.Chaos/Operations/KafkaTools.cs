@@ -1,8 +1,6 @@
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>
-/// Kafka's command-line tools under the names of its distribution, made from a folder that only has its jars.
-/// </summary>
+/// <summary>Creates wrapper scripts with the standard names of Kafka's tools, given only Kafka's jars.</summary>
 internal static class KafkaTools
 {
     private static readonly (string Script, string Class)[] Tools =
@@ -17,7 +15,7 @@ internal static class KafkaTools
     ];
 
     /// <summary>
-    /// Makes them in <paramref name="folder"/>; false when there are neither jars nor the tools themselves.
+    /// Creates the scripts in <paramref name="folder"/>. Returns false if neither the jars nor the tools are available.
     /// </summary>
     internal static bool Provide(string folder)
     {

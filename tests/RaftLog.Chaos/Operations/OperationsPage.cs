@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>The commands of a Markdown page: what its <c>bash</c> blocks say, by section.</summary>
+/// <summary>Extracts the <c>bash</c> blocks of a Markdown page, by section.</summary>
 internal static class OperationsPage
 {
     private const string Fence = "```";

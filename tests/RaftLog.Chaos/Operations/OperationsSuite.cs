@@ -3,14 +3,14 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Operations;
 
 /// <summary>
-/// The commands of docs/operating/runbook.md, run as they are written, while idempotent producers and a consumer group
-/// are at work. From the section on that makes the cluster one of three, each of its brokers is killed once after every
-/// section, and the others have to go on.
+/// Runs the commands of docs/operating/runbook.md verbatim, under load from idempotent producers and a consumer group.
+/// Once the cluster has three brokers, each broker is killed once after every section, and the others must keep
+/// serving.
 /// </summary>
 /// <param name="broker">The executable.</param>
 /// <param name="page">The page's file.</param>
 /// <param name="slack">Multiplies the time limits.</param>
-/// <param name="verdict">What holds and what does not.</param>
+/// <param name="verdict">Collects the check results.</param>
 internal sealed class OperationsSuite(string broker, string page, double slack, Verdict verdict)
 {
     private const string FirstOfOne = "One broker";
@@ -58,7 +58,7 @@ internal sealed class OperationsSuite(string broker, string page, double slack, 
         }
     }
 
-    /// <summary>Each broker dies once, and comes back by the page's own commands.</summary>
+    /// <summary>Kills each broker once and restarts it with the page's commands.</summary>
     private async Task<bool> SurviveAsync(ClusterByCommands cluster, BackgroundClients customers, string section)
     {
         var clock = Stopwatch.StartNew();

@@ -3,15 +3,15 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Operations;
 
 /// <summary>
-/// The commands of docs/operating/security/securing-a-live-cluster.md, run as they are written on the cluster that
-/// docs/operating/runbook.md makes, while clients are at work: first those that nobody asks who they are, from the
-/// section on that lets them move also those that log in, and in the end only these.
+/// Runs the commands of docs/operating/security/securing-a-live-cluster.md verbatim on the cluster from
+/// docs/operating/runbook.md, under load. The load starts with unauthenticated clients, adds authenticated clients at
+/// the migration section, and ends with authenticated clients only.
 /// </summary>
 /// <param name="broker">The executable.</param>
-/// <param name="operations">The page that makes the cluster.</param>
-/// <param name="page">The page that protects it.</param>
+/// <param name="operations">The page that creates the cluster.</param>
+/// <param name="page">The page that secures the cluster.</param>
 /// <param name="slack">Multiplies the time limits.</param>
-/// <param name="verdict">What holds and what does not.</param>
+/// <param name="verdict">Collects the check results.</param>
 internal sealed class SecuringSuite(string broker, string operations, string page, double slack, Verdict verdict)
 {
     private const string Formed = "From one broker to three";

@@ -10,7 +10,7 @@ internal sealed class Shell : IDisposable
     private readonly Process _bash;
     private int _entries;
 
-    /// <param name="environment">What is set before the first command.</param>
+    /// <param name="environment">The initial environment variables.</param>
     internal Shell(IReadOnlyDictionary<string, string> environment)
     {
         var start = new ProcessStartInfo("bash") { RedirectStandardInput = true, RedirectStandardOutput = true };
@@ -20,7 +20,7 @@ internal sealed class Shell : IDisposable
         _bash.StandardInput.WriteLine("exec 2>&1; set -eo pipefail");
     }
 
-    /// <summary>Runs commands to their end.</summary>
+    /// <summary>Runs commands to completion.</summary>
     /// <returns>Whether all of them succeeded in time, and what they printed.</returns>
     internal async Task<(bool Succeeded, string Output)> RunAsync(string commands, TimeSpan atMost)
     {
@@ -29,7 +29,7 @@ internal sealed class Shell : IDisposable
         using var limit = new CancellationTokenSource(atMost);
         try
         {
-            // The commands have no input: bash reads the next ones from the same pipe.
+            // Redirect stdin, because bash reads the following commands from the same pipe.
             await _bash.StandardInput.WriteAsync(
                 $"{{\n{commands}\n}} </dev/null\necho '{end}'\n".AsMemory(),
                 limit.Token

@@ -6,15 +6,15 @@ internal sealed class Link
     private readonly Lock _gate = new();
     private TaskCompletionSource? _cut;
 
-    /// <summary>What each piece of up to 64 KiB waits before it goes on.</summary>
+    /// <summary>The delay before forwarding each chunk of up to 64 KiB.</summary>
     internal TimeSpan Delay { get; set; }
 
     /// <summary>Null for no limit.</summary>
     internal int? BytesPerSecond { get; set; }
 
     /// <summary>
-    /// Bytes are held from now on, as when packets get lost: nothing is refused or closed, and what was sent arrives
-    /// after all when the link heals.
+    /// Simulates packet loss by holding all bytes. No connection is refused or closed, and the bytes are delivered when
+    /// the link heals.
     /// </summary>
     internal void Cut()
     {
@@ -32,7 +32,7 @@ internal sealed class Link
         }
     }
 
-    /// <summary>Completes when <paramref name="bytes"/> bytes may go on.</summary>
+    /// <summary>Completes when <paramref name="bytes"/> bytes may be forwarded.</summary>
     internal async Task PassAsync(int bytes, CancellationToken cancel)
     {
         var delay = Delay + (BytesPerSecond is { } limit ? TimeSpan.FromSeconds((double)bytes / limit) : TimeSpan.Zero);

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace RaftLog.Chaos.Proxies;
 
 /// <summary>
-/// Stands between brokers: each is known to the others by an address of ours, and each pair has a <see cref="Link"/>
-/// for either direction. Who connects is found out from the kernel's table of sockets, so brokers need not know, and it
-/// takes no privileges.
+/// A TCP proxy between brokers. Each broker advertises a proxy address to its peers, and each pair has one
+/// <see cref="Link"/> per direction. The kernel's socket table identifies the connecting broker, which requires neither
+/// broker support nor privileges.
 /// </summary>
 /// <remarks>
 /// Other listeners are not touched: a broker may be cut off from its peers and still be reached by clients.
@@ -23,12 +23,12 @@ internal sealed class PeerMesh : IDisposable
     private readonly HashSet<(int From, int To, Socket Near, Socket Far)> _open = [];
     private int _rejectedConnections;
 
-    /// <summary>Listens for each broker on one port and hands on to another.</summary>
-    /// <param name="fronts">The ports that brokers are known by.</param>
-    /// <param name="targets">The ports that they listen on.</param>
+    /// <summary>Listens on one port per broker and forwards to that broker.</summary>
+    /// <param name="fronts">The advertised ports.</param>
+    /// <param name="targets">The ports that the brokers listen on.</param>
     /// <param name="processOf">
-    /// The process of a broker by its place in the lists, null when it does not run. Without it, all who call are the
-    /// <see cref="Client"/>.
+    /// Maps a broker index to its process id, or to null if the broker is down. If this function is null, all
+    /// connections are attributed to <see cref="Client"/>.
     /// </param>
     internal PeerMesh(IReadOnlyList<int> fronts, IReadOnlyList<int> targets, Func<int, int?>? processOf)
     {
@@ -47,11 +47,11 @@ internal sealed class PeerMesh : IDisposable
     }
 
     /// <summary>
-    /// Connections from callers that are none of the other brokers, or that were gone before we looked.
+    /// The number of connections that did not come from a peer broker, or that closed before they were identified.
     /// </summary>
     internal int RejectedConnections => Volatile.Read(ref _rejectedConnections);
 
-    /// <summary>The place behind the brokers', in a mesh that stands between them and one client.</summary>
+    /// <summary>The client's index, after the last broker's, in a mesh between the brokers and one client.</summary>
     internal int Client => _targets.Length;
 
     internal Link this[int from, int to] => _links[from, to];
@@ -90,7 +90,7 @@ internal sealed class PeerMesh : IDisposable
         {
             while (true)
             {
-                // Finding out who calls takes a while on a busy machine, and the next caller does not wait for ever.
+                // Identifying the peer is slow on a busy machine, and must not delay the next accept.
                 var near = await listener.AcceptSocketAsync(_stop.Token);
                 _ = Task.Run(() => CarryAsync(near, to));
             }
@@ -117,7 +117,7 @@ internal sealed class PeerMesh : IDisposable
             _open.Add((from, to, near, far));
         try
         {
-            // A connection is made by packets in both directions.
+            // A TCP handshake needs both directions.
             await _links[from, to].PassAsync(0, _stop.Token);
             await _links[to, from].PassAsync(0, _stop.Token);
             await far.ConnectAsync(IPAddress.Loopback, _targets[to], _stop.Token);
@@ -125,7 +125,7 @@ internal sealed class PeerMesh : IDisposable
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // One of the two is gone, which the other learns by a reset.
+            // One side disconnected; the other side gets a reset.
         }
         finally
         {
@@ -165,7 +165,7 @@ internal sealed class PeerMesh : IDisposable
     {
         if (_processOf is null)
             return Client;
-        var port = ((IPEndPoint)near.RemoteEndPoint!).Port; // it was accepted, so it has one
+        var port = ((IPEndPoint)near.RemoteEndPoint!).Port; // never null for an accepted socket
         var inodes = SocketOwners.SocketsAt(port);
         for (var i = 0; i < _targets.Length; i++)
         {
@@ -182,12 +182,12 @@ internal sealed class PeerMesh : IDisposable
         {
             try
             {
-                // Not an orderly end: a reset, as from a kernel that knows of no such connection.
+                // Close with RST instead of FIN, as a kernel does for an unknown connection.
                 socket.LingerState = new LingerOption(enable: true, seconds: 0);
             }
             catch (Exception e) when (e is ObjectDisposedException or SocketException)
             {
-                // It was closed before, or never connected.
+                // The socket is already closed, or never connected.
             }
 
             socket.Dispose();

@@ -2,12 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Proxies;
 
-/// <summary>Which process a loopback connection belongs to, as the kernel has it.</summary>
+/// <summary>Finds the process that owns a loopback connection, using /proc.</summary>
 internal static class SocketOwners
 {
-    /// <summary>
-    /// The sockets whose local port is <paramref name="port"/>, as they are called among a process's files.
-    /// </summary>
+    /// <summary>Returns the sockets with local port <paramref name="port"/>, named as in /proc/PID/fd.</summary>
     internal static HashSet<string> SocketsAt(int port)
     {
         var local = string.Create(CultureInfo.InvariantCulture, $":{port:X4}");
@@ -38,7 +36,7 @@ internal static class SocketOwners
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return false; // it ended, or closed a file while we looked
+            return false; // the process exited, or closed a file during the scan
         }
     }
 }

@@ -8,9 +8,11 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
 {
     internal bool IsEqual => Differences.Count == 0;
 
-    /// <summary>Compares; brokers that run may be in the middle of something, so stop them or ask again.</summary>
+    /// <summary>
+    /// Compares the replicas once. Running brokers may differ temporarily, so stop them first or retry.
+    /// </summary>
     /// <param name="dataDirs">The data directories of the brokers of one cluster.</param>
-    /// <param name="only">Null for all; otherwise which folders count, by name without the topic's id.</param>
+    /// <param name="only">Selects directories by name, without the topic id; null selects all.</param>
     internal static ReplicaComparison Of(IReadOnlyList<string> dataDirs, Predicate<string>? only = null)
     {
         var folders = new SortedDictionary<string, List<int>>(StringComparer.Ordinal);
@@ -54,8 +56,8 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
     }
 
     /// <summary>
-    /// Compares again and again until all are equal, and returns that comparison: brokers that run may elect a leader,
-    /// which adds an entry, at any moment after it.
+    /// Retries until all replicas are equal and returns that comparison. A later one could differ again, because
+    /// running brokers may elect a leader at any time, which appends an entry.
     /// </summary>
     /// <returns>The last comparison; unequal when time ran out.</returns>
     internal static ReplicaComparison WhenSettled(
@@ -66,10 +68,10 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
     {
         ReplicaComparison? last = null;
         Polling.Until(() => (last = Of(dataDirs, only)).IsEqual, atMost);
-        return last!; // it looks once at least
+        return last!; // the condition runs at least once
     }
 
-    /// <summary>The command line: prints what differs.</summary>
+    /// <summary>Runs the command-line comparison and prints the differences.</summary>
     /// <returns>The exit code: 0 when all replicas are equal.</returns>
     internal static int Run(IReadOnlyList<string> dataDirs)
     {
@@ -87,7 +89,7 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
 
     private static IEnumerable<string> Compare(string name, Dictionary<int, List<ReplicaEntry>> found)
     {
-        // A replica without entries has no line in the history, and is different all the same.
+        // An empty replica adds no events to the history, so check for it separately.
         if (found.Values.Any(f => f.Count == 0) && found.Values.Any(f => f.Count > 0))
         {
             return

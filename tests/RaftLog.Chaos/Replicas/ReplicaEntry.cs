@@ -1,4 +1,4 @@
 namespace RaftLog.Chaos.Replicas;
 
-/// <summary>One entry of a replica's log, with a fingerprint of all that has to be equal on every replica.</summary>
+/// <summary>A replica's log entry, with a fingerprint of the fields that must match on every replica.</summary>
 internal readonly record struct ReplicaEntry(long Index, int Term, byte Kind, long BaseOffset, long Fingerprint);

@@ -5,8 +5,8 @@ using RaftLog.Records;
 namespace RaftLog.Chaos.Replicas;
 
 /// <summary>
-/// Reads a replica's segments as docs/internals/log-format.md describes them, without the broker's own code and without
-/// touching a byte: so it also checks that document, and works on the files of a broker that runs.
+/// Parses a replica's segments according to docs/internals/log-format.md. It uses no broker code, so it also verifies
+/// that document. It is read-only, so it works while the broker is running.
 /// </summary>
 internal static class ReplicaFiles
 {
@@ -17,9 +17,7 @@ internal static class ReplicaFiles
     private static readonly byte[] Magic = "RLSEGMNT"u8.ToArray();
 
     /// <summary>All entries of the replica in a folder, in order.</summary>
-    /// <exception cref="InvalidDataException">
-    /// Something that should have been flushed is not as the format says.
-    /// </exception>
+    /// <exception cref="InvalidDataException">Data that should have been flushed does not match the format.</exception>
     internal static List<ReplicaEntry> Read(string folder)
     {
         var entries = new List<ReplicaEntry>();
@@ -96,8 +94,8 @@ internal static class ReplicaFiles
     }
 
     /// <summary>
-    /// Where gaps begin, and which no-ops have become part of them, depends on each replica's segments. So a run of
-    /// them within a term counts as one entry, at its end.
+    /// Merges consecutive gaps and no-ops within a term into one entry at the last index. Gap boundaries, and which
+    /// no-ops they absorb, depend on each replica's segment boundaries.
     /// </summary>
     private static void AddEmpty(List<ReplicaEntry> entries, long lastIndex, int term, long endOffset)
     {
@@ -113,8 +111,8 @@ internal static class ReplicaFiles
     }
 
     /// <summary>
-    /// Of all that is equal on every replica: the header without its CRC, its check and the flushed index, and the
-    /// payload.
+    /// Hashes the parts that match on every replica: the payload and the header, excluding the header's CRC, check
+    /// field and flushed index.
     /// </summary>
     private static long Fingerprint(byte[] header, byte[] payload)
     {

@@ -1,12 +1,12 @@
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>The last that a worker said of a transaction.</summary>
+/// <summary>The last state that a worker reported for a transaction.</summary>
 internal enum Outcome
 {
-    /// <summary>It never asked for a commit.</summary>
+    /// <summary>The worker never requested a commit.</summary>
     Open,
 
-    /// <summary>It asked for a commit and learned nothing: either end is right.</summary>
+    /// <summary>The worker requested a commit but got no result; both commit and abort are valid.</summary>
     InDoubt,
 
     Committed,
@@ -15,6 +15,6 @@ internal enum Outcome
 }
 
 /// <summary>A transaction, as its worker knows it.</summary>
-/// <param name="Results">How many records it has in all outputs together.</param>
-/// <param name="Outcome">How it ended.</param>
+/// <param name="Results">The transaction's record count across all output topics.</param>
+/// <param name="Outcome">The last reported state.</param>
 internal readonly record struct Attempt(int Results, Outcome Outcome);

@@ -4,8 +4,7 @@ using RaftLog.Chaos.Groups;
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// This program as a <see cref="Worker"/> with Confluent.Kafka, which speaks the first version of the transaction
-/// protocol.
+/// Runs this program as a <see cref="Worker"/> with Confluent.Kafka, which uses transaction protocol version 1.
 /// </summary>
 internal sealed class ConfluentWorker : IDisposable
 {
@@ -71,7 +70,7 @@ internal sealed class ConfluentWorker : IDisposable
     /// </summary>
     private bool IsStuck => Environment.TickCount64 > Volatile.Read(ref _stuckAtMs);
 
-    /// <summary>A client that is back soon after its brokers are.</summary>
+    /// <summary>Settings that make a client recover quickly after a broker outage.</summary>
     internal static ClientConfig ShortTimeoutConfig(string bootstrap) =>
         new()
         {
@@ -133,7 +132,7 @@ internal sealed class ConfluentWorker : IDisposable
         {
             Allow(TimeSpan.FromMilliseconds(2 * Pipeline.TimeoutMs));
 
-            // Also with a full batch: a member learns only here that its partitions are gone.
+            // Poll even when the batch is full: only polling reports revoked partitions.
             while (_consumer.Consume(_batch.Count == 0 ? PollMax : TimeSpan.Zero) is { } record)
             {
                 _batch.Add(record.TopicPartitionOffset);
@@ -146,7 +145,7 @@ internal sealed class ConfluentWorker : IDisposable
         }
     }
 
-    /// <summary>After an abort the batch stays, for the next transaction.</summary>
+    /// <summary>Runs one transaction. An aborted batch is kept for the next transaction.</summary>
     private void Transact(string transaction, bool commits)
     {
         _producer.BeginTransaction();

@@ -1,25 +1,28 @@
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// What the workers do, whatever their client: each group turns every record of the input into one <see cref="Result"/>
-/// in each output, in the partition <c>offset % Partitions</c>. So all workers' transactions interleave in all
-/// partitions. <c>Clients/JavaWorker.java</c> has the same figures.
+/// Defines the workload for all client libraries. Each group transforms every input record into one
+/// <see cref="Result"/> per output topic, in partition <c>offset % Partitions</c>, so all workers' transactions
+/// interleave in all partitions. <c>Clients/JavaWorker.java</c> duplicates these constants.
 /// </summary>
 internal static class Pipeline
 {
     internal const string Input = "input";
     internal const string Plain = "plain";
 
-    /// <summary>An aborted result has the key of the committed one, which has to stay.</summary>
+    /// <summary>
+    /// The compacted output topic. An aborted result shares its key with the committed result, which compaction must
+    /// keep.
+    /// </summary>
     internal const string Compacted = "compacted";
 
-    /// <summary>Of each of the three topics.</summary>
+    /// <summary>The partition count of each of the three topics.</summary>
     internal const int Partitions = 3;
 
-    /// <summary>Of a transaction, and of a member's session.</summary>
+    /// <summary>The transaction timeout and the session timeout.</summary>
     internal const int TimeoutMs = 3000;
 
-    /// <summary>How long a transaction stays open with all written, so that faults can meet it there.</summary>
+    /// <summary>The time that a transaction stays open after its last write, so that faults can hit it.</summary>
     internal const int HoldMs = 100;
 
     internal static IReadOnlyList<string> Outputs { get; } = [Plain, Compacted];

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>A record that a worker made, where a reader found it.</summary>
-/// <param name="Topic">One of the outputs.</param>
-/// <param name="Partition">Of that topic.</param>
-/// <param name="Offset">In that partition.</param>
-/// <param name="Group">Of the worker.</param>
-/// <param name="InputPartition">Of the record that it was made from.</param>
-/// <param name="InputOffset">Likewise.</param>
-/// <param name="Transaction">What its worker calls the transaction; unique over the run.</param>
+/// <summary>A worker's output record and the position at which it was consumed.</summary>
+/// <param name="Topic">The output topic.</param>
+/// <param name="Partition">The output partition.</param>
+/// <param name="Offset">The output offset.</param>
+/// <param name="Group">The worker's consumer group.</param>
+/// <param name="InputPartition">The input record's partition.</param>
+/// <param name="InputOffset">The input record's offset.</param>
+/// <param name="Transaction">The worker's name for the transaction; unique within the run.</param>
 internal sealed record Result(
     string Topic,
     int Partition,
@@ -24,7 +24,9 @@ internal sealed record Result(
     internal (string Group, int InputPartition, string Topic, int Partition) Route =>
         (Group, InputPartition, Topic, Partition);
 
-    /// <summary>From a record with the key <c>GROUP PARTITION OFFSET</c>, whose value names the transaction.</summary>
+    /// <summary>
+    /// Parses a record whose key is <c>GROUP PARTITION OFFSET</c> and whose value is the transaction name.
+    /// </summary>
     internal static Result Of(Confluent.Kafka.ConsumeResult<string, string> record) =>
         record.Message.Key.Split(' ') is [var group, var partition, var offset]
             ? new Result(

@@ -27,14 +27,12 @@ internal sealed class ResultReader : IAsyncDisposable
 
     internal IReadOnlyCollection<Result> Results => _results;
 
-    /// <summary>
-    /// True when every route of a group has brought a result for this offset of the input, or a later one.
-    /// </summary>
+    /// <summary>True when every route of a group has delivered a result at or beyond this input offset.</summary>
     internal bool HasPassed(string group, long inputOffset) =>
         _routes.Count(route => route.Key.Group == group && route.Value >= inputOffset)
         == Pipeline.Partitions * Pipeline.Outputs.Count * Pipeline.Partitions;
 
-    /// <summary>True when it has read all partitions of a topic to these ends.</summary>
+    /// <summary>True when the reader has reached these end offsets on all partitions of a topic.</summary>
     internal bool HasReached(string topic, IEnumerable<long> ends) =>
         ends.Index().All(end => _ends.GetValueOrDefault(new TopicPartition(topic, end.Index)) >= end.Item);
 

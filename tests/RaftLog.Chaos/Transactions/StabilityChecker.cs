@@ -1,12 +1,13 @@
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// Judges how long offsets stay unstable. What was there at some moment belongs to transactions that had begun by then,
-/// so it has to be stable one timeout later. If brokers are out at that time, it has to be when they are back.
+/// Checks how long offsets stay unstable. An offset seen in a sample belongs to a transaction that had already begun,
+/// so it must be stable one transaction timeout later. A deadline that falls in a broker outage moves to the end of the
+/// outage.
 /// </summary>
-/// <param name="timeout">Of every transaction.</param>
-/// <param name="grace">What a coordinator may take to notice a timeout and to have its markers written.</param>
-/// <param name="outages">From each fault of brokers until the cluster was whole again, in the order of time.</param>
+/// <param name="timeout">The transaction timeout.</param>
+/// <param name="grace">The time allowed for a coordinator to detect a timeout and write the markers.</param>
+/// <param name="outages">The intervals from each broker fault to full recovery, in chronological order.</param>
 internal sealed class StabilityChecker(
     TimeSpan timeout,
     TimeSpan grace,
@@ -29,7 +30,7 @@ internal sealed class StabilityChecker(
                 .Select(static last => new TransactionFinding(TransactionAnomaly.StandsStill, $"{last}")),
         ];
 
-    /// <summary>The longest that anything was seen unstable while no broker was out.</summary>
+    /// <summary>Returns the longest time that an offset was seen unstable outside broker outages.</summary>
     internal TimeSpan Longest(IReadOnlyCollection<StableSample> samples) =>
         Waits(samples)
             .Where(wait => !outages.Any(outage => outage.From < wait.Still.AskedAt && outage.To > wait.Since))

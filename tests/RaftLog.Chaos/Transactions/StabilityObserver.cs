@@ -7,7 +7,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// Asks every broker, all the time, how far the partitions that it leads and the groups that it coordinates are stable.
+/// Continuously polls every broker for the stable offsets of the partitions that it leads and the groups that it
+/// coordinates.
 /// </summary>
 internal sealed class StabilityObserver : IAsyncDisposable
 {
@@ -41,15 +42,15 @@ internal sealed class StabilityObserver : IAsyncDisposable
 
     private static IEnumerable<int> Partitions => Enumerable.Range(0, Pipeline.Partitions);
 
-    /// <summary>What was last told of a topic or a group, by partition.</summary>
+    /// <summary>Returns the latest sample for each partition of a topic or group.</summary>
     internal IEnumerable<StableSample> Newest(string name) =>
         Partitions.Select(partition => _newest.GetValueOrDefault($"{name}-{partition}"));
 
-    /// <summary>True when a question about everything was answered that was asked after that time.</summary>
+    /// <summary>True when every partition and group has a sample that was requested after the given time.</summary>
     internal bool HasSeenAll(TimeSpan since) =>
         _topics.Concat(_groups).SelectMany(Newest).All(sample => sample.AskedAt > since);
 
-    /// <summary>True when, beyond that, nothing was unstable.</summary>
+    /// <summary>True when every partition and group was sampled after the given time and is stable.</summary>
     internal bool IsAllStable(TimeSpan since) =>
         HasSeenAll(since) && !_newest.Values.Any(static sample => sample.IsHeld);
 
@@ -79,7 +80,7 @@ internal sealed class StabilityObserver : IAsyncDisposable
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
-                // It is dead, or does not answer.
+                // The broker is down or not responding.
             }
 
             await Polling.HoldAsync(BetweenRounds, CancellationToken.None);

@@ -1,32 +1,31 @@
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// What must not happen to those who consume, transform and produce in transactions. All readers are
-/// <c>read_committed</c>.
+/// Violations of the guarantees for transactional consume-transform-produce. All readers use <c>read_committed</c>.
 /// </summary>
 internal enum TransactionAnomaly
 {
     /// <summary>An output lacks a group's result for a record of the input.</summary>
     Missing,
 
-    /// <summary>An output has two of them.</summary>
+    /// <summary>An output has two results from one group for the same input record.</summary>
     Doubled,
 
-    /// <summary>
-    /// A partition has a group's results for one partition of the input in another order than the input.
-    /// </summary>
+    /// <summary>An output partition has a group's results for one input partition out of input order.</summary>
     Reordered,
 
-    /// <summary>A reader got a record of a transaction that was aborted, or whose commit nobody asked for.</summary>
+    /// <summary>
+    /// A reader received a record of a transaction that was aborted, or whose commit was never requested.
+    /// </summary>
     AbortedVisible,
 
     /// <summary>Only some records of a transaction can be read.</summary>
     Torn,
 
-    /// <summary>None can be read, and its commit was acknowledged.</summary>
+    /// <summary>A transaction's commit was acknowledged, but none of its records can be read.</summary>
     CommitLost,
 
-    /// <summary>Who read a partition during the faults got something else than who read it afterwards.</summary>
+    /// <summary>The read during the faults and the final read returned different records for a partition.</summary>
     ReadersDisagree,
 
     /// <summary>
@@ -34,6 +33,6 @@ internal enum TransactionAnomaly
     /// </summary>
     UnstableTooLong,
 
-    /// <summary>When all workers are gone, something is still unstable.</summary>
+    /// <summary>An offset is still unstable after all workers have exited.</summary>
     StandsStill,
 }

@@ -1,6 +1,6 @@
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>Holds what readers got against the input and against what workers were told.</summary>
+/// <summary>Checks the consumed results against the input and the transaction outcomes that workers reported.</summary>
 internal static class TransactionChecker
 {
     internal static List<TransactionFinding> Check(TransactionHistory history) =>

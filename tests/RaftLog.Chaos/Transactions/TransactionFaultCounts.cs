@@ -1,10 +1,12 @@
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>How often each thing happens in a run of the transactions suite.</summary>
-/// <param name="Absences">A worker is out until its transaction has timed out and another has its partitions.</param>
-/// <param name="OfBrokers">A coordinator or a leader is out for longer than an election takes.</param>
-/// <param name="OfWorkers">A worker is out at the same time; at most as many.</param>
-/// <param name="PowerCuts">Of all brokers. One kill -9 of all comes before them.</param>
+/// <summary>The number of faults of each kind in a run of the transactions suite.</summary>
+/// <param name="Absences">
+/// Worker outages that last until the transaction times out and another worker takes over the partitions.
+/// </param>
+/// <param name="OfBrokers">Coordinator or leader outages that last longer than an election.</param>
+/// <param name="OfWorkers">The number of those broker outages that coincide with a worker outage.</param>
+/// <param name="PowerCuts">Full-cluster power cuts, preceded by one full-cluster SIGKILL.</param>
 internal sealed record TransactionFaultCounts(int Absences, int OfBrokers, int OfWorkers, int PowerCuts)
 {
     internal int Total => Absences + OfBrokers + OfWorkers + 1 + PowerCuts;

@@ -1,6 +1,6 @@
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>What is done to a worker or a broker.</summary>
+/// <summary>A fault to inject into a worker or a broker.</summary>
 internal enum TransactionFaultKind
 {
     /// <summary>kill -9.</summary>
@@ -9,6 +9,6 @@ internal enum TransactionFaultKind
     /// <summary>SIGSTOP.</summary>
     Freeze,
 
-    /// <summary>It runs, and its network does not.</summary>
+    /// <summary>Network isolation; the process keeps running.</summary>
     Cut,
 }

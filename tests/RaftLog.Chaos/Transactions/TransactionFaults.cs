@@ -4,9 +4,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>
-/// Brings faults upon workers and brokers, each while a transaction is under way, and notes when brokers were out.
-/// </summary>
+/// <summary>Injects worker and broker faults during open transactions, and records the broker outages.</summary>
 internal sealed class TransactionFaults(
     ChaosCluster cluster,
     ClusterView view,
@@ -17,8 +15,8 @@ internal sealed class TransactionFaults(
 )
 {
     /// <summary>
-    /// A fault comes this close to the moment at which a worker ends a transaction: before the commit, during it, or
-    /// early in the next.
+    /// The maximum time between a fault and the end of a transaction. The fault hits before the commit, during it, or
+    /// early in the next transaction.
     /// </summary>
     private const int SpreadMs = 20;
 
@@ -29,8 +27,8 @@ internal sealed class TransactionFaults(
 
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Outages => _outages;
 
-    /// <param name="counts">Of the faults.</param>
-    /// <param name="awaitProgress">Returns when what is written to the input from now on comes out.</param>
+    /// <param name="counts">The fault counts.</param>
+    /// <param name="awaitProgress">Blocks until newly produced input reaches the outputs.</param>
     internal async Task RunAsync(TransactionFaultCounts counts, Action awaitProgress)
     {
         var shift = random.Next(Harms.Length * workforce.Workers.Count);
@@ -72,7 +70,9 @@ internal sealed class TransactionFaults(
         return Task.CompletedTask;
     }
 
-    /// <summary>Nine kinds: each harm to each of the brokers that a worker's transaction depends on.</summary>
+    /// <summary>
+    /// Injects one of nine combinations: each fault kind on each broker that a worker's transaction depends on.
+    /// </summary>
     private async Task HarmBrokerAsync(int kind, Worker worker, TransactionFaultKind? ofWorker)
     {
         var partition = random.Next(Pipeline.Partitions);
@@ -92,7 +92,7 @@ internal sealed class TransactionFaults(
         if (ofWorker is not null)
             Say($"{ofWorker} {worker.Name}");
 
-        // A successor fences its predecessor while the brokers are still at their elections.
+        // The restarted worker fences its predecessor while leader elections are still in progress.
         if (ofWorker == TransactionFaultKind.Kill)
             endOfWorker?.Invoke();
         Polling.Rest(TimeSpan.FromMilliseconds(random.Next(1300, 1800)));
@@ -131,8 +131,8 @@ internal sealed class TransactionFaults(
     }
 
     /// <summary>
-    /// The first time by kill -9, after which they come back on disks that can lose power: all that was not synced, or
-    /// some of it.
+    /// Crashes all brokers. The first crash uses SIGKILL, after which the brokers restart on disks that simulate power
+    /// cuts by losing some or all unsynced data.
     /// </summary>
     private async Task EndAllAsync(int number)
     {
@@ -157,7 +157,7 @@ internal sealed class TransactionFaults(
 
     private async Task AwaitWholeAsync(TimeSpan outFrom)
     {
-        // Metadata alone will not do: brokers that have just started name leaders who are not elected yet.
+        // Metadata is not enough: brokers that have just started report leaders that are not yet elected.
         var back = clock.Elapsed;
         if (
             !await Polling.UntilAsync(

@@ -1,11 +1,11 @@
 namespace RaftLog.Chaos.Transactions;
 
-/// <summary>What was written and read in a run.</summary>
-/// <param name="Groups">Those who worked.</param>
-/// <param name="InputEnds">How many records each partition of the input has.</param>
+/// <summary>The transactions and reads of a run.</summary>
+/// <param name="Groups">The workers' consumer groups.</param>
+/// <param name="InputEnds">The record count of each input partition.</param>
 /// <param name="Attempts">All transactions, by their names.</param>
-/// <param name="Live">What a reader got during the run, in its order.</param>
-/// <param name="Final">What another got after it.</param>
+/// <param name="Live">The results consumed during the run, in delivery order.</param>
+/// <param name="Final">The results consumed by a second reader after the run.</param>
 internal sealed record TransactionHistory(
     IReadOnlyList<string> Groups,
     IReadOnlyList<long> InputEnds,

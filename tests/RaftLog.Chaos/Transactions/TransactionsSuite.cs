@@ -5,9 +5,9 @@ using RaftLog.Chaos.Groups;
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// Workers consume, transform and produce in transactions on a cluster of three processes, under
-/// <see cref="TransactionFaults"/>. What readers got is judged by <see cref="TransactionChecker"/>, how long they had
-/// to wait by <see cref="StabilityChecker"/>, whose grace the slack multiplies.
+/// Runs transactional consume-transform-produce workers on three brokers under <see cref="TransactionFaults"/>.
+/// <see cref="TransactionChecker"/> verifies the results, and <see cref="StabilityChecker"/> verifies how long offsets
+/// stay unstable. The slack multiplies the grace period.
 /// </summary>
 internal sealed class TransactionsSuite(
     IReadOnlyList<string> broker,
@@ -46,11 +46,11 @@ internal sealed class TransactionsSuite(
     {
         Console.WriteLine($"transactions: {counts.Total} faults, seed {seed}, from {DateTime.UtcNow:HH:mm:ss.f}");
 
-        // The proxies share the pool with waits that block.
+        // The proxies share the thread pool with blocking waits.
         ThreadPool.SetMinThreads(workerThreads: 8, completionPortThreads: 1);
 
-        // Workers and hosts live for seconds, under a light load: optimizing their code and spinning would cost more
-        // than their work.
+        // Workers and hosts run for seconds under light load, so tiered recompilation and spin-waiting would cost more
+        // CPU time than their work.
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCounting", "0");
         Environment.SetEnvironmentVariable("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
         using var cluster = new ChaosCluster(broker, 3, Settings);

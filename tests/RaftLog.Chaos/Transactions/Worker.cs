@@ -5,19 +5,19 @@ using System.Globalization;
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// One transactional id and static member of a group, through all the processes that bear its name: <c>PROGRAM
-/// BOOTSTRAP GROUP NAME LIFE</c>. Such a program does the work of the <see cref="Pipeline"/>, aborts every fifth
-/// transaction, and ends when its input does.
+/// One transactional id and static group member, across process restarts. The command line is
+/// <c>PROGRAM BOOTSTRAP GROUP NAME LIFE</c>. The program runs the <see cref="Pipeline"/>, aborts every fifth
+/// transaction, and exits when stdin closes.
 /// </summary>
 /// <remarks>
-/// It says what it is about to do before it does it, so that a kill -9 hides nothing:
+/// The worker prints each step before performing it, so that SIGKILL cannot hide a step:
 /// <code>
-/// B TRANSACTION RESULTS   it begins one with so many records
-/// W TRANSACTION           records and positions are written
+/// B TRANSACTION RESULTS   it begins a transaction with RESULTS records
+/// W TRANSACTION           records and offsets are written
 /// C TRANSACTION           it is about to commit
 /// K TRANSACTION           the commit was acknowledged
 /// A TRANSACTION           an abort was acknowledged
-/// R ERROR TEXT            its clients gave up, and it makes new ones
+/// R ERROR TEXT            its clients failed and are recreated
 /// </code>
 /// </remarks>
 internal sealed class Worker(IReadOnlyList<string> command, string group, string name, TextWriter log) : IDisposable
@@ -34,7 +34,7 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
 
     internal IReadOnlyDictionary<string, Attempt> Attempts => _attempts;
 
-    /// <summary>The errors at which its clients gave up.</summary>
+    /// <summary>The errors that made the worker recreate its clients.</summary>
     internal IEnumerable<string> Restarts => _restarts;
 
     internal bool HasEndedByItself { get; private set; }
@@ -43,14 +43,14 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
     {
         var start = new ProcessStartInfo(command[0], [.. command.Skip(1), group, name, $"{++_lives}"]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
-        _process = Process.Start(start)!; // not a shell's
+        _process = Process.Start(start)!; // null only with UseShellExecute
         _process.OutputDataReceived += (_, line) => Hear(line.Data);
         _process.ErrorDataReceived += (_, line) => Note(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>Returns when its next transaction has written everything, and is still open.</summary>
+    /// <summary>Waits until the worker's next transaction has finished writing and is still open.</summary>
     internal void AwaitOpenTransaction(TimeSpan atMost)
     {
         _written.Reset();
@@ -64,7 +64,7 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
             Signals.Send(_process.Id, signal);
     }
 
-    /// <summary>kill -9; all that it wrote has been heard when this returns.</summary>
+    /// <summary>Sends SIGKILL and waits until all of the process's output has been read.</summary>
     internal void Kill()
     {
         using var process = _process;

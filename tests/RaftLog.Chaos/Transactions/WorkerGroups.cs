@@ -4,8 +4,8 @@ using RaftLog.Chaos.Proxies;
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>
-/// A group of two workers for each client that the machine has. Each worker reaches the brokers through proxies and
-/// listeners of its own.
+/// A group of two workers for each installed client library. Each worker reaches the brokers through dedicated proxies
+/// and listeners.
 /// </summary>
 internal sealed class WorkerGroups : IDisposable
 {
@@ -16,7 +16,9 @@ internal sealed class WorkerGroups : IDisposable
     private readonly TextWriter _log;
     private readonly Dictionary<Worker, PeerMesh> _networks = [];
 
-    /// <summary>Starts nobody. The cluster must not run yet: it gets more listeners.</summary>
+    /// <summary>
+    /// Creates the workers without starting them. Adds listeners, so the cluster must not be running yet.
+    /// </summary>
     internal WorkerGroups(ChaosCluster cluster, Verdict verdict)
     {
         _brokers = cluster.Count;
@@ -62,10 +64,10 @@ internal sealed class WorkerGroups : IDisposable
 
     internal IReadOnlyList<string> Groups { get; }
 
-    /// <summary>The clients in turn.</summary>
+    /// <summary>All workers, alternating between client libraries.</summary>
     internal List<Worker> Workers { get; } = [];
 
-    /// <summary>Does that to a worker, and returns what ends it.</summary>
+    /// <summary>Injects a fault into a worker and returns an action that ends the fault.</summary>
     internal Action Inflict(TransactionFaultKind harm, Worker worker, Random random)
     {
         switch (harm)
@@ -77,7 +79,7 @@ internal sealed class WorkerGroups : IDisposable
                 worker.Signal(Signals.Stop);
                 return () => worker.Signal(Signals.Continue);
             default:
-                // Either its requests arrive late, or they take effect and it does not learn of it.
+                // Hold either the requests, which then arrive late, or the responses to requests that took effect.
                 var (mesh, holdsRequests) = (_networks[worker], random.Next(2) == 0);
                 for (var broker = 0; broker < _brokers; broker++)
                     (holdsRequests ? mesh[mesh.Client, broker] : mesh[broker, mesh.Client]).Cut();
@@ -99,7 +101,7 @@ internal sealed class WorkerGroups : IDisposable
         _log.Dispose();
     }
 
-    /// <summary>The command that runs the worker; null when the machine lacks something for it.</summary>
+    /// <summary>Compiles the Java worker and returns its command line; null if a prerequisite is missing.</summary>
     private static string[]? CompileJava(string folder)
     {
         if (Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") is not { Length: > 0 } kafka)

@@ -3,7 +3,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Exchange.Clients;
 
-/// <summary>librdkafka, by its .NET binding.</summary>
+/// <summary>librdkafka, through its .NET binding.</summary>
 internal sealed class ConfluentClient(string bootstrap) : ExchangeClient
 {
     internal override string Name => "Confluent.Kafka";
@@ -28,7 +28,7 @@ internal sealed class ConfluentClient(string bootstrap) : ExchangeClient
                     headers.Add(header.Key, header.Value);
                 return producer.ProduceAsync(
                     new TopicPartition(topic, 0),
-                    // samples have one
+                    // Every sample has a timestamp.
                     new Message<byte[]?, byte[]?>
                     {
                         Key = record.Key,

@@ -7,16 +7,16 @@ internal abstract class ExchangeClient
 {
     internal abstract string Name { get; }
 
-    /// <summary>Why it can't be used on this machine; null when it can.</summary>
+    /// <summary>The reason that the client is unavailable on this machine; null if it is available.</summary>
     internal virtual string? Lacks => null;
 
-    /// <summary>What it can write, and what of a record it can read.</summary>
+    /// <summary>The sample records that this client can write and read.</summary>
     internal virtual IReadOnlyList<ExchangedRecord> Records => Samples.All;
 
-    /// <summary>The codecs that it has.</summary>
+    /// <summary>The supported compression codecs.</summary>
     internal virtual IReadOnlyList<CompressionCodec> Codecs { get; } = Enum.GetValues<CompressionCodec>();
 
-    /// <summary>False for one that leaves the time to its library.</summary>
+    /// <summary>False if the client cannot set record timestamps explicitly.</summary>
     internal virtual bool SetsTimestamps => true;
 
     internal abstract Task WriteAsync(string topic, CompressionCodec codec, IReadOnlyList<ExchangedRecord> records);

@@ -4,7 +4,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Exchange.Clients;
 
-/// <summary>Kafka's own client, by its console tools.</summary>
+/// <summary>Kafka's Java client, through the console tools.</summary>
 internal sealed class JavaClient(string bootstrap) : ExchangeClient
 {
     private const string Nothing = "<null>";

@@ -39,12 +39,12 @@ internal sealed class KcatClient(string bootstrap) : ExchangeClient
                 "-X",
                 "acks=all",
             ];
-            // samples of text have one
+            // Header values in the text samples are never null.
             foreach (var header in record.Headers)
                 arguments.AddRange(["-H", $"{header.Key}={Encoding.UTF8.GetString(header.Value!)}"]);
             var value = record.Value is { } bytes ? Encoding.UTF8.GetString(bytes) : "";
 
-            // With -Z, nothing behind the separator is a tombstone.
+            // With -Z, an empty value after the separator is a tombstone.
             if (record.Key is { } key)
                 await Tool.RunAsync(
                     "kcat",
@@ -69,7 +69,7 @@ internal sealed class KcatClient(string bootstrap) : ExchangeClient
             at = Array.IndexOf(output, (byte)'\n', at) + 1;
             var key = Take(head[1]);
             var value = Take(head[2]);
-            at++; // the line's end
+            at++; // skip the newline
             records.Add(
                 new ExchangedRecord(key, value, long.Parse(head[0], CultureInfo.InvariantCulture), HeadersIn(head[3]))
             );

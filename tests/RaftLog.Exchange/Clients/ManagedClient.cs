@@ -3,7 +3,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Exchange.Clients;
 
-/// <summary>RaftLog.Client, which all others are held against.</summary>
+/// <summary>RaftLog.Client, which every other client is tested against.</summary>
 internal sealed class ManagedClient(RaftLogClient client) : ExchangeClient
 {
     internal override string Name => "RaftLog.Client";
@@ -17,7 +17,7 @@ internal sealed class ManagedClient(RaftLogClient client) : ExchangeClient
         await using var producer = client.CreateProducer<byte[], byte[]>(new() { Compression = codec });
         foreach (var record in records)
         {
-            // The producer writes null as null. All samples have a time.
+            // The producer preserves nulls. Every sample has a timestamp.
             var time = DateTimeOffset.FromUnixTimeMilliseconds(record.Timestamp!.Value);
             await producer.EnqueueAsync(
                 topic,

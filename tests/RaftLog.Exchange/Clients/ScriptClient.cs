@@ -4,13 +4,14 @@ using RaftLog.Records;
 namespace RaftLog.Exchange.Clients;
 
 /// <summary>
-/// A client of another language: <c>SCRIPT write|read BOOTSTRAP TOPIC CODEC|COUNT</c> takes and gives lines of JSON.
+/// A client in another language, run as <c>SCRIPT write|read BOOTSTRAP TOPIC CODEC|COUNT</c>. The script reads and
+/// prints JSON lines.
 /// </summary>
 /// <param name="name">The client.</param>
-/// <param name="lacks">Why it can't be used; null when it can.</param>
+/// <param name="lacks">The reason that the client is unavailable on this machine; null if it is available.</param>
 /// <param name="bootstrap">The broker.</param>
-/// <param name="codecs">Those that it has.</param>
-/// <param name="command">What runs the script, and its path.</param>
+/// <param name="codecs">The supported compression codecs.</param>
+/// <param name="command">The interpreter and the script's path.</param>
 internal sealed class ScriptClient(
     string name,
     string? lacks,

@@ -3,7 +3,7 @@ using Confluent.Kafka.Admin;
 
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>How the checks themselves write and read: text, by Confluent.Kafka.</summary>
+/// <summary>Produces and consumes text records for the checks, using Confluent.Kafka.</summary>
 internal sealed record Broker(string Bootstrap)
 {
     internal async Task CreateTopicAsync(string topic, int partitions = 1, Dictionary<string, string>? configs = null)
@@ -19,7 +19,7 @@ internal sealed record Broker(string Bootstrap)
         ]);
     }
 
-    /// <summary>Its transactions never time out within a run.</summary>
+    /// <summary>Creates a producer whose transactions never time out within a run.</summary>
     internal IProducer<string, string?> Producer(string? transactionalId = null)
     {
         var config = new ProducerConfig
@@ -37,8 +37,8 @@ internal sealed record Broker(string Bootstrap)
         return producer;
     }
 
-    /// <summary>Partition 0 from its beginning, without end; null whenever the reader has caught up.</summary>
-    /// <exception cref="TimeoutException">Nothing comes.</exception>
+    /// <summary>Consumes partition 0 from the beginning, indefinitely. Yields null at each partition EOF.</summary>
+    /// <exception cref="TimeoutException">The consumer received nothing in time.</exception>
     internal IEnumerable<Line?> Follow(string topic, IsolationLevel isolation)
     {
         var config = new ConsumerConfig

@@ -4,8 +4,9 @@ using Confluent.Kafka;
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// Compaction takes the first batches of a topic, the beginning, middle and end of others, tombstones, and an aborted
-/// transaction at the very end. Readers get the latest of each key at its old offset, and then what is written next.
+/// Compaction removes a topic's first batches, records at the start, middle and end of other batches, tombstones, and a
+/// trailing aborted transaction. Consumers must receive each key's latest record at its original offset, followed by
+/// new records.
 /// </summary>
 internal static class CompactedTopic
 {
@@ -48,7 +49,7 @@ internal static class CompactedTopic
         using var audience = new FollowerSet(followers, topic);
         await audience.ExpectAsync(kept);
 
-        // A key of its own and no abort: a reader that is slower than delete.retention.ms is promised nothing.
+        // Use a new key and no abort: a consumer that lags by more than delete.retention.ms has no guarantees.
         if (inTransactions)
             producer.BeginTransaction();
         var next = await Line.WriteAsync(producer, topic, [100], "next");

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>This program as a <see cref="Follower"/>.</summary>
+/// <summary>Runs this program as a <see cref="Follower"/>.</summary>
 internal static class ConfluentFollower
 {
     internal const string Mode = "follow";

@@ -4,9 +4,9 @@ namespace RaftLog.Exchange.Transactions;
 /// A client's program that prints each record of a topic as a <see cref="Line"/>, from the beginning until it is
 /// killed.
 /// </summary>
-/// <param name="Name">Of the client.</param>
-/// <param name="Lacks">Why it can't be used on this machine; null when it can.</param>
-/// <param name="Command">All but the topic, which comes last.</param>
+/// <param name="Name">The client's name.</param>
+/// <param name="Lacks">The reason that the client is unavailable on this machine; null if it is available.</param>
+/// <param name="Command">The command line without its last argument, the topic.</param>
 internal sealed record Follower(string Name, string? Lacks, params string[] Command)
 {
     private const string SystemPython = "/usr/bin/python3";

@@ -1,6 +1,6 @@
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>Followers of one topic, who all have to print the same.</summary>
+/// <summary>Consumer processes on one topic that must all print the same records.</summary>
 internal sealed class FollowerSet(IEnumerable<Follower> followers, string topic) : IDisposable
 {
     private readonly List<RunningProgram> _programs =
@@ -8,7 +8,7 @@ internal sealed class FollowerSet(IEnumerable<Follower> followers, string topic)
         .. followers.Select(follower => new RunningProgram(follower.Name, [.. follower.Command, topic])),
     ];
 
-    /// <summary>Each prints exactly these next.</summary>
+    /// <summary>Asserts that each consumer prints exactly these lines next.</summary>
     internal async Task ExpectAsync(IEnumerable<Line> lines)
     {
         foreach (var line in lines)

@@ -1,9 +1,9 @@
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// Two producers take turns: one begins a transaction, the other commits one inside it, and only after a while the
-/// first aborts. Readers who wait at the end get nothing until then, and then the committed records. Readers who come
-/// afterwards get the same.
+/// Two producers take turns: one begins a transaction, the other commits a transaction meanwhile, and the first aborts
+/// after a delay. Tailing consumers receive nothing until the abort, and then the committed records. Consumers that
+/// start later receive the same records.
 /// </summary>
 internal static class LateAborts
 {

@@ -23,6 +23,6 @@ internal sealed record Line(long Offset, string Key, string? Value)
             })
         );
 
-    /// <summary>As a <see cref="Follower"/> prints it.</summary>
+    /// <summary>Formats the record as a <see cref="Follower"/> prints it.</summary>
     public override string ToString() => $"Offset:{Offset}\t{Key}\t{Value ?? "NULL"}";
 }

@@ -2,9 +2,7 @@ using System.Diagnostics;
 
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>
-/// A program that runs until it is disposed of, by kill -9. What it complains of goes where our own errors go.
-/// </summary>
+/// <summary>A child process that inherits stderr and is killed with SIGKILL on disposal.</summary>
 internal sealed class RunningProgram : IDisposable
 {
     private readonly string _name;
@@ -13,7 +11,7 @@ internal sealed class RunningProgram : IDisposable
     internal RunningProgram(string name, params string[] command)
     {
         _name = name;
-        // not a shell's
+        // Process.Start returns null only with UseShellExecute.
         _process = Process.Start(
             new ProcessStartInfo(command[0], command[1..])
             {
@@ -24,10 +22,10 @@ internal sealed class RunningProgram : IDisposable
         NextLine = _process.StandardOutput.ReadLineAsync();
     }
 
-    /// <summary>Null when it has ended.</summary>
+    /// <summary>The next output line; null once the process has exited.</summary>
     internal Task<string?> NextLine { get; private set; }
 
-    /// <exception cref="InvalidOperationException">It prints something else next, or nothing.</exception>
+    /// <exception cref="InvalidOperationException">The next output line is different or missing.</exception>
     internal async Task ExpectAsync(string expected)
     {
         await ((Task)NextLine).WaitAsync(Tool.TimeMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

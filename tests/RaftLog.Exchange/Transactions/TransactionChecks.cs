@@ -1,8 +1,6 @@
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>
-/// Everything that other people's programs have to get of transactions and compaction, at a new broker.
-/// </summary>
+/// <summary>Runs the transaction and compaction checks for third-party programs against a new broker.</summary>
 internal static class TransactionChecks
 {
     internal static async Task<int> RunAsync(string bootstrap, string scripts)

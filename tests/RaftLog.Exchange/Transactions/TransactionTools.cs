@@ -5,8 +5,8 @@ using Confluent.Kafka;
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// An operator finds the transaction that holds a partition back, and aborts it there; and chooses the protocol of
-/// transactions.
+/// Uses Kafka's tools to find and abort a transaction that blocks a partition, and to set the transaction protocol
+/// version.
 /// </summary>
 internal sealed class TransactionTools(Broker broker, Checks checks)
 {

@@ -36,7 +36,7 @@ internal static class WordCount
             await WriteAsync(Sentences());
             ExpectCounts(broker, written);
 
-            // Whatever was counted twice at the end would come before these.
+            // Sentinel records: any duplicate counts at the end would arrive before these.
             await WriteAsync([
                 ["end"],
                 ["end"],

@@ -7,8 +7,8 @@ using Streamiz.Kafka.Net.Table;
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// This program as a Streamiz application that counts words exactly once: through a repartition topic, into a store in
-/// memory with a compacted changelog. It ends when its input does.
+/// Runs this program as an exactly-once Streamiz word count, with a repartition topic and an in-memory store backed by
+/// a compacted changelog. Exits when stdin closes.
 /// </summary>
 internal static class WordCounter
 {
@@ -17,7 +17,8 @@ internal static class WordCounter
     internal const string Counts = "counts";
 
     /// <summary>
-    /// With a file of this name in its folder it says so and hangs, right after it has sent the count of this word.
+    /// If its directory has a file of this name, the application prints a notice and hangs right after sending this
+    /// word's count.
     /// </summary>
     internal const string Trap = "trap";
 
@@ -35,8 +36,8 @@ internal static class WordCounter
             SessionTimeoutMs = 3000,
             HeartbeatIntervalMs = 300,
 
-            // A successor in an empty folder has another transactional id, and fences nobody: what was left open has to
-            // time out.
+            // A successor in an empty directory has a different transactional id and does not fence its predecessor, so
+            // the open transaction must time out.
             TransactionTimeoutMs = 10_000,
             StateDir = folder,
             Logger = logging,

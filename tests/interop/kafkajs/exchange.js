@@ -11,7 +11,7 @@ const kafka = new Kafka({ brokers: [bootstrap], ...login, logLevel: logLevel.NOT
 const decode = (text) => (text === null ? null : Buffer.from(text, 'base64'))
 const encode = (data) => (data === null ? null : Buffer.from(data).toString('base64'))
 
-// kafkajs has one entry for each name; a name that comes again has a list.
+// kafkajs has one entry per header name; a repeated name maps to a list of values.
 function group(headers) {
   const grouped = {}
   for (const [name, value] of headers) (grouped[name] ??= []).push(decode(value))

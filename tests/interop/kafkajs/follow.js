@@ -1,4 +1,5 @@
-// kafkajs prints the committed records of a topic as Kafka's console consumer does, until it is killed; for tests/RaftLog.Exchange.
+// kafkajs prints the committed records of a topic as Kafka's console consumer does, until it is killed; for
+// tests/RaftLog.Exchange.
 //   follow.js BOOTSTRAP TOPIC
 const { Kafka, logLevel } = require('kafkajs')
 

@@ -1,4 +1,5 @@
-// How the suites' clients get in: RAFTLOG_LOGIN names a folder with ca.crt, name and password; without it the broker asks nobody.
+// Client authentication settings. RAFTLOG_LOGIN names a directory with ca.crt, name and password; if it is unset,
+// clients do not authenticate.
 const { readFileSync } = require('fs')
 
 const folder = process.env.RAFTLOG_LOGIN

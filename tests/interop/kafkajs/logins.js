@@ -1,4 +1,4 @@
-// Attempts of kafkajs 2.2.4 to log in, as ../attempts.sh describes them.
+// Runs kafkajs 2.2.4 authentication attempts; see ../attempts.sh.
 //   node logins.js AUTHORITY <ATTEMPTS
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
 const { existsSync, readFileSync } = require('fs')

@@ -1,5 +1,5 @@
-// A member of a consumer group (kafkajs, its own round robin) that says on stdout what it does; tests/RaftLog.Chaos/Groups/GroupMember.cs
-// has the lines. It leaves when its input ends.
+// A kafkajs group member (round-robin assignor) that prints its events and leaves the group when stdin closes.
+// tests/RaftLog.Chaos/Groups/GroupMember.cs documents the output format.
 //   node member.js BOOTSTRAP GROUP TOPIC SESSION_MS
 const fs = require('fs')
 const { Kafka, logLevel } = require('kafkajs')
@@ -8,7 +8,7 @@ const [bootstrap, groupId, topic, session] = process.argv.slice(2)
 const sessionTimeout = Number(session)
 const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 3 }
 
-// Written at once, whatever stdout is: what was said before a kill -9 must be heard.
+// Writes synchronously to any kind of stdout, so that SIGKILL cannot lose the line.
 function write(line) {
   for (let rest = Buffer.from(`${line}\n`); rest.length > 0;) {
     try {
@@ -23,11 +23,11 @@ function say(kind, ...words) {
   write([kind, process.hrtime.bigint(), ...words].join(' '))
 }
 
-// What the newest generation gave. A batch that was fetched before may still wait when the next generation has begun, and its commit would
-// count: kafkajs sends it with the generation of the moment.
+// The current generation's assignment. A batch fetched before a rebalance may still be queued after it, and its commit
+// would be accepted, because kafkajs commits with the current generation id.
 let held = null
 
-// Null between two generations.
+// The partitions are null during a rebalance.
 function hold(partitions) {
   held = partitions && new Set(partitions)
   say('A', (partitions ?? []).join(','))
@@ -35,8 +35,8 @@ function hold(partitions) {
 
 async function consumeBatch({ batch, resolveOffset, heartbeat, commitOffsetsIfNecessary, isStale, isRunning }) {
   if (isStale() || !isRunning() || batch.messages.length === 0) return
-  // When joining again fails by an error that may pass, as at a coordinator that loads, kafkajs repeats the fetching and not the joining. Its
-  // heartbeats go on, so nobody else would get its partitions. This error makes it join.
+  // If a rejoin fails with a retriable error, such as a loading coordinator, kafkajs retries the fetch but not the
+  // join. It keeps heartbeating, so no other member would get its partitions. This error forces a rejoin.
   if (!held) throw Object.assign(new Error('records came before the group was joined again'), { type: 'REBALANCE_IN_PROGRESS' })
   if (!held.has(batch.partition)) return
   const from = Number(batch.messages[0].offset)
@@ -44,11 +44,12 @@ async function consumeBatch({ batch, resolveOffset, heartbeat, commitOffsetsIfNe
   if (to - from !== batch.messages.length) throw new Error(`offsets ${from} to ${to} in ${batch.messages.length} records`)
   say('D', batch.partition, from, to)
   say('C', `${batch.partition}:${to}`)
-  // The batch's own commit throws the coordinator's error as it is, by which the consumer knows that it has to join again. The consumer's
-  // commitOffsets wraps it, which ends the consumer, and says nothing at all when that has stopped.
+  // The batch's commit function throws the coordinator's error unchanged, which triggers a rejoin.
+  // consumer.commitOffsets wraps the error, which stops the consumer, and silently does nothing once the consumer has
+  // stopped.
   await commitOffsetsIfNecessary({ topics: [{ topic, partitions: [{ partition: batch.partition, offset: String(to) }] }] })
   say('K', `${batch.partition}:${to}`)
-  // Only now: what could not be committed is fetched again.
+  // Resolve only after the commit, so that records are fetched again if the commit fails.
   resolveOffset(String(to - 1))
   await heartbeat()
 }
@@ -60,7 +61,7 @@ async function main() {
     logLevel: logLevel.INFO,
     connectionTimeout: 1000,
     requestTimeout: sessionTimeout,
-    // Few retries: a broker that is gone is asked again and again before the metadata is.
+    // Few retries, because kafkajs exhausts them on a dead broker before it refreshes the metadata.
     retry,
   })
   const consumer = kafka.consumer({
@@ -77,7 +78,8 @@ async function main() {
   consumer.on(consumer.events.GROUP_JOIN, event => hold(event.payload.memberAssignment[topic] || []))
   consumer.on(consumer.events.REBALANCING, () => hold(null))
   consumer.on(consumer.events.CRASH, event => {
-    // It has left the group. What kafkajs takes for final is not: whoever uses it begins anew here.
+    // The consumer has left the group. kafkajs treats some recoverable errors as fatal, so restart the consumer as an
+    // application would.
     hold(null)
     say('R')
     write(`E ${event.payload.error}, restarts by itself: ${event.payload.restart}`)
@@ -93,7 +95,7 @@ async function main() {
   await run()
 }
 
-// A partition that has no leader at the moment makes the subscription fail for good.
+// Retries, because kafkajs fails the subscription permanently if a partition is temporarily leaderless.
 async function begin(consumer) {
   for (;;) {
     try {

@@ -1,4 +1,4 @@
-// kafkajs 2.2.4 against a broker: produces, consumes in groups (its own round robin), administers.
+// Tests kafkajs 2.2.4 against a broker: producer, consumer groups (round-robin assignor) and admin client.
 //   npm install && node run.js BOOTSTRAP [RECORDS]
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
 const { Kafka, CompressionTypes, ConfigResourceTypes, logLevel } = require('kafkajs')
